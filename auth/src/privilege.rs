@@ -104,6 +104,8 @@ pub enum Object {
     Schema,
     Database,
     Type,
+    /// A function or procedure.
+    Routine,
 }
 
 impl Object {
@@ -117,6 +119,7 @@ impl Object {
             Object::Schema => P::USAGE | P::CREATE,
             Object::Database => P::CREATE | P::TEMPORARY | P::CONNECT,
             Object::Type => P::USAGE,
+            Object::Routine => P::EXECUTE,
         }
     }
 
@@ -129,6 +132,7 @@ impl Object {
             Object::Schema => "schema",
             Object::Database => "database",
             Object::Type => "type",
+            Object::Routine => "function",
         }
     }
 }
@@ -159,6 +163,7 @@ impl Acl {
         let everybody = match object {
             Object::Database => Privileges::TEMPORARY | Privileges::CONNECT,
             Object::Type => Privileges::USAGE,
+            Object::Routine => Privileges::EXECUTE,
             _ => Privileges::NONE,
         };
         let mut items = Vec::new();

@@ -10,7 +10,7 @@ use std::{
 
 use futures::FutureExt;
 use pgwire::messages::{
-    response::{ReadyForQuery, TransactionStatus as WireStatus},
+    response::{NotificationResponse, ReadyForQuery, TransactionStatus as WireStatus},
     startup::ParameterStatus,
 };
 use sql::{
@@ -20,7 +20,7 @@ use sql::{
 use tokio::sync::watch;
 
 use crate::{
-    error::{End, Fault, Outcome, error_response, notice_response},
+    error::{End, Fault, Outcome, error_response, notice_response, state},
     extended::{OpenPortal, PreparedStatement},
     message::{ClientMessage, Invalid, SqlErrorText},
     pipeline::Pipeline,
@@ -123,11 +123,26 @@ impl Connection {
                 None => std::future::pending().await,
             }
         };
-        tokio::select! {
-            biased;
-            incoming = self.guard.receive(&mut self.wire) => incoming,
-            error = too_long => Err(End::Fatal(error)),
+        let mut too_long = pin!(too_long);
+        loop {
+            let notified = self.session.notified();
+            tokio::select! {
+                biased;
+                incoming = self.guard.receive(&mut self.wire) => return incoming,
+                error = &mut too_long => return Err(End::Fatal(error)),
+                () = notified, if self.clients_turn => {
+                    self.put_notifications()?;
+                    self.guard.send(&mut self.wire).await?;
+                }
+            }
         }
+    }
+
+    fn put_notifications(&mut self) -> Result<(), End> {
+        for told in self.session.take_notifications().map_err(End::Fatal)? {
+            self.wire.put(&NotificationResponse::new(told.pid, told.channel, told.payload))?;
+        }
+        Ok(())
     }
 
     /// Takes one message from its arrival to its answer.
@@ -152,7 +167,10 @@ impl Connection {
                 let outcome = contained(self.extended(message)).await;
                 self.settle(outcome).await
             }
-            Err(Invalid::Malformed(message)) => Err(End::violation(message)),
+            // Only what it is about is wrong: where the next one begins is known.
+            Err(Invalid::Malformed(message)) => {
+                self.refuse(tag, SqlError::new(state::PROTOCOL_VIOLATION, message)).await
+            }
             Err(Invalid::UnknownType(tag)) => Err(End::violation(format!("invalid frontend message type {tag}"))),
             Err(Invalid::Encoding(text)) => self.refuse(tag, text.into_error()).await,
         }
@@ -255,6 +273,7 @@ impl Connection {
             // Portals live as long as their transaction.
             self.portals.clear();
         }
+        self.put_notifications()?;
         self.wire.put(&ReadyForQuery::new(status))?;
         self.pipeline.end();
         self.clients_turn = true;

@@ -97,7 +97,10 @@ fn fields(severity: &str, error: &SqlError) -> Vec<(u8, String)> {
     ];
     fields.extend(optional.into_iter().filter_map(|(code, text)| Some((code, printable(text.as_ref()?)))));
     fields.extend(error.routine.map(|routine| (b'R', routine.to_owned())));
-    fields.extend(error.position.map(|position| (b'P', position.to_string())));
+    // Within a text of the server's own the position has another name.
+    let place = if error.query.is_some() { b'p' } else { b'P' };
+    fields.extend(error.position.map(|position| (place, position.to_string())));
+    fields.extend(error.query.as_ref().map(|query| (b'q', printable(query))));
     fields
 }
 

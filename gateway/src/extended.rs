@@ -66,6 +66,9 @@ impl Connection {
             }
             None => None,
         };
+        if let Some(prepared) = prepared.as_deref().filter(|_| !name.is_empty()) {
+            self.session.list_statement(&name, Some(prepared));
+        }
         self.statements.insert(name, Arc::new(PreparedStatement { prepared }));
         self.put_notices()?;
         Ok(self.wire.put(&ParseComplete::new())?)
@@ -140,7 +143,11 @@ impl Connection {
     pub(crate) fn close(&mut self, target: Target, name: &str) -> Outcome<()> {
         // Closing what does not exist is no error.
         match target {
-            Target::Statement => drop(self.statements.remove(name)),
+            Target::Statement => {
+                if self.statements.remove(name).is_some() {
+                    self.session.list_statement(name, None);
+                }
+            }
             Target::Portal => drop(self.portals.remove(name)),
         }
         Ok(self.wire.put(&CloseComplete::new())?)

@@ -207,20 +207,20 @@ impl Gateway {
     ) -> Result<(Session, Place, Registration), End> {
         packet.negotiate(wire)?;
         let end_point = identity.map(|identity| &*identity.end_point);
-        let SignedIn { role, factors } = sign_in::sign_in(wire, &packet, peer.ip(), &self.database, end_point).await?;
+        let SignedIn { role, database, factors } =
+            sign_in::sign_in(wire, &packet, peer.ip(), &self.database, end_point).await?;
         wire.set_message_bytes_max(self.options.message_bytes_max);
         let place = self.places.take(&role).map_err(End::Fatal)?;
         let registration = self.registry.register(self.runtime.random_u64() as i32);
-        // What the role begins with, then what this client asks for.
-        let mut settings = role.settings.clone();
-        settings.extend(packet.settings);
+        let defaults = database.settings.iter().chain(&role.settings).cloned().collect();
         let client =
             ClientInfo { address: Some(peer.ip()), encrypted: wire.is_encrypted(), factors, superuser: role.superuser };
         let startup = Startup {
             role: role.oid,
             user: role.name.clone(),
-            database: packet.database,
-            settings,
+            database,
+            defaults,
+            settings: packet.settings,
             backend_pid: registration.pid,
             client,
         };

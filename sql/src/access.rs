@@ -12,7 +12,7 @@ use auth::privilege::{self, Object, PUBLIC, Privileges, RoleId};
 use base::TableId;
 
 use crate::{
-    catalog::{ColumnId, Index, Relation, RelationKind, Snapshot, change::kind_word, system},
+    catalog::{ColumnId, DatabaseInfo, Index, Relation, RelationKind, Snapshot, change::kind_word, system},
     error::{Result, SqlError, SqlState},
 };
 
@@ -24,6 +24,8 @@ pub struct Needs {
     by_key: BTreeMap<(OnBehalf, TableId, &'static str), Need>,
     /// OIDs of schemas that were named.
     schemas: BTreeSet<u32>,
+    /// OIDs of functions that are called. Those of a view, too, are called by whoever reads it.
+    routines: BTreeSet<u32>,
 }
 
 /// In whose name a relation is used: of whoever runs the statement, or of the owner of this view.
@@ -49,6 +51,23 @@ impl Needs {
 
     pub fn schema(&mut self, oid: u32) {
         self.schemas.insert(oid);
+    }
+
+    pub fn routine(&mut self, oid: u32) {
+        self.routines.insert(oid);
+    }
+
+    /// Takes over what something else needs.
+    pub fn all_of(&mut self, other: Needs) {
+        self.by_key.extend(other.by_key);
+        self.schemas.extend(other.schemas);
+        self.routines.extend(other.routines);
+    }
+
+    /// Whether the text of this view itself reads the column.
+    pub fn view_reads(&self, view: TableId, relation: TableId, column: ColumnId) -> bool {
+        let mut needs = self.by_key.iter().filter(|((of, id, _), _)| (*of, *id) == (Some(view), relation));
+        needs.any(|(_, need)| need.columns.contains(&column))
     }
 
     fn need(&mut self, of: OnBehalf, relation: &Arc<Relation>, privilege: Privileges) -> &mut Need {
@@ -77,6 +96,9 @@ impl Needs {
         for oid in self.schemas.iter().filter(|_| !superuser) {
             check_schema(snapshot, role, *oid)?;
         }
+        for oid in self.routines.iter().filter(|_| !superuser) {
+            check_routine(snapshot, role, *oid)?;
+        }
         for ((of, ..), need) in &self.by_key {
             let acting = match of {
                 None if superuser => continue,
@@ -103,7 +125,7 @@ impl Need {
         let by_column = |column: &ColumnId| column_held(snapshot, relation, *column, acting).contains(self.privilege);
         let allowed = Object::Column.all().contains(self.privilege)
             && if self.columns.is_empty() {
-                self.privilege == Privileges::SELECT && relation.column_acls.keys().any(by_column)
+                relation.column_acls.keys().any(by_column)
             } else {
                 self.columns.iter().all(by_column)
             };
@@ -138,6 +160,22 @@ pub(crate) fn schema_held(snapshot: &Snapshot, role: RoleId, oid: u32) -> Privil
     let Some(schema) = snapshot.schema_by_oid(oid) else { return Privileges::USAGE };
     let roles = &snapshot.roles;
     privilege::held(roles.facts(), role, Object::Schema, roles.oid(&schema.owner), schema.acl.as_ref())
+}
+
+pub(crate) fn database_held(snapshot: &Snapshot, role: RoleId, database: &DatabaseInfo) -> Privileges {
+    let roles = &snapshot.roles;
+    privilege::held(roles.facts(), role, Object::Database, roles.oid(&database.owner), database.acl.as_ref())
+}
+
+pub(crate) fn check_routine(snapshot: &Snapshot, acting: RoleId, oid: u32) -> Result<()> {
+    let Some(routine) = snapshot.routines.get(oid) else { return Ok(()) };
+    let roles = &snapshot.roles;
+    let owner = roles.oid(&routine.owner);
+    let held = privilege::held(roles.facts(), acting, Object::Routine, owner, routine.acl.as_ref());
+    if held.contains(Privileges::EXECUTE) {
+        return Ok(());
+    }
+    Err(SqlError::new(DENIED, format!("permission denied for {} {}", routine.kind(), routine.name)))
 }
 
 pub(crate) fn check_schema(snapshot: &Snapshot, acting: RoleId, oid: u32) -> Result<()> {

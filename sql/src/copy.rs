@@ -1,5 +1,6 @@
-//! COPY: the formats (pure: `options`, `reader`, `writer`) and one COPY at work.
+//! COPY: the formats (pure: `options`, `reader`, `writer`, `binary`) and one COPY at work.
 
+pub mod binary;
 pub mod options;
 pub mod reader;
 pub mod writer;
@@ -10,6 +11,7 @@ use bytes::Bytes;
 use txn::Txn;
 
 use self::{
+    binary::{BinaryReader, write_header, write_row, write_trailer},
     options::Options,
     reader::{Line, Reader},
     writer::Writer,
@@ -17,10 +19,10 @@ use self::{
 use crate::{
     catalog::{Column, Relation},
     error::{Result, SqlError, SqlState},
-    exec::{self, Inserter},
+    exec::{self, Inserter, routine::Routines},
     plan::{self, OutputColumn},
     session::{Canceller, Environment},
-    types::{Row, Value, decode_text, to_text},
+    types::{Row, Value, decode_binary, decode_text, to_text},
 };
 
 /// Rows handed to the executor at a time: large enough to share requests, small enough to stay in memory.
@@ -36,6 +38,8 @@ pub struct CopyIn {
     pub(crate) relation: Arc<Relation>,
     columns: Vec<Column>,
     reader: Reader,
+    /// In its place, for input in binary format.
+    binary: Option<BinaryReader>,
     inserter: Inserter,
     /// Rows go straight to their place: nobody else can see the table's key spaces.
     bulk: bool,
@@ -44,6 +48,8 @@ pub struct CopyIn {
     bytes: usize,
     /// The line number of the first row of the batch.
     first_line: u64,
+    /// As it came, where it is text.
+    first_text: Option<String>,
 }
 
 impl CopyIn {
@@ -62,6 +68,7 @@ impl CopyIn {
         CopyIn {
             serial,
             relation,
+            binary: options.binary.then(BinaryReader::default),
             reader: Reader::new(options, &names),
             columns,
             inserter: Inserter::new(Arc::new(insert)),
@@ -70,46 +77,85 @@ impl CopyIn {
             rows: Vec::new(),
             bytes: 0,
             first_line: 0,
+            first_text: None,
         }
     }
 
     /// Takes a piece of the input, cut anywhere.
-    pub(crate) async fn data(&mut self, data: &[u8], txn: &mut Txn, canceller: &Canceller) -> Result<()> {
-        self.reader.push(data)?;
-        while let Some(line) = self.next_line(false)? {
-            self.line(&line, txn, canceller).await?;
+    pub(crate) async fn data(
+        &mut self,
+        data: &[u8],
+        txn: &mut Txn,
+        routines: &mut dyn Routines,
+        canceller: &Canceller,
+    ) -> Result<()> {
+        match &mut self.binary {
+            Some(binary) => binary.push(data)?,
+            None => self.reader.push(data)?,
         }
-        Ok(())
+        self.take(false, txn, routines, canceller).await
     }
 
     /// The end of the input; how many rows were inserted.
-    pub(crate) async fn finish(mut self, txn: &mut Txn, canceller: &Canceller) -> Result<u64> {
-        while let Some(line) = self.next_line(true)? {
-            self.line(&line, txn, canceller).await?;
-        }
-        self.flush(txn, canceller).await?;
+    pub(crate) async fn finish(
+        mut self,
+        txn: &mut Txn,
+        routines: &mut dyn Routines,
+        canceller: &Canceller,
+    ) -> Result<u64> {
+        self.take(true, txn, &mut *routines, canceller).await?;
+        self.flush(txn, &mut *routines, canceller).await?;
         let mut context = self.environment.context(txn, canceller.flag());
+        context.routines = Some(routines);
         self.inserter.finish(&mut context).await
     }
 
-    fn next_line(&mut self, last: bool) -> Result<Option<Line>> {
-        let number = self.reader.line_number() + 1;
-        self.reader
-            .next_line(last)
-            .map_err(|error| error.context(format!("COPY {}, line {number}", self.relation.name)))
-    }
-
-    async fn line(&mut self, line: &Line, txn: &mut Txn, canceller: &Canceller) -> Result<()> {
-        if self.rows.is_empty() {
-            self.first_line = line.number;
-        }
-        let row = self.parse(line)?;
-        self.bytes += line.raw.len();
-        self.rows.push(row);
-        if self.rows.len() >= BATCH_ROWS || self.bytes >= BATCH_BYTES {
-            self.flush(txn, canceller).await?;
+    /// Takes all rows that have come whole.
+    async fn take(
+        &mut self,
+        last: bool,
+        txn: &mut Txn,
+        routines: &mut dyn Routines,
+        canceller: &Canceller,
+    ) -> Result<()> {
+        while let Some((number, bytes, row, text)) = self.next_row(last)? {
+            if self.rows.is_empty() {
+                (self.first_line, self.first_text) = (number, text);
+            }
+            self.bytes += bytes;
+            self.rows.push(row);
+            if self.rows.len() >= BATCH_ROWS || self.bytes >= BATCH_BYTES {
+                self.flush(txn, &mut *routines, canceller).await?;
+            }
         }
         Ok(())
+    }
+
+    /// The number of a row in the input, its length there, the row, and how it was written if it may be the first of a batch.
+    fn next_row(&mut self, last: bool) -> Result<Option<(u64, usize, Row, Option<String>)>> {
+        let name = &self.relation.name;
+        let Some(binary) = &mut self.binary else {
+            let number = self.reader.line_number() + 1;
+            let line = self.reader.next_line(last);
+            let Some(line) = line.map_err(|error| error.context(format!("COPY {name}, line {number}")))? else {
+                return Ok(None);
+            };
+            let text = self.rows.is_empty().then(|| shown(&line.raw));
+            return Ok(Some((line.number, line.raw.len(), self.parse(&line)?, text)));
+        };
+        let number = binary.row_number() + 1;
+        let fields = binary.next(self.columns.len(), last);
+        let Some(fields) = fields.map_err(|error| error.context(format!("COPY {name}, line {number}")))? else {
+            return Ok(None);
+        };
+        let bytes = fields.iter().flatten().map(Vec::len).sum();
+        let value = |(field, column): (Option<Vec<u8>>, &Column)| match field {
+            None => Ok(Value::Null),
+            Some(field) => decode_binary(&field, column.ty, column.typmod)
+                .map_err(|error| error.context(format!("COPY {name}, line {number}, column {}", column.name))),
+        };
+        let row: Result<Row> = fields.into_iter().zip(&self.columns).map(value).collect();
+        Ok(Some((number, bytes, row?, None)))
     }
 
     fn parse(&self, line: &Line) -> Result<Row> {
@@ -138,20 +184,23 @@ impl CopyIn {
             .collect()
     }
 
-    async fn flush(&mut self, txn: &mut Txn, canceller: &Canceller) -> Result<()> {
+    async fn flush(&mut self, txn: &mut Txn, routines: &mut dyn Routines, canceller: &Canceller) -> Result<()> {
         if self.rows.is_empty() {
             return Ok(());
         }
         self.bytes = 0;
         let rows = std::mem::take(&mut self.rows);
+        let text = self.first_text.take().filter(|_| rows.len() == 1);
+        let text = text.map_or(String::new(), |text| format!(": \"{text}\""));
         let mut context = self.environment.context(txn, canceller.flag());
+        context.routines = Some(routines);
         let inserted = if self.bulk {
             self.inserter.insert_bulk(rows, &mut context).await
         } else {
             self.inserter.insert(rows, &mut context).await
         };
         // Which row of the batch it was is not known here; the detail tells its values.
-        inserted.map_err(|error| error.context(format!("COPY {}, line {}", self.relation.name, self.first_line)))
+        inserted.map_err(|error| error.context(format!("COPY {}, line {}{text}", self.relation.name, self.first_line)))
     }
 }
 
@@ -161,7 +210,9 @@ pub struct CopyOut {
     cursor: exec::Cursor,
     columns: Vec<OutputColumn>,
     writer: Writer,
+    binary: bool,
     header_due: bool,
+    has_ended: bool,
     environment: Environment,
     rows: u64,
 }
@@ -175,22 +226,42 @@ impl CopyOut {
         environment: Environment,
     ) -> CopyOut {
         let names: Vec<String> = columns.iter().map(|column| column.name.clone()).collect();
+        let binary = options.binary;
         let writer = Writer::new(options, &names);
-        CopyOut { serial, cursor, columns, writer, header_due: true, environment, rows: 0 }
+        let (header_due, has_ended) = (true, false);
+        CopyOut { serial, cursor, columns, writer, binary, header_due, has_ended, environment, rows: 0 }
     }
 
     /// The next lines; `None` at the end.
-    pub(crate) async fn next(&mut self, txn: &mut Txn, canceller: &Canceller) -> Result<Option<Vec<Bytes>>> {
+    pub(crate) async fn next(
+        &mut self,
+        txn: &mut Txn,
+        routines: &mut dyn Routines,
+        canceller: &Canceller,
+    ) -> Result<Option<Vec<Bytes>>> {
+        if self.has_ended {
+            return Ok(None);
+        }
         if std::mem::take(&mut self.header_due) {
+            if self.binary {
+                return Ok(Some(vec![write_header()]));
+            }
             let names: Vec<String> = self.columns.iter().map(|column| column.name.clone()).collect();
             if let Some(header) = self.writer.header(&names) {
                 return Ok(Some(vec![header]));
             }
         }
         let mut context = self.environment.context(txn, canceller.flag());
-        let Some(rows) = self.cursor.next_batch(&mut context).await? else { return Ok(None) };
+        context.routines = Some(routines);
+        let Some(rows) = self.cursor.next_batch(&mut context).await? else {
+            self.has_ended = true;
+            return Ok(self.binary.then(|| vec![write_trailer()]));
+        };
         self.rows += rows.len() as u64;
         let format = self.environment.eval.format();
+        if self.binary {
+            return Ok(Some(rows.iter().map(|row| write_row(row, &self.columns, format)).collect()));
+        }
         let line = |row: &Row| {
             let field = |(value, column): (&Value, &OutputColumn)| match value {
                 Value::Null => None,

@@ -83,6 +83,9 @@ pub struct IndexLayout {
     width: usize,
     /// Rows are keyed by a hidden row id, in the last slot.
     hidden: bool,
+    /// Of a partial index: the slot that says whether a row has an entry. Whoever reads entries need not know.
+    #[serde(skip)]
+    predicate: Option<usize>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -110,11 +113,15 @@ impl IndexLayout {
         let primary = index.kind == IndexKind::Primary;
         let hidden = primary_index.hidden_row_id;
         let width = table.columns.len() + usize::from(hidden);
-        let columns = if primary && hidden { vec![hidden_column(width)] } else { key_columns(table, &index.columns)? };
+        let (expressions, predicate) = computed_slots(table, index, width);
+        let columns = match primary && hidden {
+            true => vec![hidden_column(width)],
+            false => key_columns(table, &index.columns, &expressions)?,
+        };
         let rest = match (primary, hidden) {
             (true, _) => Vec::new(),
             (false, true) => vec![hidden_column(width)],
-            (false, false) => key_columns(table, &primary_index.columns)?
+            (false, false) => key_columns(table, &primary_index.columns, &[])?
                 .into_iter()
                 .filter(|part| columns.iter().all(|own| own.slot != part.slot))
                 // How the rest is ordered matters to nobody: the plain form.
@@ -130,6 +137,7 @@ impl IndexLayout {
             stored: Vec::new(),
             width,
             hidden,
+            predicate,
         };
         layout.stored = layout.stored_columns(table, index)?;
         Ok(layout)
@@ -185,6 +193,24 @@ impl IndexLayout {
     /// Whether it is a unique index (the primary index is one).
     pub fn is_unique(&self) -> bool {
         self.unique
+    }
+
+    /// Whether the row has an entry: a partial index leaves rows out. The row must be complete (`Target::complete`).
+    pub fn has_entry(&self, row: &[Value]) -> Result<bool> {
+        match self.predicate {
+            None => Ok(true),
+            Some(slot) => Ok(matches!(self.at(row, slot)?, Value::Bool(true))),
+        }
+    }
+
+    /// Whether something about an entry is computed from the row, so that the storage row alone does not tell it.
+    pub fn is_computed(&self) -> bool {
+        self.predicate.is_some() || self.columns.iter().any(|part| part.slot >= self.width)
+    }
+
+    /// The slot of a partial index's predicate.
+    pub fn predicate_slot(&self) -> Option<usize> {
+        self.predicate
     }
 
     /// Whether an entry of this index has the column of a slot (else the row must be fetched from the primary index).
@@ -245,7 +271,9 @@ impl IndexLayout {
         if row.len() < self.width {
             return Err(SqlError::internal("a row is too short for its table"));
         }
-        let wanted = |slot: usize| needed.is_none_or(|needed| needed.get(slot).copied().unwrap_or(false));
+        // What was computed for the key is not read back.
+        let wanted =
+            |slot: usize| slot < self.width && needed.is_none_or(|needed| needed.get(slot).copied().unwrap_or(false));
         self.decode_key(key, row, &wanted)?;
         if self.stored.iter().any(|column| wanted(column.slot)) {
             self.decode_value(value, row, &wanted)?;
@@ -364,20 +392,34 @@ fn hidden_column(width: usize) -> KeyColumn {
     KeyColumn { slot: width - 1, ty: DataType::INT8, descending: false, nulls_first: false }
 }
 
-fn key_columns(table: &Table, columns: &[IndexColumn]) -> Result<Vec<KeyColumn>> {
+/// Where a complete row has what this index computes: its expressions with their types, and its predicate.
+fn computed_slots(table: &Table, index: &Index, width: usize) -> (Vec<(usize, DataType)>, Option<usize>) {
+    let (mut expressions, mut predicate) = (Vec::new(), None);
+    for (slot, part) in (width..).zip(table.computed()).filter(|(_, part)| part.index == index.oid) {
+        if part.is_predicate {
+            predicate = Some(slot);
+        } else {
+            expressions.push((slot, part.ty));
+        }
+    }
+    (expressions, predicate)
+}
+
+fn key_columns(table: &Table, columns: &[IndexColumn], expressions: &[(usize, DataType)]) -> Result<Vec<KeyColumn>> {
+    let mut expressions = expressions.iter().copied();
     columns
         .iter()
         .map(|index_column| {
-            let (slot, column) = find(table, index_column.column)?;
-            if !key::is_indexable(column.ty) {
-                return Err(SqlError::unsupported(format!("an index on a column of type {}", column.ty)));
+            let (slot, ty) = match index_column.column {
+                ColumnId::EXPRESSION => {
+                    expressions.next().ok_or_else(|| SqlError::internal("an index has lost an expression"))?
+                }
+                id => find(table, id).map(|(slot, column)| (slot, column.ty))?,
+            };
+            if !key::is_indexable(ty) {
+                return Err(SqlError::unsupported(format!("an index on a column of type {ty}")));
             }
-            Ok(KeyColumn {
-                slot,
-                ty: column.ty,
-                descending: index_column.descending,
-                nulls_first: index_column.nulls_first,
-            })
+            Ok(KeyColumn { slot, ty, descending: index_column.descending, nulls_first: index_column.nulls_first })
         })
         .collect()
 }

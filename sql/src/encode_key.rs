@@ -13,6 +13,8 @@
 //! | uuid | 16 bytes |
 //! | enumerations | the rank, as a bytea |
 //! | arrays | each element after `0x02`, then `0x01` |
+//! | jsonb | see `encode_key_json` |
+//! | types that describe themselves | the columns that `Described::key` gives, one after the other |
 //!
 //! All of it inverted in a descending column.
 
@@ -23,10 +25,13 @@ use super::KeyColumn;
 use crate::{
     error::{Result, SqlError},
     types::{
-        Array, DataType, EnumValue, Interval, Numeric, Value, datetime::MICROS_PER_DAY, enumeration::Rank, interval,
-        registry,
+        Array, DataType, Described, EnumValue, Interval, Numeric, Value, datetime::MICROS_PER_DAY, described,
+        enumeration::Rank, interval, registry,
     },
 };
+
+#[path = "encode_key_json.rs"]
+mod json;
 
 const NULL_LAST: u8 = 0xff;
 const NULL_FIRST: u8 = 0x00;
@@ -38,7 +43,10 @@ const END: u8 = 0x01;
 pub fn is_indexable(ty: DataType) -> bool {
     match ty.element() {
         Some(element) => is_indexable(element),
-        None => !matches!(registry::category(ty), 'P' | 'C') && ty != DataType::JSON,
+        None => {
+            !matches!(registry::category(ty), 'P' | 'C')
+                && !matches!(ty, DataType::JSON | DataType::JSONPATH | DataType::TSQUERY)
+        }
     }
 }
 
@@ -46,6 +54,9 @@ pub fn is_indexable(ty: DataType) -> bool {
 pub fn is_lossy(ty: DataType) -> bool {
     match ty.element().unwrap_or(ty) {
         DataType::NUMERIC | DataType::BPCHAR | DataType::INTERVAL | DataType::FLOAT4 | DataType::FLOAT8 => true,
+        // Its numbers are.
+        DataType::JSONB => true,
+        element if described::is_one(element) => Described::key_types(element).into_iter().any(is_lossy),
         _ => ty.is_array() && is_lossy(ty.element().unwrap_or(DataType::INT4)),
     }
 }
@@ -53,6 +64,11 @@ pub fn is_lossy(ty: DataType) -> bool {
 /// The first byte of a column that is not NULL.
 pub(super) fn not_null_marker(column: &KeyColumn) -> u8 {
     if column.descending { !NOT_NULL } else { NOT_NULL }
+}
+
+/// A part of a column.
+fn plain(ty: DataType) -> KeyColumn {
+    KeyColumn { slot: 0, ty, descending: false, nulls_first: false }
 }
 
 /// Appends a column.
@@ -95,7 +111,7 @@ fn put_value(key: &mut Vec<u8>, value: &Value, ty: DataType) -> Result<()> {
             return Err(SqlError::unsupported("a multidimensional array in an index"));
         }
         Value::Array(array) => {
-            let element = KeyColumn { slot: 0, ty: array.element, descending: false, nulls_first: false };
+            let element = plain(array.element);
             for item in &array.values {
                 key.push(ELEMENT);
                 put(key, item, &element)?;
@@ -103,7 +119,15 @@ fn put_value(key: &mut Vec<u8>, value: &Value, ty: DataType) -> Result<()> {
             key.push(END);
         }
         Value::Enum(value) => keycode::put_bytes(key, value.rank.bytes()),
-        Value::Null | Value::Record(_) => return Err(SqlError::internal("a value that cannot be a key")),
+        Value::Jsonb(value) => json::put(key, value),
+        Value::Described(value) => {
+            for (part, ty) in value.key().iter().zip(Described::key_types(value.ty())) {
+                put(key, part, &plain(ty))?;
+            }
+        }
+        Value::Null | Value::Record(_) | Value::JsonPath(_) => {
+            return Err(SqlError::internal("a value that cannot be a key"));
+        }
     }
     Ok(())
 }
@@ -160,11 +184,17 @@ fn take_value(input: &mut &[u8], ty: DataType) -> std::result::Result<Value, Mal
         }
         DataType::UUID => Value::Uuid(take_bytes(input, 16)?.try_into().map_err(|_| Malformed)?),
         DataType::INTERNAL_CHAR => Value::Char(take_bytes(input, 1)?[0]),
+        DataType::JSONB => Value::Jsonb(json::take(input)?),
         ty if registry::is_oid_like(ty) => Value::Oid(keycode::take_i64(input)?.try_into().map_err(narrow)?),
         ty if registry::is_text_like(ty) => {
             Value::text(String::from_utf8(keycode::take_bytes(input)?).map_err(|_| Malformed)?)
         }
         ty if ty.is_enum() => Value::Enum(EnumValue { ty, rank: Rank::new(&keycode::take_bytes(input)?) }),
+        ty if described::is_one(ty) => {
+            let parts = Described::key_types(ty).into_iter().map(|part| take_plain(input, part));
+            let parts = parts.collect::<std::result::Result<Vec<Value>, Malformed>>()?;
+            Value::Described(Described::from_key(ty, parts).ok_or(Malformed)?)
+        }
         ty => {
             let element = ty.element().ok_or(Malformed)?;
             let mut values = Vec::new();

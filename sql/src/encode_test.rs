@@ -3,7 +3,13 @@ use std::cmp::Ordering;
 use proptest::prelude::*;
 
 use super::*;
-use crate::types::{Array, EnumValue, Interval, Numeric, enumeration::Rank, user::Kind};
+use crate::types::{
+    Array, EnumValue, Interval, Numeric, Record, RowType,
+    described::tests::{SAMPLED, samples},
+    enumeration::Rank,
+    json::tests::documents,
+    user::{Attribute, Kind},
+};
 
 /// Numbers near each other, of every size, with trailing zeros.
 fn numeric() -> impl Strategy<Value = Value> {
@@ -56,6 +62,8 @@ fn pair() -> impl Strategy<Value = (DataType, Value, Value)> {
         of(DataType::INTERVAL, interval),
         of(DataType::INT4_ARRAY, array),
         of(mood(), || prop::collection::vec(1u8.., 1..4).prop_map(enum_value)),
+        of(DataType::JSONB, documents),
+        prop::sample::select(SAMPLED).prop_flat_map(move |ty| of(ty, || samples(ty))),
     ]
 }
 
@@ -116,7 +124,9 @@ proptest! {
     #[test]
     fn records_come_back_without_their_type((_, a, b) in pair(), (_, c, _) in pair()) {
         let composite = Kind::Composite.oid(8).unwrap();
-        let record = Value::Record(vec![a, Value::Record(vec![b]), c]);
+        let named = RowType(vec![Attribute { name: "b".into(), ty: DataType::VARCHAR, typmod: 7 }]);
+        let inner = Record { values: vec![b], row_type: named.into() };
+        let record = Value::Record(Record::of_type(vec![a, Value::Record(inner), c]));
         let mut out = vec![value::VERSION];
         value::put(&mut out, 3, &record).unwrap();
         let field = value::Fields::new(&out).unwrap().next().unwrap().unwrap();
@@ -181,6 +191,7 @@ fn table(indexes: Vec<Index>) -> Table {
         checks: Vec::new(),
         foreign_keys: Vec::new(),
         domains: Default::default(),
+        details: Default::default(),
     }
 }
 

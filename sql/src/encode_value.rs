@@ -1,12 +1,22 @@
 //! The columns in a row's value: tag, content. Kinds that tell their own length, so that any column can be skipped without
 //! knowing its type (it may have been dropped).
 
+use std::sync::Arc;
+
+use bytes::BytesMut;
+
 use crate::{
     error::Result,
-    types::{Array, DataType, EnumValue, Interval, Numeric, Value, binary::type_of, enumeration::Rank, registry},
+    types::{
+        Array, DataType, Described, EnumValue, Interval, Jsonb, Numeric, Record, RowType, Value, binary::type_of,
+        described, enumeration::Rank, json::path::Path, registry, user::Attribute,
+    },
 };
 
 pub(super) const VERSION: u8 = 1;
+
+/// Begins a record that tells the names of its fields: it is in a file of a sort, not in a table. No type has this number.
+const NAMED: u8 = 0;
 
 const NULL: u64 = 0;
 const FALSE: u64 = 1;
@@ -114,6 +124,8 @@ fn bytes(content: &[u8], ty: DataType) -> Option<Value> {
     Some(match ty {
         ty if registry::is_text_like(ty) => Value::text(std::str::from_utf8(content).ok()?),
         DataType::BYTEA => Value::Bytea(bytes::Bytes::copy_from_slice(content)),
+        DataType::JSONB => Value::Jsonb(Jsonb::from_bytes(content)?),
+        DataType::JSONPATH => Value::JsonPath(Path::parse(std::str::from_utf8(content).ok()?).ok()?),
         DataType::NUMERIC => Value::Numeric(Numeric::from_bytes(content)?),
         DataType::INTERVAL => {
             let mut input = content;
@@ -122,6 +134,11 @@ fn bytes(content: &[u8], ty: DataType) -> Option<Value> {
             Value::Interval(Interval { months: months.try_into().ok()?, days: days.try_into().ok()?, micros })
         }
         ty if ty.is_enum() => Value::Enum(EnumValue { ty, rank: Rank::new(content) }),
+        ty if described::is_one(ty) => {
+            let mut input = content;
+            let value = Described::receive(&mut input, ty).ok()??;
+            input.is_empty().then_some(Value::Described(value))?
+        }
         ty if ty.is_composite() || ty == DataType::RECORD => record(content)?,
         ty => {
             let element = ty.element()?;
@@ -140,6 +157,16 @@ fn bytes(content: &[u8], ty: DataType) -> Option<Value> {
 
 /// Each field with its type, so that a row can be read without the catalog.
 fn record(mut content: &[u8]) -> Option<Value> {
+    let mut row_type = Vec::new();
+    if let Some((&NAMED, rest)) = content.split_first() {
+        content = rest;
+        for _ in 0..take_varint(&mut content)? {
+            let name = std::str::from_utf8(take_content(&mut content, BYTES)?).ok()?.to_owned();
+            let ty = DataType(take_varint(&mut content)?.try_into().ok()?);
+            let typmod = unzigzag(take_varint(&mut content)?).try_into().ok()?;
+            row_type.push(Attribute { name, ty, typmod });
+        }
+    }
     let mut fields = Vec::new();
     while !content.is_empty() {
         let ty = DataType(take_varint(&mut content)?.try_into().ok()?);
@@ -148,7 +175,10 @@ fn record(mut content: &[u8]) -> Option<Value> {
         let field = take_content(&mut content, u64::from(*kind))?;
         fields.push(decode(u64::from(*kind), field, ty)?);
     }
-    Some(Value::Record(fields))
+    Some(Value::Record(match row_type.is_empty() {
+        true => Record::of_type(fields),
+        false => Record { values: fields, row_type: Arc::new(RowType(row_type)) },
+    }))
 }
 
 /// Appends a column.
@@ -168,7 +198,7 @@ fn kind_of(value: &Value) -> Result<u64> {
         Value::Float8(_) => EIGHT,
         Value::Uuid(_) => SIXTEEN,
         Value::Text(_) | Value::Bytea(_) | Value::Numeric(_) | Value::Interval(_) | Value::Array(_) => BYTES,
-        Value::Enum(_) | Value::Record(_) => BYTES,
+        Value::Enum(_) | Value::Record(_) | Value::Jsonb(_) | Value::JsonPath(_) | Value::Described(_) => BYTES,
     })
 }
 
@@ -188,6 +218,13 @@ fn put_content(out: &mut Vec<u8>, value: &Value) -> Result<()> {
         Value::Bytea(bytes) => put_bytes(out, bytes),
         Value::Enum(value) => put_bytes(out, value.rank.bytes()),
         Value::Numeric(value) => put_bytes(out, &value.to_bytes()),
+        Value::Jsonb(value) => put_bytes(out, value.as_bytes()),
+        Value::JsonPath(path) => put_bytes(out, path.to_string().as_bytes()),
+        Value::Described(value) => {
+            let mut content = BytesMut::new();
+            value.send(&mut content);
+            put_bytes(out, &content);
+        }
         Value::Interval(value) => {
             let mut content = Vec::new();
             for part in [i64::from(value.months), i64::from(value.days), value.micros] {
@@ -204,9 +241,18 @@ fn put_content(out: &mut Vec<u8>, value: &Value) -> Result<()> {
             }
             put_bytes(out, &content);
         }
-        Value::Record(fields) => {
+        Value::Record(record) => {
             let mut content = Vec::new();
-            for field in fields {
+            if !record.row_type.0.is_empty() {
+                content.push(NAMED);
+                put_varint(&mut content, record.row_type.0.len() as u64);
+                for Attribute { name, ty, typmod } in &record.row_type.0 {
+                    put_bytes(&mut content, name.as_bytes());
+                    put_varint(&mut content, u64::from(ty.0));
+                    put_varint(&mut content, zigzag(i64::from(*typmod)));
+                }
+            }
+            for field in &record.values {
                 put_varint(&mut content, u64::from(type_of(field).0));
                 content.push(kind_of(field)? as u8);
                 put_content(&mut content, field)?;

@@ -19,6 +19,7 @@ impl SqlState {
     pub const INVALID_PARAMETER_VALUE: SqlState = SqlState("22023");
     pub const INVALID_TEXT_REPRESENTATION: SqlState = SqlState("22P02");
     pub const INVALID_BINARY_REPRESENTATION: SqlState = SqlState("22P03");
+    pub const UNTRANSLATABLE_CHARACTER: SqlState = SqlState("22P05");
     pub const BAD_COPY_FILE_FORMAT: SqlState = SqlState("22P04");
     pub const CHARACTER_NOT_IN_REPERTOIRE: SqlState = SqlState("22021");
     pub const NOT_NULL_VIOLATION: SqlState = SqlState("23502");
@@ -83,6 +84,8 @@ impl fmt::Debug for SqlState {
     }
 }
 
+const CALLS_ROUTINE: &str = "ExecCallsRoutine";
+
 /// An error with the fields of PostgreSQL's ErrorResponse. Boxed inside: results stay small.
 #[derive(Clone, Debug)]
 pub struct SqlError(Box<Fields>);
@@ -97,6 +100,8 @@ pub struct Fields {
     pub context: Option<String>,
     /// Character position in the statement, from 1.
     pub position: Option<u32>,
+    /// The text that the position counts in, where that is not the client's: a statement of a function.
+    pub query: Option<String>,
     pub schema: Option<String>,
     pub table: Option<String>,
     pub column: Option<String>,
@@ -122,6 +127,7 @@ impl SqlError {
             hint: None,
             context: None,
             position: None,
+            query: None,
             schema: None,
             table: None,
             column: None,
@@ -179,6 +185,62 @@ impl SqlError {
     pub fn context(mut self, context: impl Into<String>) -> SqlError {
         self.0.context = self.0.context.or_else(|| Some(context.into()));
         self
+    }
+
+    /// Says further out where it happened: a line behind those of the context.
+    pub(crate) fn within(mut self, line: impl Into<String>) -> SqlError {
+        let line = line.into();
+        self.0.context = Some(match self.0.context.take() {
+            Some(inner) => format!("{inner}\n{line}"),
+            None => line,
+        });
+        self
+    }
+
+    /// The position, if there is one, counts in this text.
+    pub(crate) fn in_query(mut self, text: &str) -> SqlError {
+        if self.0.position.is_some() {
+            self.0.query.get_or_insert_with(|| text.to_owned());
+        }
+        self
+    }
+
+    /// It happened in a statement of a function: its position counts in that text; where there is none, the context names the text.
+    pub(crate) fn in_statement(self, kind: &str, text: &str) -> SqlError {
+        match (self.0.position, &self.0.query) {
+            (Some(_), None) => self.in_query(text),
+            _ => self.within(format!("SQL {kind} \"{text}\"")),
+        }
+    }
+
+    /// The position counts in a text that begins so many characters later.
+    pub(crate) fn behind(mut self, characters: u32) -> SqlError {
+        if self.0.query.is_none() {
+            self.0.position = self.0.position.map(|position| position.saturating_sub(characters).max(1));
+        }
+        self
+    }
+
+    /// Says more than there are methods for.
+    pub(crate) fn with(mut self, change: impl FnOnce(&mut Fields)) -> SqlError {
+        change(&mut self.0);
+        self
+    }
+
+    /// The position counts from the beginning of a text that stands so many characters behind that of the statement's.
+    pub(crate) fn moved(mut self, characters: u32) -> SqlError {
+        self.0.position = self.0.position.map(|position| position.saturating_add(characters));
+        self
+    }
+
+    /// A function of a user was met where expressions are only computed. The executor makes the call instead; where nobody does, this
+    /// is what the client is told.
+    pub(crate) fn calls_routine(name: &str) -> SqlError {
+        SqlError::unsupported(format!("the function {name} in this place")).routine(CALLS_ROUTINE)
+    }
+
+    pub(crate) fn is_routine_call(&self) -> bool {
+        self.0.routine == Some(CALLS_ROUTINE)
     }
 
     /// Sets the position unless one is set already (the innermost knows best).

@@ -76,6 +76,8 @@ pub(crate) fn is_large(value: &Value) -> bool {
     match value {
         Value::Text(text) => text.len() > LARGE_BYTES,
         Value::Bytea(bytes) => bytes.len() > LARGE_BYTES,
+        Value::Jsonb(jsonb) => jsonb.as_bytes().len() > LARGE_BYTES,
+        Value::Described(value) => value.size_bytes() > LARGE_BYTES,
         _ => false,
     }
 }

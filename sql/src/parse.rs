@@ -1,31 +1,48 @@
 //! From text to syntax trees: `sqlparser` with the PostgreSQL dialect. What it cannot read but we can run is rewritten on
 //! the token level first ([`rescue`]); what it rejects is reported the way PostgreSQL does.
 
+mod comment;
+mod conflict;
+mod cursor;
+pub mod databases;
 pub(crate) mod depth;
 mod grants;
 mod identity;
+mod like;
 mod locking;
 mod own;
 mod place;
 mod rescue;
 mod reserved;
 pub mod roles;
+pub mod routine;
+mod strings;
+mod subscripts;
+pub(crate) mod table;
 mod transaction;
+pub mod trigger;
 pub mod types;
 
 use std::sync::Arc;
 
+pub use comment::{Comment, Commented};
+pub use conflict::ConflictTarget;
 pub use identity::{AlterIdentity, IdentityChange, TableOperation};
+pub use like::{Like, Part};
 pub(crate) use locking::{strength, strength_marker};
 pub use own::{AlterSequence, OwnStatement};
 pub(crate) use place::Source;
+pub use routine::{Mode as ParameterMode, RoutineStatement};
+pub(crate) use subscripts::ASSIGNED_PART;
+pub use table::TableChange;
 pub use transaction::{Level, Mode, TransactionStatement};
+pub use trigger::{Event, Timing};
 
 use sqlparser::{
     ast,
     dialect::PostgreSqlDialect,
     parser::{Parser, ParserError},
-    tokenizer::{Location, Token, TokenWithSpan, Tokenizer, Whitespace},
+    tokenizer::{Location, Token, TokenWithSpan, Tokenizer},
 };
 
 use crate::{
@@ -43,6 +60,8 @@ pub struct Parsed {
     pub source: Arc<str>,
     /// `AS OF SYSTEM TIME`: when a query of the past is about.
     pub as_of: Option<Box<ast::Expr>>,
+    /// Names of relations that said in which database they are. That part is gone from the body; whoever runs it looks whether it was right.
+    pub placed: Vec<Vec<String>>,
 }
 
 #[derive(Clone, Debug)]
@@ -130,20 +149,24 @@ pub fn parse(text: &str) -> Result<Vec<Parsed>> {
     let places = Source::new(text);
     let tokens = tokenize(text)?;
     let mut statements = Vec::new();
-    for piece in tokens.split(|token| token.token == Token::SemiColon) {
+    for piece in routine::split(&tokens) {
         let (Some(first), Some(last)) = (piece.first(), piece.last()) else { continue };
         let start = places.offset(first.span.start);
         let end = places.offset(last.span.end).max(start);
-        let (body, as_of) = depth::with_room(piece, || parse_one(text, piece, &tokens))?;
+        let (body, as_of, placed) = depth::with_room(piece, || {
+            let (mut body, as_of) = parse_one(text, piece, &tokens)?;
+            let placed = databases::take_databases(&mut body, piece);
+            Ok((body, as_of, placed))
+        })?;
         let shown = match body.hidden() {
             // A password must not show up in lists of sessions and statements.
             Some(tag) => format!("{tag} <hidden>").into(),
             None => text[start..end].into(),
         };
-        statements.push(Parsed { body, text: shown, source: source.clone(), as_of });
+        statements.push(Parsed { body, text: shown, source: source.clone(), as_of, placed });
     }
     if statements.is_empty() {
-        statements.push(Parsed { body: Body::Empty, text: "".into(), source, as_of: None });
+        statements.push(Parsed { body: Body::Empty, text: "".into(), source, as_of: None, placed: Vec::new() });
     }
     Ok(statements)
 }
@@ -198,16 +221,7 @@ fn tokenize(text: &str) -> Result<Vec<TokenWithSpan>> {
         let message = format!("trailing junk after numeric literal at or near \"{word}\"");
         return Err(SqlError::new(SqlState::SYNTAX_ERROR, message).at(position(text, start)));
     }
-    Ok(tokens
-        .into_iter()
-        .filter(|token| match &token.token {
-            Token::EOF => false,
-            // Optimizer hints (`/*+ … */`) mean nothing here either.
-            Token::Whitespace(Whitespace::Space | Whitespace::Newline | Whitespace::Tab) => false,
-            Token::Whitespace(_) => false,
-            _ => true,
-        })
-        .collect())
+    strings::joined(text, tokens)
 }
 
 /// `123abc` is no number with a name; nor are `1_000`, `123L` and `0x1F` numbers.

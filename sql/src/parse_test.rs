@@ -64,7 +64,7 @@ fn rescued_statements() {
     );
     assert_eq!(
         shown("insert into t values (1) on conflict (a) where b > 0 do nothing"),
-        "INSERT INTO t VALUES (1) ON CONFLICT(a) DO NOTHING"
+        "INSERT INTO t VALUES (1) ON CONFLICT ON CONSTRAINT \"\u{1}a\u{2}b > 0\" DO NOTHING"
     );
     assert_eq!(shown("drop index concurrently i"), "DROP INDEX i");
     for text in ["vacuum t", "vacuum analyze t", "vacuum (verbose, analyze) t", "vacuum full analyze t"] {

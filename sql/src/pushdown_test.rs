@@ -40,6 +40,7 @@ fn layout() -> IndexLayout {
         checks: Vec::new(),
         foreign_keys: Vec::new(),
         domains: Default::default(),
+        details: Default::default(),
     };
     IndexLayout::new(TableId(9), &table, table.primary()).unwrap()
 }

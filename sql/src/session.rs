@@ -13,9 +13,11 @@
 //! What a transaction is like (isolation level, read-only) is in `modes`, queries of the past in `past`.
 
 mod activity;
+mod advisory;
 mod change;
 mod conflict;
 mod conflict_statistics;
+mod constraints;
 mod control;
 mod copying;
 mod cursor;
@@ -23,39 +25,52 @@ mod database;
 mod environment;
 mod identity;
 mod indexing;
+mod interface;
+mod listen;
+mod listing;
 mod modes;
 mod past;
 mod portal;
 mod prepare;
+mod presence;
+mod program;
 mod repeat;
 mod run;
 mod state;
 mod statistics;
 mod table_lock;
+mod temporary;
 mod transcript;
+mod truncate;
 mod utility;
 mod variables;
 mod view;
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use auth::privilege::RoleId;
 use base::Monotonic;
 use parking_lot::Mutex;
 
 pub(crate) use crate::parse::fold;
 pub(crate) use activity::Activity;
 pub use activity::Canceller;
+pub use advisory::AdvisoryLocks;
 use conflict_statistics::Conflict;
 pub(crate) use database::may_succeed_later;
-pub use database::{BOOTSTRAP_ROLE, DATABASE_NAMES, Database, Faults, Options};
+pub use database::{BOOTSTRAP_ROLE, Database, Faults, Options};
 pub(crate) use environment::Environment;
+pub use interface::{ClientInfo, Ending, Notice, Progress, Startup, Step, TransactionStatus};
+pub(crate) use listen::Signals;
+pub(crate) use listing::Listing;
 pub(crate) use past::FOLLOWER_LAG_MICROS;
 pub use portal::{Portal, Prepared, Statement};
 use portal::{Run, TextCache};
+pub(crate) use program::{routine_prelude, trigger_prelude};
 pub(crate) use run::POSTGRES_EPOCH_MICROS;
 use state::{Failed, NamedCursor, Phase, State, Transaction};
 pub(crate) use statistics::without_secrets;
+use temporary::Temporary;
+pub(crate) use temporary::drop_orphans;
 use transcript::{Digester, UNREPEATABLE_ERROR};
 pub(crate) use utility::object_name;
 use utility::severity_rank;
@@ -65,88 +80,11 @@ use crate::{
     catalog::{SessionCatalog, functions::SessionFunctions, sequence::SequenceMemory},
     error::{Result, SqlError, SqlState},
     exec::DiskQuota,
+    notification::Listener,
     parse::weight,
     settings::{self, Settings},
-    types::{DataType, FormatOptions, Row, Value},
+    types::{DataType, FormatOptions, Value},
 };
-
-/// What the client said at start-up.
-#[derive(Clone, Debug, Default)]
-pub struct Startup {
-    /// The role that has signed in, and its name.
-    pub role: RoleId,
-    pub user: String,
-    /// One of [`DATABASE_NAMES`]; empty: the first of them.
-    pub database: String,
-    /// `application_name`, `client_encoding`, `-c name=value` …
-    pub settings: Vec<(String, String)>,
-    /// 0: to be chosen by the session.
-    pub backend_pid: i32,
-    pub client: ClientInfo,
-}
-
-/// How the client came in.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ClientInfo {
-    /// `None`: within this process.
-    pub address: Option<std::net::IpAddr>,
-    pub encrypted: bool,
-    pub factors: auth::Factors,
-    pub superuser: bool,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TransactionStatus {
-    Idle,
-    Open,
-    Failed,
-}
-
-/// See [`Session::may_repeat`].
-#[derive(Clone, Copy, Debug)]
-pub struct Progress {
-    idle: bool,
-    indelible: u64,
-}
-
-/// What an `execute` call brought.
-#[derive(Debug)]
-pub enum Step {
-    /// Some rows; call again.
-    Rows(Vec<Row>),
-    /// The row limit of the call is reached and the portal is suspended; the last rows.
-    Suspended(Vec<Row>),
-    /// Done, with the last rows and the command tag (`SELECT 3`, `INSERT 0 1`, `CREATE TABLE`).
-    Complete(Vec<Row>, String),
-    /// An empty statement.
-    Empty,
-    /// COPY FROM STDIN: feed `Session::copy_data` and then `copy_done` / `copy_fail`.
-    CopyIn {
-        columns: usize,
-        binary: bool,
-    },
-    /// COPY TO STDOUT begins: call again, each `CopyData` is one message's payload.
-    CopyOut {
-        columns: usize,
-        binary: bool,
-    },
-    CopyData(Vec<bytes::Bytes>),
-}
-
-#[derive(Clone, Debug)]
-pub struct Notice {
-    pub severity: &'static str,
-    pub error: SqlError,
-}
-
-/// How a call of `execute` ends its implicit transaction.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ending {
-    /// Outside a block: run to the end, commit, then hand out rows and tag; retried inside where nothing was handed out.
-    Commit,
-    /// More statements of the same implicit transaction follow (pipeline, multi-statement text); `Session::sync` commits.
-    More,
-}
 
 /// Texts kept with their syntax trees, and statements kept with their plans.
 const CACHED_TEXTS: usize = 256;
@@ -173,6 +111,13 @@ pub struct Session {
     prepared: TextCache<(Arc<str>, Vec<DataType>), Arc<Prepared>>,
     /// Made by SQL's PREPARE.
     named: BTreeMap<String, Arc<Prepared>>,
+    /// These, and the ones that the protocol has named.
+    listed: listing::Statements,
+    locks: Arc<AdvisoryLocks>,
+    /// Once it has made something temporary.
+    temporary: Option<Temporary>,
+    /// While it listens to a channel.
+    listener: Option<Listener>,
     /// Cursors WITH HOLD whose transaction has committed.
     held: BTreeMap<String, NamedCursor>,
     /// Its temporary files.
@@ -187,6 +132,8 @@ pub struct Session {
     statement_start: Option<Monotonic>,
     /// Settings changed by functions (`set_config`) of the running statement.
     pending_settings: Arc<Mutex<Vec<PendingSetting>>>,
+    /// Functions of users.
+    programs: program::Programs,
 }
 
 /// `set_config(name, value, is_local)`: applied after the evaluation that called it.
@@ -199,12 +146,10 @@ pub(crate) struct PendingSetting {
 
 impl Session {
     pub fn new(database: Arc<Database>, startup: Startup) -> Result<Session> {
-        let name = if startup.database.is_empty() { DATABASE_NAMES[0] } else { &startup.database };
-        if !DATABASE_NAMES.contains(&name) {
-            let message = format!("database \"{name}\" does not exist");
-            return Err(SqlError::new(SqlState::INVALID_CATALOG_NAME, message));
-        }
         let mut settings = Settings::new(&startup.user);
+        for (setting, value) in &startup.defaults {
+            settings.set_startup(setting, value)?;
+        }
         for (setting, value) in &startup.settings {
             settings::check_rights(setting, startup.client.superuser)?;
             settings.set_startup(setting, value)?;
@@ -215,13 +160,17 @@ impl Session {
             role: startup.role,
             user: startup.user,
             client: startup.client,
-            database: name.to_owned(),
+            database: startup.database,
             backend_start: database.client.runtime.wall_micros(),
             canceller: Canceller::default(),
             now: Mutex::default(),
         });
         database.register(Arc::clone(&activity));
+        let locks = Arc::new(AdvisoryLocks::new(database.client.clone(), activity.database.oid));
         let mut session = Session {
+            locks,
+            listener: None,
+            temporary: None,
             database,
             activity,
             settings,
@@ -236,6 +185,7 @@ impl Session {
             texts: Mutex::new(TextCache::new(CACHED_TEXTS)),
             prepared: TextCache::new(CACHED_TEXTS),
             named: BTreeMap::new(),
+            listed: Arc::default(),
             held: BTreeMap::new(),
             disk: DiskQuota::default(),
             view: None,
@@ -244,6 +194,7 @@ impl Session {
             index: indexing::Later::default(),
             statement_start: None,
             pending_settings: Arc::default(),
+            programs: program::Programs::default(),
         };
         session.reset_identity();
         session.report_idle();
@@ -330,6 +281,7 @@ impl Session {
             self.statement_start = None;
             self.pending_settings.lock().clear();
             self.settle_conflict(false);
+            self.programs.begin();
         }
         self.statement_start.get_or_insert(now);
         let outcome = self.execute_portal(portal, max_rows, ending).await.map_err(|error| self.explain(error));
@@ -540,6 +492,8 @@ impl Session {
     /// The connection ends: rolls back.
     pub async fn close(mut self) {
         self.end_silently().await;
+        self.drop_temporary().await;
+        self.locks.release_all().await;
     }
 
     fn notice(&mut self, severity: &'static str, state: SqlState, message: impl Into<String>) {

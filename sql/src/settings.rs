@@ -72,6 +72,7 @@ pub const DEFINITIONS: &[Definition] = &[
     define("deadlock_timeout", Kind::Millis(1, INT_MAX), "1000", "Sets the time to wait on a lock before checking for deadlock."),
     define("default_table_access_method", Kind::Text, "heap", "Sets the default table access method for new tables."),
     define("default_tablespace", Kind::Text, "", "Sets the default tablespace to create tables and indexes in."),
+    define("default_text_search_config", Kind::Enum(&["pg_catalog.english", "pg_catalog.simple", "english", "simple"]), "pg_catalog.english", "Sets default text search configuration."),
     define("default_transaction_deferrable", Kind::Bool, "off", "Sets the default deferrable status of new transactions."),
     define("default_transaction_isolation", ISOLATION, "serializable", "Sets the transaction isolation level of each new transaction."),
     define("default_transaction_read_only", Kind::Bool, "off", "Sets the default read-only status of new transactions."),
@@ -552,6 +553,9 @@ fn time_zone(value: &str) -> Option<String> {
         return Some(value.to_ascii_uppercase().replace('Z', "UTC"));
     }
     let zone = timezone::find(value)?;
+    if value.parse::<f64>().is_ok() {
+        return zone.to_fixed_offset().ok().map(|offset| timezone::posix_name(offset.seconds()));
+    }
     Some(zone.iana_name().unwrap_or(value).to_owned())
 }
 

@@ -92,13 +92,7 @@ async fn invalid_utf8_is_refused_and_the_connection_goes_on() {
 
 #[test]
 fn broken_messages_end_the_connection_with_08p01() {
-    let breakages: [&[u8]; 5] = [
-        b"Q\xff\xff\xff\xff",
-        b"Q\0\0\0\x03",
-        b"?\0\0\0\x04",
-        b"P\0\0\0\x08abc\0",
-        b"B\0\0\0\x10\0\0\0\0\0\x01\x7f\xff\xff\xff\0\0",
-    ];
+    let breakages: [&[u8]; 3] = [b"Q\xff\xff\xff\xff", b"Q\0\0\0\x03", b"?\0\0\0\x04"];
     for breakage in breakages {
         let mut raw = Raw::session(shared().addr);
         raw.send(breakage);
@@ -112,6 +106,19 @@ fn broken_messages_end_the_connection_with_08p01() {
     let mut raw = Raw::session(shared().addr);
     raw.send(&query("SELECT 1"));
     assert_eq!(raw.tags_until(b'Z'), "TDCZ", "others are not harmed");
+}
+
+#[test]
+fn a_message_with_nonsense_in_it_is_an_error_like_any_other() {
+    let nonsense: [&[u8]; 3] =
+        [b"P\0\0\0\x08abc\0", b"B\0\0\0\x10\0\0\0\0\0\x01\x7f\xff\xff\xff\0\0", b"D\0\0\0\x06X\0"];
+    for message in nonsense {
+        let mut raw = Raw::session(shared().addr);
+        raw.send(&[message, &sync()].concat());
+        assert_eq!(raw.tags_until(b'Z'), "EZ", "{message:?}");
+        raw.send(&query("SELECT 1"));
+        assert_eq!(raw.tags_until(b'Z'), "TDCZ", "{message:?}");
+    }
 }
 
 #[test]

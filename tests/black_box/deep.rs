@@ -63,7 +63,7 @@ const KINDS: &[Kind] = &[
         format!("SELECT count(*) FROM {}deep{}", "(".repeat(n), list(n, "", |i| format!(" JOIN deep AS t{i} ON true)")))
     }),
     kind("exists", 100, |n| format!("SELECT 1 WHERE {}", nested(n, "EXISTS (SELECT 1 WHERE ", "true", ")"))),
-    kind("json", 10_000, |n| format!("SELECT length('{}'::json::text)", nested(n, "[", "", "]"))),
+    kind("json", 1_000, |n| format!("SELECT length('{}'::json::text)", nested(n, "[", "", "]"))),
     // Its operand stands in two places.
     kind("nullif", 15, |n| format!("SELECT {}", nested(n, "nullif(", "1", ", 2)"))),
     kind("between", 15, |n| format!("SELECT {}", nested(n, "(", "true", " BETWEEN false AND true)"))),

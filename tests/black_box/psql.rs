@@ -1,5 +1,7 @@
 //! psql, as a person uses it.
 
+use std::process::{Command, Output};
+
 use crate::common::{psql, shared};
 
 fn run(script: &str) -> String {
@@ -55,4 +57,38 @@ fn copy_by_psql() {
     );
     assert!(out.contains("two, and more"), "{out}");
     assert!(out.contains("1\tone"), "{out}");
+}
+
+/// `createdb` and its kin, which take a URL for the database to begin from.
+fn tool(program: &str, arguments: &[&str]) -> Output {
+    let options = ["--maintenance-db", &shared().url];
+    Command::new(program).args(options).args(arguments).output().expect("PostgreSQL's programs are installed")
+}
+
+#[test]
+fn databases() {
+    let made = tool("createdb", &["psql_shop", "for psql"]);
+    assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
+    let again = tool("createdb", &["psql_shop"]);
+    assert!(String::from_utf8_lossy(&again.stderr).contains("database \"psql_shop\" already exists"));
+    let listed = run("\\l+");
+    for part in ["psql_shop", "for psql", "template0", "postgres", "C.UTF-8"] {
+        assert!(listed.contains(part), "{part} in\n{listed}");
+    }
+    let out = run("CREATE TABLE psql_home (a int);
+         \\c psql_shop
+         CREATE TABLE psql_items (a int);
+         \\d
+         \\c locus
+         \\d psql_home");
+    assert!(out.contains("You are now connected to database \"psql_shop\""), "{out}");
+    let (shop, home) = out.split_once("to database \"locus\"").expect("a way back");
+    assert!(shop.contains("psql_items") && !shop.contains("psql_home"), "{out}");
+    assert!(home.contains("Table \"public.psql_home\""), "{out}");
+    let output = psql(&shared().url, &[], "\\c psql_nowhere");
+    let error = String::from_utf8_lossy(&output.stderr).into_owned();
+    assert!(error.contains("database \"psql_nowhere\" does not exist"), "{error}");
+    let dropped = tool("dropdb", &["psql_shop"]);
+    assert!(dropped.status.success(), "{}", String::from_utf8_lossy(&dropped.stderr));
+    assert!(!run("\\l").contains("psql_shop"));
 }

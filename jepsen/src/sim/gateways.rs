@@ -98,8 +98,7 @@ impl World for Gateways {
         let gateway = self.pick(client, self.clock.random_u64());
         Box::pin(async move {
             let gateway = gateway.ok_or_else(|| Failure::NotSent("the gateway is down".into()))?;
-            let (user, database) = ("locus".to_owned(), "locus".to_owned());
-            let startup = Startup { role: BOOTSTRAP_OID, user, database, ..Startup::default() };
+            let startup = Startup { role: BOOTSTRAP_OID, user: "locus".to_owned(), ..Startup::default() };
             let session = Session::new(gateway.database, startup).map_err(|error| refused(&error))?;
             let (sender, receiver) = mpsc::unbounded();
             gateway.runtime.spawn(Box::pin(serve(session, receiver)));

@@ -14,12 +14,10 @@ use crate::{
 /// An operator between two values or two rows.
 pub(super) fn compare(name: &str, left: Expr, right: Expr) -> Result<Expr> {
     let (left, right) = match (left, right) {
-        (Expr::Row(left), Expr::Row(right)) => (left, right),
-        (left, right) => return function::operator(name, Some(left), right),
+        (Expr::Row { fields: left, .. }, Expr::Row { fields: right, .. }) => (left, right),
+        (left, right) => return function::operator(name, Some(settle_fields(left)?), settle_fields(right)?),
     };
-    if left.len() != right.len() {
-        return Err(SqlError::new(SqlState::SYNTAX_ERROR, "unequal number of entries in row expressions"));
-    }
+    same_length(&left, &right)?;
     match name {
         "=" | "<>" | "!=" => {
             let tests: Result<Vec<Expr>> =
@@ -28,6 +26,35 @@ pub(super) fn compare(name: &str, left: Expr, right: Expr) -> Result<Expr> {
         }
         "<" | "<=" | ">" | ">=" => row_order(name, &left, &right),
         _ => Err(SqlError::unsupported(format!("operator {name} between rows"))),
+    }
+}
+
+/// `IS [NOT] DISTINCT FROM` between two values, or field by field between two rows.
+pub(super) fn distinct(left: Expr, right: Expr, negated: bool) -> Result<Expr> {
+    let (left, right) = match (left, right) {
+        (Expr::Row { fields: left, .. }, Expr::Row { fields: right, .. }) => (left, right),
+        (left, right) => return function::distinct_from(settle_fields(left)?, settle_fields(right)?, negated),
+    };
+    same_length(&left, &right)?;
+    let tests = left.into_iter().zip(right).map(|(left, right)| distinct(left, right, negated));
+    let tests = tests.collect::<Result<Vec<Expr>>>()?;
+    Ok(if negated { Expr::And(tests) } else { Expr::Or(tests) })
+}
+
+fn same_length(left: &[Expr], right: &[Expr]) -> Result<()> {
+    if left.len() == right.len() {
+        return Ok(());
+    }
+    Err(SqlError::new(SqlState::SYNTAX_ERROR, "unequal number of entries in row expressions"))
+}
+
+/// Text where the type of a field is still unknown.
+fn settle_fields(expr: Expr) -> Result<Expr> {
+    match expr {
+        Expr::Row { fields, .. } => {
+            fields.into_iter().map(|field| settle(settle_fields(field)?)).collect::<Result<_>>().map(Expr::row)
+        }
+        other => Ok(other),
     }
 }
 
@@ -89,6 +116,11 @@ pub(super) fn unknown_text(value: &str) -> Result<Expr> {
         ));
     }
     Ok(Expr::constant(Value::text(value), DataType::UNKNOWN))
+}
+
+/// `B'101'` or `X'1F'`.
+pub(super) fn bit_string(radix: char, digits: &str) -> Result<Expr> {
+    cast::coerce(unknown_text(&format!("{radix}{digits}"))?, DataType::BIT, -1, CastContext::Explicit)
 }
 
 /// A numeric literal: the smallest of integer, bigint and numeric that holds it.

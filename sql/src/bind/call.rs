@@ -58,9 +58,9 @@ impl ExprBinder<'_> {
             return self.window_call(call, schema, &name, over);
         }
         if !call.within_group.is_empty() {
-            return Err(SqlError::unsupported("WITHIN GROUP"));
+            return self.ordered_set_call(call, schema, &name);
         }
-        if aggregate::is_aggregate(&name) {
+        if aggregate::is_aggregate(&name) && !self.is_no_aggregate(call, schema, &name) {
             return self.aggregate_call(call, schema, &name);
         }
         if WindowFunction::by_name(&name).is_some() {
@@ -68,6 +68,9 @@ impl ExprBinder<'_> {
             return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message));
         }
         reject_aggregate_syntax(call, &name)?;
+        if let Some(expr) = self.routine_call(call, schema, &name)? {
+            return Ok(expr);
+        }
         let args = plain_args(call)?;
         if let Some(function) = SequenceFunction::by_name(&name)
             && matches!(schema, None | Some("pg_catalog"))
@@ -94,7 +97,7 @@ impl ExprBinder<'_> {
             }
             "row" => {
                 let args: Result<Vec<Expr>> = args.iter().map(|arg| self.known(arg)).collect();
-                return Ok(Expr::Row(args?));
+                return Ok(Expr::row(args?));
             }
             _ => {}
         }
@@ -108,9 +111,8 @@ impl ExprBinder<'_> {
     }
 
     /// A call of a set-returning function is put aside; everything else stays what it is.
-    fn set_returning(&mut self, expr: Expr) -> Result<Expr> {
-        let Expr::Call { function: id, ty, .. } = &expr else { return Ok(expr) };
-        if !function::get(*id).returns_set {
+    pub(super) fn set_returning(&mut self, expr: Expr) -> Result<Expr> {
+        if !expr.is_set_returning() {
             return Ok(expr);
         }
         let message = match (self.choice, self.clause) {
@@ -127,25 +129,29 @@ impl ExprBinder<'_> {
             return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message)
                 .hint("You might be able to move the set-returning function into a LATERAL FROM item."));
         }
-        let ty = *ty;
+        let ty = expr.ty();
         // The same call twice is one: GROUP BY and the select list mean the same rows. Items of FROM are counted.
         let same = |set: &SetFunction| self.clause != Clause::From && set.call == expr && !expr.is_volatile();
         let index = self.collected.sets.iter().position(same).unwrap_or_else(|| {
-            self.collected.sets.push(SetFunction { call: expr.clone(), types: vec![ty] });
+            self.collected.sets.push(SetFunction { call: expr.clone(), types: vec![ty], is_record: false });
             self.collected.sets.len() - 1
         });
         Ok(marked(Marker::Set(index), ty))
     }
 
     fn sequence_call(&mut self, function: SequenceFunction, args: &[&ast::Expr]) -> Result<Expr> {
+        let count = args.len();
+        let args = self.exprs_of(args)?;
         let types: &[DataType] = match function {
+            SequenceFunction::Size(size) => size.arguments(count, args.first().map(Expr::ty)),
             SequenceFunction::LastValue => &[],
             SequenceFunction::Sleep => &[DataType::FLOAT8],
-            SequenceFunction::SetValue if args.len() == 3 => &[DataType::REGCLASS, DataType::INT8, DataType::BOOL],
+            SequenceFunction::Notify => &[DataType::TEXT, DataType::TEXT],
+            SequenceFunction::Advisory(function) => function.arguments(count),
+            SequenceFunction::SetValue if count == 3 => &[DataType::REGCLASS, DataType::INT8, DataType::BOOL],
             SequenceFunction::SetValue => &[DataType::REGCLASS, DataType::INT8],
             SequenceFunction::NextValue | SequenceFunction::CurrentValue => &[DataType::REGCLASS],
         };
-        let args = self.exprs_of(args)?;
         if args.len() != types.len() {
             // Let the registry make the error.
             return function::call(function.name(), None, args);
@@ -154,6 +160,24 @@ impl ExprBinder<'_> {
             args.into_iter().zip(types).map(|(arg, ty)| cast::coerce(arg, *ty, -1, CastContext::Implicit)).collect();
         self.collected.sequences.push(SequenceCall { function, args: args? });
         Ok(marked(Marker::Sequence(self.collected.sequences.len() - 1), function.returns()))
+    }
+
+    /// `f(x) WITHIN GROUP (ORDER BY y)`: a function of all values in order.
+    fn ordered_set_call(&mut self, call: &ast::Function, schema: Option<&str>, name: &str) -> Result<Expr> {
+        let [key] = &call.within_group[..] else {
+            return Err(SqlError::unsupported("WITHIN GROUP with several keys"));
+        };
+        let value = ast::FunctionArg::Unnamed(ast::FunctionArgExpr::Expr(key.expr.clone()));
+        let list = ast::FunctionArgumentList {
+            duplicate_treatment: None,
+            args: vec![value],
+            clauses: vec![ast::FunctionArgumentClause::OrderBy(call.within_group.clone())],
+        };
+        let values =
+            ast::Function { args: ast::FunctionArguments::List(list), within_group: Vec::new(), ..call.clone() };
+        let mut args = self.exprs_of(&plain_args(call)?)?;
+        args.push(self.aggregate_call(&values, None, "array_agg")?);
+        function::call(name, schema, args)
     }
 
     fn aggregate_call(&mut self, call: &ast::Function, schema: Option<&str>, name: &str) -> Result<Expr> {
@@ -210,7 +234,7 @@ impl ExprBinder<'_> {
                     }
                 }
             }
-            if bound.distinct && bound.kind()? == aggregate::Kind::ArrayAgg {
+            if bound.distinct && matches!(bound.kind()?, aggregate::Kind::ArrayAgg | aggregate::Kind::Json { .. }) {
                 // The items come in order, whatever finds the duplicates: behind what was asked for, their own.
                 let known: Vec<Expr> = bound.order_by.iter().map(|key| key.expr.clone()).collect();
                 let rest = bound.args.iter().filter(|arg| !known.contains(arg));
@@ -382,8 +406,8 @@ pub(super) fn sort_key(expr: Expr, options: &ast::OrderByOptions) -> Result<Sort
         None | Some(ast::OrderBySort::Asc) => false,
         Some(ast::OrderBySort::Desc) => true,
         Some(ast::OrderBySort::Using(operator)) => match operator.to_string().as_str() {
-            "<" => false,
-            ">" => true,
+            "<" | "~<~" => false,
+            ">" | "~>~" => true,
             _ => return Err(SqlError::unsupported("ORDER BY USING this operator")),
         },
     };

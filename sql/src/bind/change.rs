@@ -8,13 +8,14 @@ use sqlparser::ast::{self, SetExpr, Spanned};
 use super::{
     Binder, Output,
     columns::{coerce_column, values_plan},
+    computed::no_arbiter,
     expr::{Clause, ExprBinder},
     from::{Ctes, Item, Surroundings},
     scope::{Names, Scope, ScopeTable, fold, name_parts},
     target::unique_index,
 };
 use crate::{
-    catalog::{Column, ColumnId, Identity, Relation},
+    catalog::{Column, ColumnId, Identity, Relation, Table},
     error::{Result, SqlError, SqlState},
     expr::{
         Expr,
@@ -150,6 +151,7 @@ impl Binder<'_> {
                 continue;
             }
             overriding.check(column)?;
+            must_not_be_generated(table, column)?;
             if output.ty == column.ty && column.typmod == -1 {
                 continue;
             }
@@ -213,6 +215,7 @@ impl Binder<'_> {
                     continue;
                 }
                 overriding.check(column)?;
+                must_not_be_generated(table, column)?;
                 let expr = expressions.expr(syntax)?;
                 let expr = cast::coerce_assignment(expr, &column.name, column.ty, column.typmod)
                     .map_err(|error| error.at(expressions.start(syntax)))?;
@@ -277,24 +280,16 @@ impl Binder<'_> {
                         ids.push(id);
                     }
                 }
-                Some(unique_index(table, &ids).ok_or_else(|| {
-                    let message = "there is no unique or exclusion constraint matching the ON CONFLICT specification";
-                    SqlError::new(SqlState::INVALID_COLUMN_REFERENCE, message)
-                })?)
+                Some(unique_index(table, &ids).ok_or_else(|| no_arbiter(relation, &ids))?)
             }
             Some(ast::ConflictTarget::OnConstraint(name)) => {
-                let wanted = name_parts(name)?.pop().unwrap_or_default();
-                let found = table.indexes.iter().position(|index| index.constraint && index.name == wanted);
-                Some(found.ok_or_else(|| {
-                    let message = format!("constraint \"{wanted}\" for table \"{}\" does not exist", relation.name);
-                    SqlError::new(SqlState::UNDEFINED_OBJECT, message)
-                })?)
+                Some(self.named_arbiter(relation, &name_parts(name)?.pop().unwrap_or_default(), scope)?)
             }
         };
         if let Some(index) = index {
             // Whoever learns what conflicts has read it.
             self.need(relation, Privileges::SELECT);
-            for column in &table.indexes[index].columns {
+            for column in table.indexes[index].columns.iter().filter(|key| key.column != ColumnId::EXPRESSION) {
                 self.need_column(relation, Privileges::SELECT, column.column);
             }
         }
@@ -376,6 +371,9 @@ impl Binder<'_> {
             Some((position, _)) => *position,
             None => self.target_column(relation, name)?,
         };
+        if field.is_none() && self.assign_part(bound, (relation, position), value, expressions)? {
+            return Ok(());
+        }
         let column = &table_of(relation).columns[position];
         self.need_column(relation, Privileges::UPDATE, column.id);
         if let Some((_, field)) = &field {
@@ -396,10 +394,16 @@ impl Binder<'_> {
         }
         let expr = if is_default(value) {
             self.default(table_of(relation), column, expressions)?
-        } else if column.identity == Some(Identity::Always) {
+        } else if column.identity == Some(Identity::Always) || is_generated(table_of(relation), column) {
             let message = format!("column \"{}\" can only be updated to DEFAULT", column.name);
-            return Err(SqlError::new(SqlState("428C9"), message)
-                .detail(format!("Column \"{}\" is an identity column defined as GENERATED ALWAYS.", column.name)));
+            let how = if column.identity.is_some() {
+                "an identity column defined as GENERATED ALWAYS"
+            } else {
+                "a generated column"
+            };
+            return Err(
+                SqlError::new(SqlState("428C9"), message).detail(format!("Column \"{}\" is {how}.", column.name))
+            );
         } else {
             let expr = expressions.expr(value)?;
             let expr = cast::coerce_assignment(expr, &column.name, column.ty, column.typmod)
@@ -525,6 +529,19 @@ fn changed_mark(scope: &Scope) -> Result<Mark> {
 fn is_default(syntax: &ast::Expr) -> bool {
     matches!(syntax, ast::Expr::Identifier(ident)
         if ident.quote_style.is_none() && ident.value.eq_ignore_ascii_case("default"))
+}
+
+fn is_generated(table: &Table, column: &Column) -> bool {
+    table.details.generated.contains_key(&column.id)
+}
+
+fn must_not_be_generated(table: &Table, column: &Column) -> Result<()> {
+    if !is_generated(table, column) {
+        return Ok(());
+    }
+    let name = &column.name;
+    Err(SqlError::new(SqlState("428C9"), format!("cannot insert a non-DEFAULT value into column \"{name}\""))
+        .detail(format!("Column \"{name}\" is a generated column.")))
 }
 
 fn generated_always(column: &str) -> SqlError {

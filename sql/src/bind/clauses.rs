@@ -12,6 +12,7 @@ use super::{
     expr::{Clause, ExprBinder},
     output::{SelectItem, is_marker},
     scope::{Scope, fold, qualified},
+    sets::{self, GroupBy},
 };
 use crate::{
     error::{Result, SqlError, SqlState},
@@ -28,7 +29,7 @@ impl Binder<'_> {
         expressions: &mut ExprBinder<'_>,
         select: &ast::Select,
         items: &[SelectItem],
-    ) -> Result<Option<Vec<Expr>>> {
+    ) -> Result<Option<GroupBy>> {
         let list = match &select.group_by {
             ast::GroupByExpr::Expressions(list, modifiers) if modifiers.is_empty() => list,
             _ => return Err(SqlError::unsupported("this form of GROUP BY")),
@@ -36,35 +37,56 @@ impl Binder<'_> {
         if list.is_empty() {
             return Ok(None);
         }
-        let mut groups: Vec<Expr> = Vec::new();
-        for syntax in list {
-            if matches!(syntax, ast::Expr::GroupingSets(_) | ast::Expr::Cube(_) | ast::Expr::Rollup(_)) {
-                return Err(SqlError::unsupported("GROUPING SETS, CUBE and ROLLUP"));
-            }
-            if matches!(syntax, ast::Expr::Tuple(parts) if parts.is_empty()) {
-                continue;
-            }
-            let group = match self.group_alias(expressions, syntax, select, items)? {
-                Some(expr) => expr,
-                None => expressions.within(Clause::GroupBy, |this| this.known(syntax))?,
-            };
-            let parts = match group {
-                Expr::Row(parts) => parts,
-                other => vec![other],
-            };
-            for part in parts {
-                if part.any(&mut |expr| {
-                    is_marker(expr, |marker| matches!(marker, Marker::Aggregate(_) | Marker::Window(_)))
-                }) {
-                    let message = "aggregate functions are not allowed in GROUP BY";
-                    return Err(self.locate(SqlError::new(SqlState::GROUPING_ERROR, message), syntax));
+        let mut by = GroupBy { keys: Vec::new(), sets: vec![Vec::new()] };
+        for item in list {
+            let mut lists = Vec::new();
+            for list in sets::alternatives(item)? {
+                let mut places = Vec::new();
+                for syntax in list {
+                    self.group_keys(expressions, syntax, select, items, &mut by.keys, &mut places)?;
                 }
-                if !groups.contains(&part) {
-                    groups.push(part);
-                }
+                lists.push(places);
             }
+            by.sets = sets::product(&by.sets, &lists)?;
         }
-        Ok(Some(groups))
+        if !list.iter().any(sets::is_of_sets) {
+            by.sets.clear();
+        }
+        Ok(Some(by))
+    }
+
+    /// The keys that an expression stands for, added where they are new; their places.
+    fn group_keys(
+        &self,
+        expressions: &mut ExprBinder<'_>,
+        syntax: &ast::Expr,
+        select: &ast::Select,
+        items: &[SelectItem],
+        keys: &mut Vec<Expr>,
+        places: &mut Vec<usize>,
+    ) -> Result<()> {
+        let group = match self.group_alias(expressions, syntax, select, items)? {
+            Some(expr) => expr,
+            None => expressions.within(Clause::GroupBy, |this| this.known(syntax))?,
+        };
+        let parts = match group {
+            Expr::Row { fields: parts, .. } => parts,
+            other => vec![other],
+        };
+        for part in parts {
+            if part
+                .any(&mut |expr| is_marker(expr, |marker| matches!(marker, Marker::Aggregate(_) | Marker::Window(_))))
+            {
+                let message = "aggregate functions are not allowed in GROUP BY";
+                return Err(self.locate(SqlError::new(SqlState::GROUPING_ERROR, message), syntax));
+            }
+            let place = keys.iter().position(|key| *key == part).unwrap_or(keys.len());
+            if place == keys.len() {
+                keys.push(part);
+            }
+            places.push(place);
+        }
+        Ok(())
     }
 
     /// A GROUP BY item that stands for an item of the select list: by number, or by name where no input column has it.

@@ -6,12 +6,11 @@ use sqlparser::ast::{self, BinaryOperator, Expr as Syntax, Spanned, UnaryOperato
 
 use super::{
     Binder,
-    build::{check_copies, compare, conjunction, negate, number, settle, unify, unknown_text},
-    call,
+    build::{bit_string, check_copies, compare, conjunction, negate, number, settle, unify, unknown_text},
     collect::{Collected, Marker},
     from::Ctes,
     output::is_marker,
-    scope::{Found, Names, fold},
+    scope::Names,
 };
 use crate::{
     error::{Result, SqlError, SqlState},
@@ -22,7 +21,7 @@ use crate::{
         functions::record,
     },
     plan::ApplyKind,
-    types::{DataType, Value, parse_type_name},
+    types::{DataType, parse_type_name},
 };
 
 /// Where an expression stands: decides what it may hold.
@@ -41,6 +40,8 @@ pub(super) enum Clause {
     From,
     Default,
     Check,
+    /// Of a trigger.
+    When,
     /// Arguments of an aggregate; the flag is not needed: aggregates do not nest, windows neither.
     Aggregate,
     Window,
@@ -62,6 +63,7 @@ impl Clause {
             Clause::From => "functions in FROM",
             Clause::Default => "DEFAULT expressions",
             Clause::Check => "check constraints",
+            Clause::When => "trigger WHEN conditions",
             Clause::Aggregate => "aggregate function calls",
             Clause::Window => "window definitions",
         }
@@ -177,12 +179,8 @@ impl<'b> ExprBinder<'b> {
             Syntax::IsNotFalse(inner) => self.is_bool(inner, Some(false), true),
             Syntax::IsUnknown(inner) => self.is_bool(inner, None, false),
             Syntax::IsNotUnknown(inner) => self.is_bool(inner, None, true),
-            Syntax::IsDistinctFrom(left, right) => function::distinct_from(self.expr(left)?, self.expr(right)?, false)
-                .map_err(|error| error.at(self.operator_position(left))),
-            Syntax::IsNotDistinctFrom(left, right) => {
-                function::distinct_from(self.expr(left)?, self.expr(right)?, true)
-                    .map_err(|error| error.at(self.operator_position(left)))
-            }
+            Syntax::IsDistinctFrom(left, right) => self.distinct(left, right, false),
+            Syntax::IsNotDistinctFrom(left, right) => self.distinct(left, right, true),
             Syntax::InList { expr, list, negated } => self.in_list(expr, list, *negated),
             Syntax::InSubquery { expr, subquery, negated } => {
                 self.quantified(expr, "=", subquery, false).map(|found| negate(found, *negated))
@@ -212,7 +210,7 @@ impl<'b> ExprBinder<'b> {
             }
             Syntax::Subquery(query) => self.scalar(query),
             Syntax::Array(array) => self.array(&array.elem),
-            Syntax::Tuple(parts) => Ok(Expr::Row(self.known_list(parts)?)),
+            Syntax::Tuple(parts) => Ok(Expr::row(self.known_list(parts)?)),
             Syntax::Collate { expr, collation } => self.collate(expr, collation),
             Syntax::CompoundFieldAccess { root, access_chain } => self.access(root, access_chain),
             Syntax::AtTimeZone { timestamp, time_zone } => {
@@ -220,64 +218,6 @@ impl<'b> ExprBinder<'b> {
                 self.call_at("timezone", args, self.start(syntax))
             }
             _ => self.special(syntax),
-        }
-    }
-
-    fn identifier(&mut self, ident: &ast::Ident) -> Result<Expr> {
-        let name = fold(ident);
-        let at = self.binder.position(ident.span.start);
-        if let Some(found) = self.names.column(&name).map_err(|error| error.at(at))? {
-            self.binder.uses(found.origin);
-            return Ok(self.mention(found, &name, at));
-        }
-        if let Some(row) = self.whole_row(&name) {
-            return Ok(row);
-        }
-        if ident.quote_style.is_none() && call::is_bare_function(&name) {
-            return self.call_at(&name, Vec::new(), at);
-        }
-        Err(SqlError::new(SqlState::UNDEFINED_COLUMN, format!("column \"{name}\" does not exist")).at(at))
-    }
-
-    /// A table as one value: all of its columns are read.
-    pub fn whole_row(&self, table: &str) -> Option<Expr> {
-        let row = self.names.whole_row(table)?;
-        self.names.origins(table).into_iter().for_each(|origin| self.binder.uses(origin));
-        Some(row)
-    }
-
-    /// `table.column` or `schema.table.column`.
-    pub fn compound(&mut self, parts: &[ast::Ident]) -> Result<Found> {
-        let names: Vec<String> = parts.iter().map(fold).collect();
-        let at = parts.first().and_then(|part| self.binder.position(part.span.start));
-        let found = match &names[..] {
-            [table, column] => self.names.qualified_column(None, table, column),
-            [schema, table, column] | [_, schema, table, column] => {
-                self.names.qualified_column(Some(schema), table, column)
-            }
-            _ => Err(SqlError::unsupported("this form of name")),
-        };
-        let found = found.map_err(|error| error.at(at))?;
-        let name = names.last().cloned().unwrap_or_default();
-        self.binder.uses(found.origin);
-        self.mention_slot(&found, &name, at);
-        Ok(found)
-    }
-
-    fn mention(&mut self, found: Found, name: &str, at: Option<u32>) -> Expr {
-        self.mention_slot(&found, name, at);
-        found.expr
-    }
-
-    fn mention_slot(&mut self, found: &Found, name: &str, at: Option<u32>) {
-        if let Expr::Column { slot, .. } = found.expr {
-            self.mentions.entry(slot).or_insert_with(|| {
-                let shown = match &found.table {
-                    Some(table) if !table.is_empty() => format!("{table}.{name}"),
-                    _ => name.to_owned(),
-                };
-                (shown, at)
-            });
         }
     }
 
@@ -291,6 +231,8 @@ impl<'b> ExprBinder<'b> {
             | V::UnicodeStringLiteral(value)
             | V::NationalStringLiteral(value) => unknown_text(value).map_err(|error| error.at(at)),
             V::DollarQuotedString(value) => unknown_text(&value.value).map_err(|error| error.at(at)),
+            V::SingleQuotedByteStringLiteral(digits) => bit_string('b', digits).map_err(|error| error.at(at)),
+            V::HexStringLiteral(digits) => bit_string('x', digits).map_err(|error| error.at(at)),
             V::Boolean(value) => Ok(Expr::boolean(*value)),
             V::Null => Ok(Expr::null(DataType::UNKNOWN)),
             V::Placeholder(name) => self.binder.parameter(name).map_err(|error| error.at(at)),
@@ -299,8 +241,12 @@ impl<'b> ExprBinder<'b> {
     }
 
     fn typed_literal(&mut self, value: &str, ty: &ast::DataType, at: Option<u32>) -> Result<Expr> {
-        let (ty, typmod) = self.binder.data_type(ty).map_err(|error| error.at(at))?;
-        self.cast_to(unknown_text(value)?, (ty, typmod)).map_err(|error| error.at(at))
+        let (found, typmod) = self.binder.data_type(ty).map_err(|error| error.at(at))?;
+        // Only columns and casts are one long where no length is given.
+        let has_no_length =
+            matches!(ty, ast::DataType::Bit(None) | ast::DataType::Char(None) | ast::DataType::Character(None));
+        let typmod = if has_no_length { -1 } else { typmod };
+        self.cast_to(unknown_text(value)?, (found, typmod)).map_err(|error| error.at(at))
     }
 
     fn interval(&mut self, interval: &ast::Interval) -> Result<Expr> {
@@ -359,7 +305,7 @@ impl<'b> ExprBinder<'b> {
             _ => {}
         }
         let name = operator_name(op);
-        let (a, b) = (self.expr(left)?, self.expr(right)?);
+        let (a, b) = (self.operand(left)?, self.operand(right)?);
         compare(&name, a, b).map_err(|error| self.at_literal(error, &[left, right], self.operator_position(left)))
     }
 
@@ -408,6 +354,7 @@ impl<'b> ExprBinder<'b> {
             UnaryOperator::PGAbs => "@",
             UnaryOperator::PGSquareRoot => "|/",
             UnaryOperator::PGCubeRoot => "||/",
+            UnaryOperator::PGPrefixFactorial => "!!",
             _ => return Err(SqlError::unsupported("this operator").at(self.start(inner))),
         };
         let expr = self.expr(inner)?;
@@ -475,14 +422,14 @@ impl<'b> ExprBinder<'b> {
     }
 
     fn in_list(&mut self, left: &Syntax, list: &[Syntax], negated: bool) -> Result<Expr> {
-        let operand = self.expr(left)?;
-        let items = self.exprs(list)?;
+        let operand = self.operand(left)?;
+        let items = list.iter().map(|item| self.operand(item)).collect::<Result<Vec<Expr>>>()?;
         let is_set = |part: &Expr| is_marker(part, |marker| matches!(marker, Marker::Set(_)));
         if items.iter().any(|item| item.any(&mut |part| is_set(part))) {
             let error = SqlError::new(SqlState::DATATYPE_MISMATCH, "argument of IN must not return a set");
             return Err(error.at(self.start(left)));
         }
-        if matches!(operand, Expr::Row(_)) {
+        if matches!(operand, Expr::Row { .. }) {
             check_copies(&operand, items.len())?;
             let tests: Result<Vec<Expr>> = items.into_iter().map(|item| compare("=", operand.clone(), item)).collect();
             return Ok(negate(Expr::Or(tests.map_err(|error| error.at(self.operator_position(left)))?), negated));
@@ -494,9 +441,9 @@ impl<'b> ExprBinder<'b> {
     }
 
     fn between(&mut self, inner: &Syntax, negated: bool, low: &Syntax, high: &Syntax) -> Result<Expr> {
-        let value = self.expr(inner)?;
+        let value = self.operand(inner)?;
         check_copies(&value, 2)?;
-        let (low, high) = (self.expr(low)?, self.expr(high)?);
+        let (low, high) = (self.operand(low)?, self.operand(high)?);
         let tests = [compare(">=", value.clone(), low), compare("<=", value, high)];
         let tests: Result<Vec<Expr>> = tests.into_iter().collect();
         Ok(negate(Expr::And(tests.map_err(|error| error.at(self.operator_position(inner)))?), negated))
@@ -553,33 +500,6 @@ impl<'b> ExprBinder<'b> {
             (None, Some(element)) => Ok(Expr::Array { elements, element }),
             (None, None) => Err(SqlError::unsupported(format!("an array of {element}"))),
         }
-    }
-
-    /// Elements and slices of an array.
-    pub(super) fn element(&mut self, expr: Expr, chain: &[ast::AccessExpr], at: Option<u32>) -> Result<Expr> {
-        let mut bound = |bound: &Option<Syntax>| match bound {
-            Some(bound) => self.expr(bound),
-            None => Ok(Expr::null(DataType::INT4)),
-        };
-        // Each subscript is for one dimension. One slice makes slices of all, a plain `[n]` then being `[1:n]`.
-        let (mut subscripts, mut bounds) = (vec![], vec![]);
-        let mut is_slice = false;
-        for access in chain {
-            match access {
-                ast::AccessExpr::Subscript(ast::Subscript::Index { index }) => {
-                    let index = bound(&Some(index.clone()))?;
-                    bounds.extend([Expr::constant(Value::Int4(1), DataType::INT4), index.clone()]);
-                    subscripts.push(index);
-                }
-                ast::AccessExpr::Subscript(ast::Subscript::Slice { lower_bound, upper_bound, stride: None }) => {
-                    bounds.extend([bound(lower_bound)?, bound(upper_bound)?]);
-                    is_slice = true;
-                }
-                _ => return Err(SqlError::unsupported("access to a field of a value").at(at)),
-            }
-        }
-        let (name, subscripts) = if is_slice { ("array_slice", bounds) } else { ("array_subscript", subscripts) };
-        function::call(name, None, [vec![expr], subscripts].concat())
     }
 }
 

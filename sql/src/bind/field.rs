@@ -19,7 +19,8 @@ use crate::{
 };
 
 impl Binder<'_> {
-    fn attributes(&self, ty: DataType) -> Option<Vec<Attribute>> {
+    /// The fields of a composite type.
+    pub(super) fn attributes(&self, ty: DataType) -> Option<Vec<Attribute>> {
         self.catalog.user_types()?.attributes(ty)
     }
 

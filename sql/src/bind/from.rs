@@ -12,6 +12,7 @@ use super::{
     condition::apply_filtered,
     expr::{Clause, ExprBinder},
     scope::{Names, Scope, ScopeColumn, fold, qualified},
+    table_function::defined_columns,
 };
 use crate::{
     catalog::{Relation, RelationKind, system},
@@ -21,7 +22,7 @@ use crate::{
         cast::{self, CastContext},
     },
     parse,
-    plan::{ApplyKind, Join, JoinKind, OutputColumn, Plan, Scan, SetFunction},
+    plan::{ApplyKind, Join, JoinKind, OutputColumn, Plan, Scan, SetFunction, table_of},
     types::DataType,
 };
 
@@ -101,6 +102,9 @@ impl Binder<'_> {
                 if args.args.is_empty() && is_view_function(name) =>
             {
                 Ok((self.named_table(name, alias.as_ref(), around)?, false))
+            }
+            TableFactor::Table { name, alias, args: Some(_), .. } if is_named(name, "pg_options_to_table") => {
+                Ok((no_options(alias.as_ref())?, false))
             }
             TableFactor::Table { name, alias, args: Some(args), with_ordinality, .. } => {
                 let call = function_syntax(name, &args.args);
@@ -183,6 +187,7 @@ impl Binder<'_> {
         match &relation.kind {
             RelationKind::Table(_) => {
                 let mut scan = Scan::full(relation.clone(), alias.map(str::to_owned))?;
+                scan.computed = self.computed(table_of(relation), &Scope::of_relation(relation, None, None))?;
                 scan.with_key = with_key;
                 scan.mark = with_key.then(|| self.new_mark());
                 let key = scan.mark.map(|mark| (scan.columns.len(), mark));
@@ -195,10 +200,8 @@ impl Binder<'_> {
                 Ok(Item { plan, scope: Scope::of_relation(relation, alias, None) })
             }
             RelationKind::View(view) => self.view_item(relation, view, alias),
-            RelationKind::Sequence(_) => {
-                let message = format!("cannot read from sequence \"{}\"", relation.name);
-                Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message).hint("Use pg_catalog.pg_sequences."))
-            }
+            // As if it were a table of one row.
+            RelationKind::Sequence(_) => self.relation_item(&system::sequence_relation(relation), alias, false),
         }
     }
 
@@ -239,25 +242,25 @@ impl Binder<'_> {
         let mut expressions = ExprBinder::new(self, names, around.ctes.clone(), Clause::From);
         let mut functions = Vec::new();
         let mut columns = Vec::new();
+        let defined = defined_columns(self, alias)?;
+        let name = calls.first().map_or(Ok(String::new()), |call| qualified(&call.name).map(|(_, name)| name))?;
         for call in calls {
             let sets = expressions.collected.sets.len();
-            let expr = expressions.function(call)?;
-            let function = match expressions.collected.sets.len() - sets {
-                0 => SetFunction { types: vec![expr.ty()], call: expr },
+            let expr = expressions.table_function(call, defined.as_ref())?;
+            let mut function = match expressions.collected.sets.len() - sets {
+                0 => SetFunction { types: vec![expr.ty()], call: expr, is_record: false },
                 1 => expressions.collected.sets[sets].clone(),
                 _ => return Err(SqlError::unsupported("a set-returning function as an argument")),
             };
-            let (_, name) = qualified(&call.name)?;
-            columns.push(OutputColumn { name, ty: function.types[0], typmod: -1, origin: None });
+            let lends_alias = alias.filter(|_| calls.len() == 1).map(|alias| fold(&alias.name));
+            let name = qualified(&call.name)?.1;
+            columns.append(&mut self.function_columns(&name, lends_alias, defined.as_ref(), &mut function)?);
             functions.push(function);
         }
         let mut calls: Vec<&mut Expr> = functions.iter_mut().map(|function| &mut function.call).collect();
         let input = expressions.collected.attach(Plan::one_row(), &mut calls)?;
         let skip = input.width();
-        if let (Some(alias), [column]) = (alias, &mut columns[..]) {
-            // A function of one column lends its alias to it.
-            column.name = fold(&alias.name);
-        }
+        let is_value = !ordinality && matches!(&functions[..], [function] if !function.is_record);
         if ordinality {
             columns.push(OutputColumn { name: "ordinality".into(), ty: DataType::INT8, typmod: -1, origin: None });
         }
@@ -267,8 +270,9 @@ impl Binder<'_> {
             let expressions = kept.map(|(index, column)| Expr::Column { slot: skip + index, ty: column.ty }).collect();
             plan = Plan::Project { input: Box::new(plan), expressions };
         }
-        let name = alias.map_or_else(|| columns[0].name.clone(), |alias| fold(&alias.name));
-        let scope = aliased(Scope::of_columns(&name, &columns), alias)?;
+        let name = alias.map_or(name, |alias| fold(&alias.name));
+        let mut scope = aliased(Scope::of_columns(&name, &columns), alias)?;
+        scope.tables.iter_mut().for_each(|table| table.is_value = is_value);
         let refers = plan.refers_to_outer(1);
         if !refers {
             lower_outer(&mut plan);
@@ -465,6 +469,19 @@ fn natural_names(scope: &Scope, left_columns: usize) -> Vec<String> {
         .filter(|column| !column.hidden && right.iter().any(|other| !other.hidden && other.name == column.name))
         .map(|column| column.name.clone())
         .collect()
+}
+
+fn is_named(function: &ast::ObjectName, expected: &str) -> bool {
+    matches!(qualified(function), Ok((schema, name))
+        if name == expected && schema.as_deref().is_none_or(|schema| schema == system::PG_CATALOG))
+}
+
+/// `pg_options_to_table`: there are no foreign tables, and so no options of any.
+fn no_options(alias: Option<&ast::TableAlias>) -> Result<Item> {
+    let column = |name: &str| OutputColumn { name: name.to_owned(), ty: DataType::TEXT, typmod: -1, origin: None };
+    let columns = ["option_name", "option_value"].map(column);
+    let plan = Plan::Values { rows: Vec::new(), types: vec![DataType::TEXT; columns.len()] };
+    Ok(Item { plan, scope: aliased(Scope::of_columns("pg_options_to_table", &columns), alias)? })
 }
 
 fn is_view_function(name: &ast::ObjectName) -> bool {

@@ -4,6 +4,7 @@ use super::{
     collect::{Marker, renumber},
     expr::ExprBinder,
     scope::Scope,
+    sets::{GroupBy, asked},
 };
 use crate::{
     error::{Result, SqlError, SqlState},
@@ -17,13 +18,17 @@ struct Groups<'s> {
     exprs: Vec<Expr>,
     /// The same, as they are computed.
     keys: Vec<Expr>,
+    /// Not every row is grouped by all of them: no key of a table is sure to tell the other columns.
+    in_sets: bool,
 }
 
 impl ExprBinder<'_> {
     /// Puts the aggregation on top of `plan` and rewrites everything that comes after it (the output expressions and what was
     /// put aside for them) to look at the grouped row.
-    pub(super) fn group(&mut self, plan: Plan, groups: Vec<Expr>, outputs: &mut [&mut Expr]) -> Result<Plan> {
+    pub(super) fn group(&mut self, plan: Plan, by: GroupBy, outputs: &mut [&mut Expr]) -> Result<Plan> {
         let mut aggregates = std::mem::take(&mut self.collected.aggregates);
+        let GroupBy { keys: groups, sets } = by;
+        let asked = aggregates.iter().map(|call| asked(call, &groups)).collect::<Result<Vec<_>>>()?;
         let mut keys = groups.clone();
         let mut before: Vec<&mut Expr> = keys.iter_mut().collect();
         let (plan, _) = self.collected.expand(plan, &mut before)?;
@@ -31,7 +36,7 @@ impl ExprBinder<'_> {
             before.extend(exprs_of(call));
         }
         let plan = self.collected.attach(plan, &mut before)?;
-        let mut state = Groups { scope: self.names.scope, exprs: groups, keys };
+        let mut state = Groups { scope: self.names.scope, exprs: groups, keys, in_sets: !sets.is_empty() };
         let mut failure = None;
         self.for_each_after(outputs, &mut |this, expr| {
             if let Err(error) = state.rewrite(expr, this)
@@ -63,6 +68,9 @@ impl ExprBinder<'_> {
                 _ => None,
             });
         });
+        if !sets.is_empty() || asked.iter().any(Option::is_some) {
+            return Ok(self.binder.aggregate_sets(plan, &GroupBy { keys: groups, sets }, &aggregates, &asked));
+        }
         Ok(Plan::Aggregate { input: Box::new(plan), groups, aggregates })
     }
 
@@ -119,7 +127,7 @@ impl Groups<'_> {
         let column = self.scope.columns.iter().find(|column| is_column(&column.expr, slot))?;
         let table = column.table?;
         let primary = self.scope.tables[table].relation.as_ref()?.table()?.primary();
-        if primary.hidden_row_id {
+        if primary.hidden_row_id || self.in_sets {
             return None;
         }
         let determined = primary.columns.iter().all(|key| {

@@ -11,6 +11,8 @@ mod change;
 mod clauses;
 mod collect;
 mod columns;
+mod comparable;
+mod computed;
 mod condition;
 mod domain;
 mod expr;
@@ -18,10 +20,15 @@ mod field;
 mod from;
 mod grouping;
 mod literal;
+mod names;
 mod output;
+mod routine;
 mod scope;
 mod select;
+mod sets;
 mod special;
+mod subscript;
+mod table_function;
 mod target;
 mod view;
 
@@ -35,15 +42,20 @@ use auth::privilege::Privileges;
 use base::TableId;
 use sqlparser::{ast, tokenizer::Location};
 
-pub use self::view::Mention;
 pub(crate) use self::{
     build::conjunction,
     scope::shift_columns,
+    select::is_change,
     view::{named_relations, object_literals},
 };
+pub use self::{computed::bind_index_expression, view::Mention};
 use self::{
     expr::{Clause, ExprBinder},
     scope::{Names, Scope},
+};
+pub use self::{
+    names::{Precedence, Variables},
+    routine::{Arguments, bind_argument, bind_call, body_text, result_columns},
 };
 use crate::{
     access::{Needs, OnBehalf},
@@ -78,6 +90,8 @@ pub struct Bound {
     pub mentions: Vec<Mention>,
     /// What whoever runs it must be allowed.
     pub needs: Needs,
+    /// OIDs of the functions of users that it rests on, those of triggers included: if there are any, it may run statements.
+    pub routines: BTreeSet<u32>,
 }
 
 /// Whether [`bind_statement`] is for this statement: queries, changes of rows, EXPLAIN of them.
@@ -96,12 +110,22 @@ pub fn bind_statement(
     catalog: &dyn CatalogView,
     options: &BindOptions<'_>,
 ) -> Result<Bound> {
-    bind_with(catalog, options, &|binder| binder.statement(statement))
+    bind_with(catalog, options, None, &|binder| binder.statement(statement))
+}
+
+/// As [`bind_statement`], for a statement of a function's body: names may be those of its variables.
+pub fn bind_statement_within(
+    statement: &ast::Statement,
+    catalog: &dyn CatalogView,
+    options: &BindOptions<'_>,
+    variables: &dyn Variables,
+) -> Result<Bound> {
+    bind_with(catalog, options, Some(variables), &|binder| binder.statement(statement))
 }
 
 /// Binds the query of a new view. Views that it names are not looked into: what it says about them are their columns.
 pub fn bind_view(query: &ast::Query, catalog: &dyn CatalogView, options: &BindOptions<'_>) -> Result<Bound> {
-    bind_with(catalog, options, &|binder| {
+    bind_with(catalog, options, None, &|binder| {
         binder.is_definition.set(true);
         binder.top_query(query)
     })
@@ -109,7 +133,7 @@ pub fn bind_view(query: &ast::Query, catalog: &dyn CatalogView, options: &BindOp
 
 /// Binds a query alone (CREATE TABLE AS, COPY (query)).
 pub fn bind_query(query: &ast::Query, catalog: &dyn CatalogView, options: &BindOptions<'_>) -> Result<Bound> {
-    bind_with(catalog, options, &|binder| binder.top_query(query))
+    bind_with(catalog, options, None, &|binder| binder.top_query(query))
 }
 
 /// Binds an expression given as text over the columns of a relation (CHECK; of none: DEFAULT), converted to `target`
@@ -144,6 +168,11 @@ pub fn bind_domain_check(text: &str, (ty, typmod): (DataType, i32), catalog: &dy
     binder.check(text, &Scope::of_columns("", &[value])).map(|_| ())
 }
 
+/// Binds the condition of a trigger, over rows of (old row, new row).
+pub fn bind_trigger_condition(text: &str, relation: &Arc<Relation>, catalog: &dyn CatalogView) -> Result<Expr> {
+    Binder::new(catalog, text, Vec::new()).trigger_condition(text, relation)
+}
+
 /// An INSERT whose source is fed from outside (COPY): the source begins with `Plan::Values` without rows. The caller gives
 /// rows of `columns` (positions; empty: all) to `exec::Inserter`.
 pub fn bind_insert(
@@ -154,6 +183,12 @@ pub fn bind_insert(
     let binder = Binder::new(catalog, "", Vec::new());
     let insert = binder.fed_insert(relation, columns)?;
     Ok((insert, binder.needs.into_inner()))
+}
+
+/// A table that is written to, with its constraints.
+pub fn bind_target(relation: &Arc<Relation>, catalog: &dyn CatalogView) -> Result<Arc<plan::Target>> {
+    let binder = Binder::new(catalog, "", Vec::new());
+    binder.targets(relation).map(|(target, _)| target)
 }
 
 /// A type as written, with its modifier (-1: none).
@@ -171,16 +206,19 @@ pub(crate) struct Output {
 fn bind_with(
     catalog: &dyn CatalogView,
     options: &BindOptions<'_>,
+    variables: Option<&dyn Variables>,
     bind: &dyn Fn(&Binder<'_>) -> Result<Output>,
 ) -> Result<Bound> {
     let mut known: Vec<DataType> =
         options.parameters.iter().map(|ty| if ty.0 == 0 { DataType::UNKNOWN } else { *ty }).collect();
     for round in 0..2 {
-        let binder = Binder::new(catalog, options.source, known.clone());
+        let mut binder = Binder::new(catalog, options.source, known.clone());
+        binder.variables = variables;
         let mut output = bind(&binder)?;
         if levels(&output.statement) > LEVELS_MAX {
             return Err(SqlError::too_deep());
         }
+        comparable::check(&output.statement)?;
         let count = binder.parameters.borrow().len();
         let mut found = vec![DataType::UNKNOWN; count];
         let (mut conflict, mut lost) = (None, false);
@@ -215,7 +253,7 @@ fn bind_with(
         }
         for (index, ty) in found.iter_mut().enumerate() {
             if *ty == DataType::UNKNOWN {
-                *ty = known.get(index).copied().unwrap_or(DataType::UNKNOWN);
+                *ty = binder.parameters.borrow().get(index).copied().unwrap_or(DataType::UNKNOWN);
             }
             if *ty == DataType::UNKNOWN {
                 let message = format!("could not determine data type of parameter ${}", index + 1);
@@ -230,6 +268,7 @@ fn bind_with(
             types: binder.types.into_inner(),
             mentions: binder.mentions.into_inner(),
             needs: binder.needs.into_inner(),
+            routines: binder.routines.into_inner(),
         });
     }
     Err(SqlError::internal("binding did not settle"))
@@ -282,6 +321,12 @@ pub(crate) struct Binder<'a> {
     view: RefCell<Option<Arc<Relation>>>,
     /// What is bound now is the table's own (defaults, checks): it needs nothing.
     unchecked: Cell<bool>,
+    /// Of the function whose body is bound.
+    variables: Option<&'a dyn Variables>,
+    /// See [`Bound::routines`].
+    routines: RefCell<BTreeSet<u32>>,
+    /// Functions that are being replaced by their expressions, within each other.
+    inlining: Cell<u32>,
 }
 
 const VIEW_DEPTH_MAX: u32 = 32;
@@ -307,6 +352,9 @@ impl<'a> Binder<'a> {
             needs: RefCell::default(),
             view: RefCell::default(),
             unchecked: Cell::new(false),
+            variables: None,
+            routines: RefCell::default(),
+            inlining: Cell::new(0),
         }
     }
 
@@ -410,6 +458,11 @@ impl<'a> Binder<'a> {
         }
     }
 
+    /// Names of the function whose body is bound. What tables and views keep as text does not see them.
+    fn variables(&self) -> Option<&dyn Variables> {
+        self.variables.filter(|_| !self.unchecked.get() && self.view.borrow().is_none())
+    }
+
     /// Binds what belongs to a table itself: nobody needs to be allowed to read it.
     fn without_needs<T>(&self, bind: impl FnOnce() -> Result<T>) -> Result<T> {
         let before = self.unchecked.replace(true);
@@ -455,6 +508,13 @@ impl<'a> Binder<'a> {
 
     /// A parameter by its name (`$1`), of the type known for it.
     fn parameter(&self, name: &str) -> Result<Expr> {
+        if let Some(variables) = self.variables() {
+            let found = variables.find(&[name.to_owned()])?;
+            let missing = || SqlError::new(SqlState::UNDEFINED_PARAMETER, format!("there is no parameter {name}"));
+            let found = found.ok_or_else(missing)?;
+            self.note_parameters(&found);
+            return Ok(found);
+        }
         let number: usize = name
             .strip_prefix('$')
             .and_then(|digits| digits.parse().ok())
@@ -465,6 +525,19 @@ impl<'a> Binder<'a> {
             parameters.resize(number, DataType::UNKNOWN);
         }
         Ok(Expr::Parameter { index: number - 1, ty: parameters[number - 1] })
+    }
+
+    /// Variables stand as parameters whose types are known.
+    fn note_parameters(&self, expr: &Expr) {
+        let mut parameters = self.parameters.borrow_mut();
+        expr.walk(&mut |part| {
+            if let Expr::Parameter { index, ty } = part {
+                if parameters.len() <= *index {
+                    parameters.resize(index + 1, DataType::UNKNOWN);
+                }
+                parameters[*index] = *ty;
+            }
+        });
     }
 
     /// A condition: boolean, or an error that names the clause.

@@ -7,11 +7,11 @@ use sqlparser::ast::{self, Expr as Syntax, ObjectName, ObjectNamePart};
 use super::NODES_MAX;
 pub(super) use crate::parse::fold;
 use crate::{
-    catalog::{Relation, types::row_type},
+    catalog::{Relation, RelationKind, types::row_type as row_type_of},
     error::{Result, SqlError, SqlState},
     expr::{Expr, functions::record},
     plan::{Mark, OutputColumn},
-    types::{DataType, Value},
+    types::{DataType, RowType, Value, user::Attribute},
 };
 
 /// The tables and columns that the FROM clause of one query level brings in. The columns' expressions are over the row of
@@ -32,6 +32,8 @@ pub(super) struct ScopeTable {
     pub key: Option<(usize, Mark)>,
     /// An outer join may put NULLs in the place of its rows.
     pub nullable: bool,
+    /// A function that gives no rows but values: its name stands for the value.
+    pub is_value: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -93,6 +95,7 @@ impl Scope {
                 relation: None,
                 key: None,
                 nullable: false,
+                is_value: false,
             }],
             columns: columns
                 .iter()
@@ -206,7 +209,12 @@ impl<'n> Names<'n> {
             level = names.up;
             depth += 1;
         }
-        Ok(None)
+        Ok(match &*self.scope.tables {
+            [ScopeTable { relation: Some(relation), .. }] if has_system_column(relation, name) => {
+                Some(system_column(relation, name))
+            }
+            _ => None,
+        })
     }
 
     /// `table.column`. Errors when the table or its column does not exist.
@@ -219,7 +227,7 @@ impl<'n> Names<'n> {
                     names.scope.columns.iter().find(|column| column.table == Some(index) && column.name == name);
                 return match (column, &names.scope.tables[index].relation) {
                     (Some(column), _) => Ok(outward(names.scope.found(column), depth)),
-                    (None, Some(relation)) if name == "tableoid" => Ok(table_oid(relation)),
+                    (None, Some(relation)) if has_system_column(relation, name) => Ok(system_column(relation, name)),
                     (None, _) => {
                         let message = format!("column {table}.{name} does not exist");
                         Err(SqlError::new(SqlState::UNDEFINED_COLUMN, message))
@@ -245,17 +253,27 @@ impl<'n> Names<'n> {
         Vec::new()
     }
 
-    /// The columns of a table as one record value (`SELECT t FROM t`); `None` when there is no such table.
+    /// The columns of a table as one record value (`SELECT t FROM t`), or the value that it is; `None` when there is no such table.
     pub fn whole_row(&self, table: &str) -> Option<Expr> {
         let mut level = Some(self);
         let mut depth = 0;
         while let Some(names) = level {
             if let Some(index) = names.scope.find_table(None, table) {
                 let columns = names.scope.columns.iter().filter(|column| column.table == Some(index));
-                let fields = columns.map(|column| outward(names.scope.found(column), depth).expr).collect();
-                let row = Expr::Row(fields);
+                let (mut row_type, mut fields) = (Vec::new(), Vec::new());
+                for column in columns {
+                    let expr = outward(names.scope.found(column), depth).expr;
+                    row_type.push(Attribute { name: column.name.clone(), ty: expr.ty(), typmod: column.typmod });
+                    fields.push(expr);
+                }
+                if names.scope.tables[index].is_value
+                    && let [value] = &fields[..]
+                {
+                    return Some(value.clone());
+                }
+                let row = Expr::Row { fields, row_type: Arc::new(RowType(row_type)) };
                 let relation = names.scope.tables[index].relation.as_deref();
-                return match relation.and_then(row_type) {
+                return match relation.and_then(row_type_of) {
                     Some(ty) => record::of_type(row, ty).ok(),
                     None => Some(row),
                 };
@@ -271,8 +289,14 @@ pub(super) fn missing_table(table: &str) -> SqlError {
     SqlError::new(SqlState::UNDEFINED_TABLE, format!("missing FROM-clause entry for table \"{table}\""))
 }
 
-fn table_oid(relation: &Relation) -> Found {
-    let expr = Expr::constant(Value::Oid(relation.id.0), DataType::OID);
+/// Rows of the catalog all have the same `xmin`; clients look whether it has changed.
+fn has_system_column(relation: &Relation, name: &str) -> bool {
+    name == "tableoid" || (name == "xmin" && matches!(relation.kind, RelationKind::System { .. }))
+}
+
+fn system_column(relation: &Relation, name: &str) -> Found {
+    let value = if name == "xmin" { 1 } else { relation.id.0 };
+    let expr = Expr::constant(Value::Oid(value), DataType::OID);
     Found { expr, typmod: -1, origin: None, table: None }
 }
 

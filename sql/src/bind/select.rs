@@ -42,6 +42,9 @@ struct Selected {
 
 impl Binder<'_> {
     pub(super) fn top_query(&self, query: &ast::Query) -> Result<Output> {
+        if let Some(output) = self.change_with(query, None, &None)? {
+            return Ok(output);
+        }
         let (plan, columns) = self.settled_query(query, None, &None)?;
         Ok(Output { statement: Statement::Query(plan), columns: Some(columns) })
     }
@@ -123,11 +126,9 @@ impl Binder<'_> {
         if recursive && let Some((plan, columns)) = self.recursive(&cte.query, id, &name, &rename, up, ctes)? {
             return Ok((CteEnv { name, id, columns, up: ctes.clone() }, plan));
         }
-        let (plan, columns) = match &*cte.query.body {
-            SetExpr::Insert(ast::Statement::Insert(insert)) => self.change_cte(self.insert(insert, ctes.clone())?)?,
-            SetExpr::Update(ast::Statement::Update(update)) => self.change_cte(self.update(update, ctes.clone())?)?,
-            SetExpr::Delete(ast::Statement::Delete(delete)) => self.change_cte(self.delete(delete, ctes.clone())?)?,
-            _ => self.settled_query(&cte.query, up, ctes)?,
+        let (plan, columns) = match self.change_with(&cte.query, up, ctes)? {
+            Some(output) => self.change_cte(output)?,
+            None => self.settled_query(&cte.query, up, ctes)?,
         };
         Ok((CteEnv { name: name.clone(), id, columns: rename(columns)?, up: ctes.clone() }, plan))
     }
@@ -180,6 +181,25 @@ impl Binder<'_> {
             false => Plan::SetOperation { op: SetOp::Union, all: !distinct, left: initial, right: step },
         };
         Ok(Some((defined(plan, definitions), columns)))
+    }
+
+    /// An INSERT, UPDATE or DELETE, with what its WITH clause defines; `None` where it is a query.
+    fn change_with(&self, query: &ast::Query, up: Option<&Names<'_>>, ctes: &Ctes) -> Result<Option<Output>> {
+        if !is_change(query) {
+            return Ok(None);
+        }
+        let (ctes, definitions) = self.definitions(query, up, ctes)?;
+        let mut output = match &*query.body {
+            SetExpr::Insert(ast::Statement::Insert(insert)) => self.insert(insert, ctes)?,
+            SetExpr::Update(ast::Statement::Update(update)) => self.update(update, ctes)?,
+            SetExpr::Delete(ast::Statement::Delete(delete)) => self.delete(delete, ctes)?,
+            _ => return Ok(None),
+        };
+        if let Statement::Change(change) = &mut output.statement {
+            let source = change.source_mut();
+            *source = defined(std::mem::replace(source, Plan::one_row()), definitions);
+        }
+        Ok(Some(output))
     }
 
     fn change_cte(&self, output: Output) -> Result<Bound> {
@@ -545,6 +565,11 @@ fn reject_select_syntax(select: &ast::Select) -> Result<()> {
         return Ok(());
     };
     Err(SqlError::unsupported(what))
+}
+
+/// Whether this is `WITH … INSERT`, UPDATE or DELETE.
+pub(crate) fn is_change(query: &ast::Query) -> bool {
+    matches!(&*query.body, SetExpr::Insert(_) | SetExpr::Update(_) | SetExpr::Delete(_))
 }
 
 /// A plan that reads what was defined before it.

@@ -3,7 +3,7 @@
 use sqlparser::ast::{self, Expr as Syntax, Spanned};
 
 use super::{
-    build::{compare, text},
+    build::{compare, distinct, text},
     collect,
     expr::ExprBinder,
     scope::name_parts,
@@ -118,12 +118,31 @@ impl ExprBinder<'_> {
             .at(self.binder.position(query.span().start).map(|position| position.saturating_sub(1).max(1)))
     }
 
+    /// An operand of a comparison. What a literal in a row is depends on the other row.
+    pub(super) fn operand(&mut self, syntax: &Syntax) -> Result<Expr> {
+        let fields: Vec<&Syntax> = match syntax {
+            Syntax::Nested(inner) => return self.operand(inner),
+            Syntax::Tuple(fields) => fields.iter().collect(),
+            Syntax::Function(function) => match row_fields(function) {
+                Some(fields) => fields,
+                None => return self.expr(syntax),
+            },
+            _ => return self.expr(syntax),
+        };
+        fields.into_iter().map(|field| self.operand(field)).collect::<Result<_>>().map(Expr::row)
+    }
+
+    pub(super) fn distinct(&mut self, left: &Syntax, right: &Syntax, negated: bool) -> Result<Expr> {
+        let (a, b) = (self.operand(left)?, self.operand(right)?);
+        distinct(a, b, negated).map_err(|error| error.at(self.operator_position(left)))
+    }
+
     /// `left OP ANY (subquery)`.
     pub(super) fn quantified(&mut self, left: &Syntax, name: &str, query: &ast::Query, all: bool) -> Result<Expr> {
-        let operand = self.expr(left)?;
+        let operand = self.operand(left)?;
         let (plan, columns) = self.subquery(query)?;
         let operands = match operand {
-            Expr::Row(parts) => parts,
+            Expr::Row { fields, .. } => fields,
             other => vec![other],
         };
         if operands.len() != columns.len() {
@@ -137,7 +156,7 @@ impl ExprBinder<'_> {
             .map(|(index, column)| Expr::Column { slot: collect::SUBPLAN_COLUMN + index, ty: column.ty });
         let (operand, right) = match operands.len() {
             1 => (operands.into_iter().next(), right.into_iter().next()),
-            _ => (Some(Expr::Row(operands)), Some(Expr::Row(right.collect()))),
+            _ => (Some(Expr::row(operands)), Some(Expr::row(right.collect()))),
         };
         let (Some(operand), Some(right)) = (operand, right) else {
             return Err(SqlError::new(SqlState::SYNTAX_ERROR, "subquery has too few columns"));
@@ -150,4 +169,15 @@ impl ExprBinder<'_> {
         let marker = self.collected.subquery(plan, ApplyKind::Quantified { comparison, all });
         Ok(Expr::Column { slot: marker.slot(), ty: DataType::BOOL })
     }
+}
+
+/// The fields of `ROW(…)`, where it names each.
+fn row_fields(function: &ast::Function) -> Option<Vec<&Syntax>> {
+    let ast::FunctionArguments::List(list) = &function.args else { return None };
+    let field = |arg| match arg {
+        &ast::FunctionArg::Unnamed(ast::FunctionArgExpr::Expr(ref field)) => Some(field),
+        _ => None,
+    };
+    let fields = list.args.iter().map(field).collect();
+    if function.name.to_string().eq_ignore_ascii_case("row") { fields } else { None }
 }

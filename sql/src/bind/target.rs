@@ -14,7 +14,7 @@ use crate::{
     error::{Result, SqlError, SqlState},
     expr::{Expr, cast},
     parse,
-    plan::{IncomingKey, OutgoingKey, SequenceCall, SequenceFunction, Target, Targets, layouts, table_of},
+    plan::{IncomingKey, OutgoingKey, SequenceCall, SequenceFunction, Target, Targets, TriggerCall, layouts, table_of},
     types::{DataType, Value},
 };
 
@@ -94,8 +94,44 @@ impl Binder<'_> {
                 incoming.push(incoming_key(table, &referencing, key)?);
             }
         }
-        let (relation, layouts) = (relation.clone(), layouts(relation)?);
-        Ok(Target { relation, layouts, domains, checks, defaults, outgoing, incoming })
+        let triggers = self.triggers(relation)?;
+        let (layouts, computed) = (layouts(relation)?, self.computed(table, &scope)?);
+        let generated = self.generated(table, &scope)?;
+        let relation = relation.clone();
+        Ok(Target { relation, layouts, domains, checks, defaults, outgoing, incoming, triggers, computed, generated })
+    }
+
+    fn triggers(&self, relation: &Arc<Relation>) -> Result<Vec<TriggerCall>> {
+        let mut calls = Vec::new();
+        for trigger in self.catalog.triggers(relation.id) {
+            if !matches!(trigger.enabled, 'O' | 'A') {
+                continue;
+            }
+            self.routines.borrow_mut().insert(trigger.function);
+            // A column that is gone has no place that anything could be assigned to.
+            let slot = |id: &ColumnId| table_of(relation).slot(*id).unwrap_or(usize::MAX);
+            let slots = trigger.columns.iter().map(slot).collect();
+            let condition =
+                trigger.condition.as_ref().map(|text| self.trigger_condition(text, relation)).transpose()?;
+            calls.push(TriggerCall { trigger, slots, condition });
+        }
+        Ok(calls)
+    }
+
+    /// The condition of a trigger, over the old row and the new one.
+    pub(super) fn trigger_condition(&self, text: &str, relation: &Arc<Relation>) -> Result<Expr> {
+        let mut both = Scope::of_relation(relation, Some("old"), None);
+        both.append(Scope::of_relation(relation, Some("new"), None), relation.columns().len());
+        // Each must be named with its row.
+        both.columns.iter_mut().for_each(|column| column.hidden = true);
+        let syntax = parse::parse_expression(text)?;
+        let mut expressions = ExprBinder::new(self, Names { scope: &both, up: None }, None, Clause::When);
+        let expr = self.without_needs(|| expressions.expr(&syntax))?;
+        if !expressions.collected.is_empty() {
+            let message = "cannot use subquery in trigger WHEN condition";
+            return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
+        }
+        self.boolean(expr, "WHEN")
     }
 
     pub(super) fn check(&self, text: &str, scope: &Scope) -> Result<Expr> {
@@ -163,6 +199,7 @@ pub(super) fn unique_index(table: &Table, columns: &[ColumnId]) -> Option<usize>
         index.unique
             && index.is_whole()
             && !index.hidden_row_id
+            && !table.is_computed(index)
             && index.columns.len() == columns.len()
             && index.columns.iter().all(|column| columns.contains(&column.column))
     })
@@ -176,7 +213,7 @@ fn incoming_key(table: &Table, referencing: &Arc<Relation>, key: &ForeignKey) ->
     // The index with the longest prefix made of these columns.
     let mut best: Option<(usize, Vec<usize>)> = None;
     for (position, index) in child.indexes.iter().enumerate() {
-        if index.hidden_row_id || !index.is_whole() {
+        if index.hidden_row_id || !index.is_whole() || child.details.predicates.contains_key(&index.oid) {
             continue;
         }
         let prefix: Vec<usize> =

@@ -140,7 +140,7 @@ fn settle_objects(plan: &mut Plan, objects: &[NamedObject]) {
         }
     };
     plan.for_each_expr_mut(0, &mut |expr, _| {
-        let taken = std::mem::replace(expr, Expr::Row(Vec::new()));
+        let taken = std::mem::replace(expr, Expr::boolean(false));
         *expr = taken.transform(&mut |part| settle(part));
     });
 }

@@ -31,13 +31,16 @@ use serde::{Deserialize, Serialize};
 use txn::{LockMode, Txn, WaitPolicy};
 
 use super::{
-    Index, IndexKind, Relation, RelationKind, Snapshot,
+    Index, IndexKind, Relation, RelationKind, SessionCatalog, Snapshot,
     change::backfill::{BulkFailure, duplicated, read_page, write_entries},
     store::{self, Garbage, Stored},
 };
 use crate::{
+    bind,
     encode::IndexLayout,
     error::{Result, SqlError, SqlState},
+    expr::{EvalContext, SessionView},
+    plan::Target,
     session::{Database, may_succeed_later},
     types::{FormatOptions, Row},
 };
@@ -106,6 +109,8 @@ async fn step(database: &Arc<Database>, id: BuildId) -> Result<bool> {
     };
     // All of this is at one timestamp: what is known of the table, its rows, and their entries.
     let catalog = database.catalog.snapshot(&mut txn).await?;
+    let home = catalog.home_of(id.table.0).and_then(|home| catalog.seen_from(home));
+    let catalog = home.ok_or_else(|| gone(id))?;
     let (relation, index) = find(&catalog, id)?;
     let table = super::change::table_of(relation)?;
     let source = IndexLayout::new(relation.id, table, table.primary())?;
@@ -116,8 +121,10 @@ async fn step(database: &Arc<Database>, id: BuildId) -> Result<bool> {
     let mut reader = client.begin_at(txn.stamp().await?.timestamp);
     let page = read_page(&mut reader, &source, rest, database.options.index_page_rows).await;
     reader.rollback().await;
-    let (rows, rest) = page?;
-    let check = async || match find_duplicate(database, (&source, &target), &rows).await? {
+    let (mut rows, rest) = page?;
+    let computing = Computing::new(relation, &catalog)?;
+    rows.iter_mut().try_for_each(|row| computing.complete(row))?;
+    let check = async || match find_duplicate(database, (&source, &target), &computing, &rows).await? {
         Some(row) => Err(duplicated(table, index, &row, &FormatOptions::default())),
         None => Ok(()),
     };
@@ -140,13 +147,37 @@ async fn step(database: &Arc<Database>, id: BuildId) -> Result<bool> {
     Ok(more)
 }
 
+/// Works out what indexes need of rows besides their columns. Nothing of it depends on a session.
+struct Computing {
+    target: Arc<Target>,
+    eval: EvalContext,
+}
+
+impl Computing {
+    fn new(relation: &Arc<Relation>, snapshot: &Arc<Snapshot>) -> Result<Computing> {
+        let catalog = SessionCatalog { snapshot: Arc::clone(snapshot), search_path: Arc::from([]) };
+        let eval = EvalContext::new(Arc::new(SessionView::default()));
+        Ok(Computing { target: bind::bind_target(relation, &catalog)?, eval })
+    }
+
+    fn complete(&self, row: &mut Row) -> Result<()> {
+        self.target.complete(row, &self.eval)
+    }
+}
+
 /// One of these rows whose key in the index leads to another row.
 async fn find_duplicate(
     database: &Database,
     (source, target): (&IndexLayout, &IndexLayout),
+    computing: &Computing,
     rows: &[Row],
 ) -> Result<Option<Row>> {
-    let unique: Vec<&Row> = rows.iter().filter(|row| target.must_be_unique(row)).collect();
+    let mut unique = Vec::new();
+    for row in rows {
+        if target.has_entry(row)? && target.must_be_unique(row) {
+            unique.push(row);
+        }
+    }
     let entries = unique.iter().map(|row| target.encode(row)).collect::<Result<Vec<(Bytes, Bytes)>>>()?;
     let keys: Vec<Bytes> = entries.iter().map(|(key, _)| key.clone()).collect();
     let mut txn = database.client.begin();
@@ -163,6 +194,10 @@ async fn find_duplicate(
         let Some(value) = value else { continue };
         let mut changed = source.empty_row();
         source.decode(place, &value, &mut changed, None)?;
+        computing.complete(&mut changed)?;
+        if !target.has_entry(&changed)? {
+            continue;
+        }
         let (now_key, now_value) = target.encode(&changed)?;
         if now_key == key && found != Some(now_value) {
             return Ok(Some(row.clone()));
@@ -186,7 +221,7 @@ async fn conclude_in(txn: &mut Txn, id: BuildId, keep: bool) -> Result<bool> {
     let [descriptor, build] = keys;
     txn.delete(build, false)?;
     let stored = locked.first().and_then(|row| row.value.as_ref()).map(|value| store::decode::<Stored>(value));
-    let Some(Stored::Relation(mut relation)) = stored.transpose()? else { return Ok(false) };
+    let Some((home, Stored::Relation(mut relation))) = stored.transpose()?.map(Stored::apart) else { return Ok(false) };
     let RelationKind::Table(table) = &mut relation.kind else { return Ok(false) };
     let Some(position) = table.indexes.iter().position(|index| index.oid == id.index) else { return Ok(false) };
     if table.indexes[position].is_whole() {
@@ -202,7 +237,7 @@ async fn conclude_in(txn: &mut Txn, id: BuildId, keep: bool) -> Result<bool> {
         txn.delete(store::name_key(relation.schema_oid, &index.name), true)?;
     }
     relation.version += 1;
-    txn.put(descriptor, store::encode(&Stored::Relation(relation))?)?;
+    txn.put(descriptor, store::encode(&Stored::Relation(relation).within(home))?)?;
     store::open_fence(txn, &BTreeSet::from([id.table.0])).await?;
     Ok(true)
 }
@@ -277,7 +312,8 @@ pub async fn builds(txn: &mut Txn) -> Result<Vec<(BuildId, Build)>> {
 impl Snapshot {
     /// Whether any index is being filled.
     fn has_builds(&self) -> bool {
-        let mut indexes = self.relations().filter_map(|relation| relation.table()).flat_map(|table| &table.indexes);
+        let mut indexes =
+            self.relations_everywhere().filter_map(|relation| relation.table()).flat_map(|table| &table.indexes);
         indexes.any(|index| index.kind == IndexKind::Building)
     }
 }

@@ -8,14 +8,14 @@
 //! itself what has changed by its own time. When the number is another one, the cached catalog is brought up to date in the same way
 //! (`store::load_changes`): nobody reads the whole of it again.
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use base::{Monotonic, Span, Timestamp};
 use futures::lock::Mutex as AsyncMutex;
 use parking_lot::Mutex;
 use txn::{FenceOp, Stamp, Txn, TxnClient, WaitPolicy};
 
-use super::{Snapshot, store};
+use super::{DatabaseInfo, Snapshot, databases::no_database, store};
 use crate::error::{Result, SqlState};
 
 /// A fence that stays open for so long makes us look whether its owner is alive.
@@ -39,6 +39,8 @@ pub const CHANGES_KEPT_MILLIS: u64 = 2 * CHANGES_READ_MILLIS;
 pub struct CatalogCache {
     client: TxnClient,
     current: Mutex<Option<Cached>>,
+    /// A catalog as databases see it, by their OIDs; with the catalog, as the first sees it.
+    views: Mutex<BTreeMap<u32, (Arc<Snapshot>, Arc<Snapshot>)>>,
     /// One loads at a time; the others find the result.
     loading: AsyncMutex<()>,
     /// Since when this fence number has been seen open.
@@ -54,10 +56,16 @@ struct Cached {
 
 impl CatalogCache {
     pub fn new(client: TxnClient) -> CatalogCache {
-        CatalogCache { client, current: Mutex::new(None), loading: AsyncMutex::new(()), open_since: Mutex::new(None) }
+        CatalogCache {
+            client,
+            current: Mutex::new(None),
+            views: Mutex::default(),
+            loading: AsyncMutex::new(()),
+            open_since: Mutex::new(None),
+        }
     }
 
-    /// The catalog as the transaction sees it, without its own changes. The caller declares what it relies on ([`depend_on`]).
+    /// The catalog as the transaction sees it, and the first database, without its own changes. The caller declares what it relies on ([`depend_on`]).
     pub async fn snapshot(&self, txn: &mut Txn) -> Result<Arc<Snapshot>> {
         let mut stamp = txn.stamp().await?;
         let until = self.client.runtime.now() + COMMIT_PATIENCE;
@@ -85,6 +93,22 @@ impl CatalogCache {
             *current = Some(Cached { stamp, snapshot: Arc::clone(&snapshot) });
         }
         Ok(snapshot)
+    }
+
+    /// The same catalog as another database sees it: the same one each time, because plans go by that.
+    pub fn seen_from(&self, catalog: &Arc<Snapshot>, database: &DatabaseInfo) -> Result<Arc<Snapshot>> {
+        if catalog.database().oid == database.oid {
+            return Ok(Arc::clone(catalog));
+        }
+        let mut views = self.views.lock();
+        if let Some((_, view)) = views.get(&database.oid).filter(|(seen, _)| Arc::ptr_eq(seen, catalog)) {
+            return Ok(Arc::clone(view));
+        }
+        let view = catalog.seen_from(database.oid).ok_or_else(|| no_database(&database.name))?;
+        // What belongs to older ones is not asked for again.
+        views.retain(|_, (seen, _)| Arc::ptr_eq(seen, catalog));
+        views.insert(database.oid, (Arc::clone(catalog), Arc::clone(&view)));
+        Ok(view)
     }
 
     /// Takes a transaction that is about to change the catalog to the present, and if possible past the commits of others.

@@ -7,27 +7,40 @@
 
 mod alter;
 pub mod backfill;
+mod callers;
+mod cascade;
 mod column;
+mod comment;
 mod composite;
 mod constraint;
+mod copy;
 mod create;
+mod databases;
 mod domain;
 mod drop;
+mod extension;
 mod foreign;
 mod grant;
 mod identity;
 mod index;
+mod index_key;
 mod labels;
+mod like;
 mod literal;
 mod maintain;
 mod names;
 mod owner;
+mod rename;
 mod role;
+mod routine;
 mod schema;
 mod sequences;
 mod settle;
 mod sign_in;
 mod split;
+mod table;
+mod temporary;
+mod trigger;
 mod truncate;
 mod types;
 mod view;
@@ -46,6 +59,7 @@ use sqlparser::ast::{self, Statement as Ast};
 use txn::{Savepoint, Stamp, Txn};
 
 pub(crate) use drop::kind_word;
+pub(crate) use foreign::partly_null;
 
 use super::{
     CatalogView, Relation, RelationKind, Schema, SessionCatalog, Snapshot, Table,
@@ -189,21 +203,19 @@ pub enum Done {
 /// Whether the statement changes the catalog (the others of the same class are accepted and do nothing, or are refused).
 pub fn changes_catalog(body: &Body) -> bool {
     match body {
-        Body::Sql(syntax) => match &**syntax {
-            Ast::Vacuum(_) | Ast::Analyze(_) => false,
-            Ast::Comment { object_type, .. } => {
-                matches!(object_type, ast::CommentObject::Type | ast::CommentObject::Domain)
-            }
-            _ => true,
-        },
+        Body::Sql(syntax) => !matches!(**syntax, Ast::Vacuum(_) | Ast::Analyze(_)),
         Body::Own(own) => {
-            matches!(
+            let changes = matches!(
                 **own,
                 OwnStatement::AlterSequence(_)
                     | OwnStatement::AlterIdentity(_)
+                    | OwnStatement::Comment(_)
                     | OwnStatement::Role(_)
                     | OwnStatement::Type(_)
-            )
+                    | OwnStatement::Database(_)
+                    | OwnStatement::Routine(_)
+            );
+            changes && !own.is_do()
         }
         Body::SplitAt { .. } | Body::Empty => false,
     }
@@ -226,7 +238,8 @@ pub fn tag(body: &Body) -> &'static str {
         Ast::AlterTable(_) => "ALTER TABLE",
         Ast::AlterIndex { .. } => "ALTER INDEX",
         Ast::Truncate(_) => "TRUNCATE TABLE",
-        Ast::Comment { .. } => "COMMENT",
+        Ast::CreateExtension(_) => "CREATE EXTENSION",
+        Ast::DropExtension(_) => "DROP EXTENSION",
         Ast::Vacuum(_) => "VACUUM",
         Ast::Analyze(_) => "ANALYZE",
         Ast::Drop { object_type, .. } => match object_type {
@@ -270,8 +283,9 @@ impl<'a> Change<'a> {
 
     /// Runs the statement.
     pub async fn run(mut self, body: &Body) -> Result<Done> {
+        let before = Arc::clone(&self.catalog.snapshot);
         let outcome = match self.dispatch(body).await {
-            Ok(tag) => self.settle().await.map(|()| tag),
+            Ok(tag) => self.complete_change(&before).await.map(|()| tag),
             Err(error) => Err(error),
         };
         match (outcome, self.start) {
@@ -291,6 +305,12 @@ impl<'a> Change<'a> {
 }
 
 impl Change<'_> {
+    async fn complete_change(&mut self, before: &Snapshot) -> Result<()> {
+        self.remove_orphaned_comments(before)?;
+        self.join_cascades();
+        self.settle().await
+    }
+
     /// The command tag.
     async fn dispatch(&mut self, body: &Body) -> Result<String> {
         let syntax = match body {
@@ -305,9 +325,14 @@ impl Change<'_> {
                     OwnStatement::AlterSequence(alter) => self.alter_sequence(alter).await?,
                     OwnStatement::AlterIdentity(alter) => self.alter_identity(alter).await?,
                     OwnStatement::TransferLeader { range, node } => self.transfer_leader(*range, *node).await?,
-                    OwnStatement::Transaction(_) => return Err(SqlError::internal("not a schema change")),
+                    OwnStatement::Comment(comment) => self.comment_on(comment).await?,
+                    OwnStatement::Transaction(_) | OwnStatement::Move { .. } => {
+                        return Err(SqlError::internal("not a schema change"));
+                    }
                     OwnStatement::Role(statement) => self.rows = self.role_statement(statement).await?,
                     OwnStatement::Type(statement) => self.type_statement(statement).await?,
+                    OwnStatement::Database(statement) => Box::pin(self.database_statement(statement)).await?,
+                    OwnStatement::Routine(statement) => Box::pin(self.routine_statement(statement)).await?,
                 }
                 return Ok(tag(body).to_owned());
             }
@@ -328,20 +353,9 @@ impl Change<'_> {
             Ast::Drop { .. } => self.drop_objects(syntax).await?,
             // Nothing is collected yet.
             Ast::Vacuum(_) | Ast::Analyze(_) => {}
-            Ast::Comment {
-                object_type: ast::CommentObject::Type | ast::CommentObject::Domain,
-                object_name,
-                comment,
-                ..
-            } => {
-                self.comment_on_type(object_name, comment.clone())?;
-            }
-            Ast::Comment { object_type, object_name, .. } => self.may_comment(*object_type, object_name)?,
-            Ast::CreateDatabase { .. } => return Err(SqlError::unsupported("CREATE DATABASE")),
-            Ast::CreateFunction(_) => return Err(SqlError::unsupported("CREATE FUNCTION")),
-            Ast::CreateTrigger(_) => return Err(SqlError::unsupported("CREATE TRIGGER")),
             Ast::CreateType { .. } | Ast::CreateDomain(_) => return Err(SqlError::unsupported("CREATE TYPE")),
-            Ast::CreateExtension(_) => return Err(SqlError::unsupported("CREATE EXTENSION")),
+            Ast::CreateExtension(create) => self.create_extension(create).await?,
+            Ast::DropExtension(drop) => self.drop_extensions(drop)?,
             _ => {
                 let words: Vec<String> =
                     syntax.to_string().split_whitespace().take(2).map(str::to_ascii_uppercase).collect();
@@ -385,6 +399,9 @@ impl Change<'_> {
     /// Stores a new relation, or the next version of one.
     fn put(&mut self, mut relation: Relation) -> Result<Arc<Relation>> {
         self.settle_literals(&mut relation)?;
+        if let RelationKind::Table(table) = &mut relation.kind {
+            table.tidy_details();
+        }
         relation.version += 1;
         let id = relation.id;
         self.store(Stored::Relation(relation))?;
@@ -448,7 +465,7 @@ impl Change<'_> {
     fn find_parts(&self, schema: Option<&str>, name: &str) -> Result<Arc<Relation>> {
         if let Some(schema) = schema
             && !system::is_system_schema(schema)
-            && self.catalog.snapshot.schema(schema).is_none()
+            && self.catalog.snapshot.schema(self.catalog.meant(schema)).is_none()
         {
             return Err(no_schema(schema));
         }
@@ -529,7 +546,7 @@ fn quote_ident(name: &str) -> String {
     format!("\"{}\"", name.replace('"', "\"\""))
 }
 
-fn no_schema(name: &str) -> SqlError {
+pub(crate) fn no_schema(name: &str) -> SqlError {
     SqlError::new(SqlState::INVALID_SCHEMA_NAME, format!("schema \"{name}\" does not exist"))
 }
 

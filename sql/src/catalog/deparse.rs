@@ -47,6 +47,10 @@ pub fn expression(expr: &Expr) -> String {
         Expr::IsNotNull(inner) => format!("({} IS NOT NULL)", expression(inner)),
         Expr::IsTrue(inner) => format!("({} IS TRUE)", expression(inner)),
         Expr::IsFalse(inner) => format!("({} IS FALSE)", expression(inner)),
+        Expr::IsDistinctFrom(left, right) => format!("({} IS DISTINCT FROM {})", expression(left), expression(right)),
+        Expr::IsNotDistinctFrom(left, right) => {
+            format!("({} IS NOT DISTINCT FROM {})", expression(left), expression(right))
+        }
         Expr::Between { expr, negated: false, low, high } => {
             let value = expression(expr);
             format!("(({value} >= {}) AND ({value} <= {}))", expression(low), expression(high))

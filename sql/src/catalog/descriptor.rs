@@ -7,11 +7,17 @@ use auth::privilege::{Acl, Object};
 use base::{IndexId, TableId};
 use serde::{Deserialize, Deserializer, Serialize};
 
+use super::details::{TableDetails, or_default};
 use crate::types::DataType;
 
 /// Identifies a column within its table for ever; also its `attnum`. Dropped ids are not reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ColumnId(pub u16);
+
+impl ColumnId {
+    /// In the key of an index: its next expression. No column has this number.
+    pub const EXPRESSION: ColumnId = ColumnId(0);
+}
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Schema {
@@ -63,8 +69,10 @@ pub struct Table {
     pub checks: Vec<CheckConstraint>,
     pub foreign_keys: Vec<ForeignKey>,
     /// The domains of columns, whose own type is the domain's base type.
-    #[serde(deserialize_with = "known_domains")]
+    #[serde(deserialize_with = "or_default")]
     pub domains: BTreeMap<ColumnId, DataType>,
+    #[serde(deserialize_with = "or_default")]
+    pub details: TableDetails,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -222,11 +230,6 @@ pub struct NamedObject {
 /// A view's descriptor ends here; those of earlier versions end before. Reading such a view is refused (`bind::view`).
 fn known_meanings<'de, D: Deserializer<'de>>(input: D) -> Result<Meanings, D::Error> {
     Ok(Meanings::deserialize(input).unwrap_or_default())
-}
-
-/// Tables of earlier versions end before.
-fn known_domains<'de, D: Deserializer<'de>>(input: D) -> Result<BTreeMap<ColumnId, DataType>, D::Error> {
-    Ok(BTreeMap::deserialize(input).unwrap_or_default())
 }
 
 impl Relation {

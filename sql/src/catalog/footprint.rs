@@ -6,16 +6,28 @@ use std::collections::BTreeSet;
 use auth::privilege::{Acl, PUBLIC};
 use base::TableId;
 
-use super::{Relation, RelationKind, Snapshot, store::DATABASE_OID};
+use super::{
+    Relation, RelationKind, Snapshot,
+    comment::{Subject, class},
+    databases,
+};
 use crate::types::DataType;
 
-/// Where a name must be the only one of its kind: a schema, by its OID, or one of these.
+/// Where a name must be the only one of its kind: a schema, by its OID, or one of these. All but the last two are there for each database
+/// ([`Snapshot::scope`]).
 pub type Scope = u32;
 const SCHEMAS: Scope = 0;
-const ROLES: Scope = 1;
 const DEFAULT_PRIVILEGES: Scope = 2;
+const EXTENSIONS: Scope = 3;
+const COMMENTS: Scope = 4;
+const ROLES: Scope = 1;
+const DATABASES: Scope = 5;
 /// With the OID of a schema: its types.
 const TYPES: Scope = 1 << 31;
+/// With the OID of a schema: its functions.
+const ROUTINES: Scope = 1 << 30;
+/// With the OID of a table: its triggers.
+const TRIGGERS: Scope = 1 << 29;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Footprint {
@@ -35,8 +47,10 @@ impl Snapshot {
             found.rests_on.extend(owner_of(&relation.owner));
             found.acls(relation.acl.iter().chain(relation.column_acls.values()));
             found.definition(relation);
+            found.rests_on.extend(self.routines_named_in(relation));
         } else if let Some(schema) = self.schema_by_oid(oid) {
-            found.names.insert((SCHEMAS, schema.name.clone()));
+            found.names.insert((self.scope(SCHEMAS), schema.name.clone()));
+            found.rests_on.extend(self.droppable_home());
             found.rests_on.extend(owner_of(&schema.owner));
             found.acls(&schema.acl);
         } else if let Some(role) = self.roles.get(oid) {
@@ -44,7 +58,8 @@ impl Snapshot {
             found.rests_on.extend(role.memberships.iter().flat_map(|member| [member.role, member.grantor]));
         } else if let Some(default) = self.default_acls().find(|default| default.oid == oid) {
             let subject = format!("{} {} {}", default.role, default.schema, default.object.name());
-            found.names.insert((DEFAULT_PRIVILEGES, subject));
+            found.names.insert((self.scope(DEFAULT_PRIVILEGES), subject));
+            found.rests_on.extend(self.droppable_home());
             found.rests_on.extend([default.role, default.schema].into_iter().filter(|oid| *oid != 0));
             found.acls([&default.acl]);
         } else if let Some(ty) = self.user_type(DataType(oid)) {
@@ -55,14 +70,58 @@ impl Snapshot {
             let parts = ty.attributes().into_iter().flatten().map(|attribute| attribute.ty);
             let over = ty.domain().into_iter().flat_map(|domain| domain.over.into_iter().chain([domain.base]));
             found.rests_on.extend(parts.chain(over).filter_map(user_object));
-        } else if oid == DATABASE_OID {
-            found.rests_on.extend(self.database().owner.as_deref().and_then(owner_of));
-            found.acls(&self.database().acl);
+        } else if let Some(routine) = self.routines.get(oid) {
+            let types = routine.input_types();
+            let numbers: Vec<String> = types.iter().map(|ty| ty.0.to_string()).collect();
+            found.names.insert((routine.schema_oid ^ ROUTINES, format!("{}({})", routine.name, numbers.join(","))));
+            found.rests_on.insert(routine.schema_oid);
+            found.rests_on.extend(owner_of(&routine.owner));
+            found.acls(&routine.acl);
+            let parameters = routine.parameters.iter().map(|parameter| parameter.ty);
+            found.rests_on.extend(parameters.chain([routine.returns]).filter_map(user_object));
+        } else if let Some(trigger) = self.routines.trigger(oid) {
+            found.names.insert((trigger.table.0 ^ TRIGGERS, trigger.name.clone()));
+            found.rests_on.extend([trigger.table.0, trigger.function]);
+        } else if let Some(comment) = self.comments.by_oid(oid) {
+            let Subject { class, object, column } = comment.subject;
+            let is_shared = class::is_shared(class);
+            let scope = if is_shared { COMMENTS } else { self.scope(COMMENTS) };
+            found.names.insert((scope, format!("{class} {object} {column}")));
+            found.rests_on.insert(object);
+            found.rests_on.extend(self.droppable_home().filter(|_| !is_shared));
+        } else if let Some(extension) = self.extension(oid) {
+            found.names.insert((self.scope(EXTENSIONS), extension.name.clone()));
+            found.rests_on.extend(self.droppable_home());
+            found.rests_on.extend([extension.schema_oid, extension.owner]);
+        } else if let Some(database) = self.databases.get(oid) {
+            found.names.insert((DATABASES, database.name.clone()));
+            found.rests_on.extend(owner_of(&database.owner));
+            found.acls(&database.acl);
         } else {
             return None;
         }
         found.rests_on.remove(&oid);
         Some(found)
+    }
+}
+
+impl Snapshot {
+    /// Where names of a kind are unique within this database. OIDs of databases have less than 26 bits.
+    fn scope(&self, kind: Scope) -> Scope {
+        match self.database().oid {
+            databases::FIRST => kind,
+            other => other | kind << 26,
+        }
+    }
+
+    /// Functions of users that texts of a relation may call.
+    fn routines_named_in(&self, relation: &Relation) -> impl Iterator<Item = u32> {
+        let defaults = relation.columns().iter().filter_map(|column| column.default.as_deref());
+        let checks = relation.table().into_iter().flat_map(|table| &table.checks).map(|check| &*check.expression);
+        let texts = defaults.chain(checks).chain(relation.view().map(|view| &*view.query));
+        let texts: Vec<&str> = if self.routines.is_empty() { Vec::new() } else { texts.collect() };
+        let named = self.routines.all().filter(move |routine| texts.iter().any(|text| text.contains(&routine.name)));
+        named.map(|routine| routine.oid).collect::<Vec<u32>>().into_iter()
     }
 }
 

@@ -7,9 +7,15 @@ use base::TableId;
 use parking_lot::Mutex;
 
 use super::{
-    CatalogView, Column, ColumnId, ForeignKey, ForeignKeyAction, Index, IndexKind, Relation, RelationKind,
-    SessionCatalog, Snapshot, Table, definition::view_definition, deparse::quote_identifier, privileges::Privileged,
-    snapshot::Named, system, types,
+    CatalogView, Column, ColumnId, ForeignKey, ForeignKeyAction, Index, Relation, RelationKind, SessionCatalog,
+    Snapshot, Table,
+    definition::view_definition,
+    deparse::quote_identifier,
+    privileges::{self, Privileged},
+    routine_text,
+    snapshot::Named,
+    system::{self, comments},
+    types,
 };
 use crate::{
     error::{Result, SqlError, SqlState},
@@ -48,10 +54,16 @@ impl SessionFunctions {
         match args.get(1).and_then(integer) {
             // One column only.
             Some(position) if position > 0 => {
-                let ids: Vec<ColumnId> =
-                    index.columns.iter().map(|key| key.column).chain(index.include.clone()).collect();
-                let column = ids.get(position as usize - 1).and_then(|id| relation.table()?.column(*id));
-                column.map_or(Value::Null, |column| Value::text(quote_identifier(&column.name)))
+                let Some(table) = relation.table() else { return Value::Null };
+                let mut parts = table.key_parts(index, quote_identifier);
+                parts.extend(
+                    index
+                        .include
+                        .iter()
+                        .filter_map(|id| table.column(*id))
+                        .map(|column| quote_identifier(&column.name)),
+                );
+                parts.into_iter().nth(position as usize - 1).map_or(Value::Null, Value::text)
             }
             _ => Value::text(index_definition(relation, index, self.qualify(relation, args))),
         }
@@ -90,12 +102,6 @@ impl SessionFunctions {
         found.is_none_or(|found| self.catalog.type_named(None, &found.name) == Some(ty))
     }
 
-    /// `COMMENT ON`; kept of types only.
-    fn comment(&self, oid: u32) -> Value {
-        let found = self.snapshot().user_type(DataType(oid));
-        found.and_then(|found| found.comment.as_deref()).map_or(Value::Null, Value::text)
-    }
-
     fn constraint_def(&self, args: &[Value]) -> Value {
         let Some(oid) = oid_arg(args, 0) else { return Value::Null };
         let pretty = args.iter().any(|arg| matches!(arg, Value::Bool(true)));
@@ -129,11 +135,15 @@ impl SessionFunctions {
             .map_or(String::new(), |parent| column_list(parent, &key.referenced_columns));
         let mut text =
             format!("FOREIGN KEY ({}) REFERENCES {name}({parent_columns})", column_list(table, &key.columns));
+        if table.details.full_matches.contains(&key.oid) {
+            text.push_str(" MATCH FULL");
+        }
         for (event, action) in [("UPDATE", key.on_update), ("DELETE", key.on_delete)] {
             if action != ForeignKeyAction::NoAction {
                 text.push_str(&format!(" ON {event} {}", action_text(action)));
             }
         }
+        text.push_str(timing_text(table, key.oid));
         text
     }
 
@@ -268,16 +278,11 @@ impl CatalogFunctions for SessionFunctions {
             name if name.starts_with("has_") && name.ends_with("_privilege") => {
                 return Privileged { catalog: &self.catalog, session }.has(name, args);
             }
+            "acldefault" => return Ok(privileges::default_acl(self.snapshot(), args)),
             "pg_has_role" => return Privileged { catalog: &self.catalog, session }.has_role(args),
             "row_security_active" => Value::Bool(false),
             "pg_encoding_to_char" => Value::text(if integer(&args[0]) == Some(6) { "UTF8" } else { "" }),
             "pg_char_to_encoding" => Value::Int4(6),
-            "pg_relation_size"
-            | "pg_table_size"
-            | "pg_indexes_size"
-            | "pg_total_relation_size"
-            | "pg_database_size"
-            | "pg_tablespace_size" => Value::Int8(0),
             "pg_relation_is_publishable" => {
                 Value::Bool(oid.and_then(|oid| self.snapshot().get(TableId(oid))).is_some())
             }
@@ -293,20 +298,29 @@ impl CatalogFunctions for SessionFunctions {
                 }
                 _ => Value::Null,
             },
-            "obj_description" => self.comment(oid.unwrap_or(0)),
-            // No comments, partitions, statistics objects, functions or triggers of users.
-            "col_description"
-            | "shobj_description"
-            | "pg_get_partkeydef"
+            name if name.starts_with("pg_get_function") || name == "pg_get_triggerdef" => {
+                let pretty = args.iter().any(|arg| matches!(arg, Value::Bool(true)));
+                routine_text::call(&self.catalog, name, oid.unwrap_or(0), pretty)
+            }
+            "obj_description" | "shobj_description" => {
+                let catalog = match args.get(1) {
+                    Some(Value::Text(name)) => Some(&**name),
+                    _ => None,
+                };
+                let shared = name == "shobj_description";
+                comments::description(self.snapshot(), oid.unwrap_or(0), catalog, shared)
+                    .map_or(Value::Null, Value::text)
+            }
+            "col_description" => {
+                let column = args.get(1).and_then(integer).unwrap_or(0);
+                let found = comments::column_description(self.snapshot(), oid.unwrap_or(0), column);
+                found.map_or(Value::Null, Value::text)
+            }
+            // No partitions and no statistics objects.
+            "pg_get_partkeydef"
             | "pg_get_ruledef"
             | "pg_get_statisticsobjdef"
             | "pg_get_statisticsobjdef_columns"
-            | "pg_get_triggerdef"
-            | "pg_get_functiondef"
-            | "pg_get_function_arguments"
-            | "pg_get_function_result"
-            | "pg_get_function_identity_arguments"
-            | "pg_get_function_sqlbody"
             | "pg_get_partition_constraintdef"
             | "pg_sequence_last_value"
             | "pg_describe_object" => Value::Null,
@@ -342,8 +356,12 @@ impl CatalogFunctions for SessionFunctions {
             DataType::REGPROC => {
                 let name = parts.last()?;
                 let input = system::INPUT_FUNCTIONS.iter().find(|(known, _)| *known == *name).map(|(_, oid)| *oid);
-                let known = crate::expr::function::candidates(name, false).first();
-                input.or_else(|| known.map(|id| system::function_oid(*id)))
+                let built_in = match &parts[..] {
+                    [schema, _] if schema != "pg_catalog" => None,
+                    _ => crate::expr::function::candidates(name, false).first(),
+                };
+                let built_in = built_in.map(|id| system::function_oid(*id));
+                input.or(built_in).or_else(|| routine_text::named(&self.catalog, &parts))
             }
             REGROLE => {
                 let name = parts.first()?;
@@ -365,10 +383,6 @@ impl CatalogFunctions for SessionFunctions {
                     Some(if visible { name } else { format!("{}.{name}", quote_identifier(&relation.schema)) })
                 }
             },
-            DataType::REGPROC => {
-                let found = system::INPUT_FUNCTIONS.iter().find(|(_, known)| *known == oid);
-                found.map(|(name, _)| (*name).to_owned())
-            }
             DataType::REGTYPE if DataType(oid).user_kind().is_some() => self.catalog.type_name(DataType(oid)),
             DataType::REGTYPE => registry::get(DataType(oid)).map(|_| format_type(DataType(oid), -1)),
             DataType::REGNAMESPACE => {
@@ -376,6 +390,14 @@ impl CatalogFunctions for SessionFunctions {
                 schemas.iter().find(|schema| schema.oid == oid).map(|schema| quote_identifier(&schema.name))
             }
             REGROLE => self.snapshot().roles.get(oid).map(|role| quote_identifier(&role.name)),
+            DataType::REGPROC => match system::INPUT_FUNCTIONS.iter().find(|(_, known)| *known == oid) {
+                Some((name, _)) => Some((*name).to_owned()),
+                None => self.snapshot().routines.get(oid).map(|routine| {
+                    let name = quote_identifier(&routine.name);
+                    let visible = self.catalog.routines(None, &routine.name).iter().any(|found| found.oid == oid);
+                    if visible { name } else { format!("{}.{name}", quote_identifier(&routine.schema)) }
+                }),
+            },
             _ => None,
         }
     }
@@ -387,14 +409,13 @@ impl CatalogFunctions for SessionFunctions {
 
 /// `CREATE INDEX …`, as `pg_get_indexdef` gives it.
 pub fn index_definition(relation: &Relation, index: &Index, qualified: bool) -> String {
-    let unique = if index.unique { "UNIQUE " } else { "" };
+    let unique = if index.unique || index.constraint { "UNIQUE " } else { "" };
     let table_name = quote_identifier(&relation.name);
     let table_name =
         if qualified { format!("{}.{table_name}", quote_identifier(&relation.schema)) } else { table_name };
     let Some(table) = relation.table() else { return String::new() };
     let mut columns = Vec::new();
-    for key in &index.columns {
-        let mut column = table.column(key.column).map_or(String::new(), |column| quote_identifier(&column.name));
+    for (key, mut column) in index.columns.iter().zip(table.key_parts(index, quote_identifier)) {
         match (key.descending, key.nulls_first) {
             (false, false) => {}
             (false, true) => column.push_str(" NULLS FIRST"),
@@ -410,6 +431,10 @@ pub fn index_definition(relation: &Relation, index: &Index, qualified: bool) -> 
     );
     if !index.include.is_empty() {
         text.push_str(&format!(" INCLUDE ({})", column_list(table, &index.include)));
+    }
+    if let Some(predicate) = table.details.predicates.get(&index.oid) {
+        let is_enclosed = predicate.starts_with('(');
+        text.push_str(&if is_enclosed { format!(" WHERE {predicate}") } else { format!(" WHERE ({predicate})") });
     }
     text
 }
@@ -445,12 +470,22 @@ pub fn shown_default(catalog: &SessionCatalog, column: &Column) -> Option<String
 
 fn key_definition(table: &Table, index: &Index) -> String {
     let ids: Vec<ColumnId> = index.columns.iter().map(|key| key.column).collect();
-    let kind = if index.kind == IndexKind::Primary { "PRIMARY KEY" } else { "UNIQUE" };
+    let kind = if table.is_primary_key(index) { "PRIMARY KEY" } else { "UNIQUE" };
     let mut text = format!("{kind} ({})", column_list(table, &ids));
     if !index.include.is_empty() {
         text.push_str(&format!(" INCLUDE ({})", column_list(table, &index.include)));
     }
+    text.push_str(timing_text(table, index.oid));
     text
+}
+
+/// When a constraint is checked, if not at once.
+fn timing_text(table: &Table, constraint: u32) -> &'static str {
+    match table.details.deferrable.get(&constraint) {
+        None => "",
+        Some(false) => " DEFERRABLE",
+        Some(true) => " DEFERRABLE INITIALLY DEFERRED",
+    }
 }
 
 /// Printed prettily, the expression's own parentheses are those of the constraint.

@@ -17,7 +17,8 @@ use super::{
 };
 use crate::{
     error::{Result, SqlError},
-    session::Database,
+    notification,
+    session::{Database, drop_orphans},
 };
 
 /// The least retention, in operations that take as long as they may. Who has lost the answer to a commit looks for its traces during two
@@ -35,6 +36,9 @@ pub async fn run(database: Weak<Database>, interval: Duration) {
         let retention = strong.options.retention;
         if let Err(error) = strong.sweep_security().await {
             tracing::debug!(%error, "removing tickets that have ended: trying again later");
+        }
+        if let Err(error) = drop_orphans(&strong).await {
+            tracing::debug!(%error, "dropping temporary tables of dead gateways: trying again later");
         }
         drop(strong);
         // Gateways that start together spread out.
@@ -60,7 +64,8 @@ pub async fn collect(client: &TxnClient, retention: Duration) -> Result<()> {
     let settled = client.settle_below(Span::new(start, Bytes::new()), below).await?;
     clear_spaces(client, &settled, now).await?;
     client.drop_versions(&settled).await?;
-    forget_changes(client, now).await
+    forget_changes(client, now).await?;
+    notification::forget(client, now.millis()).await
 }
 
 /// Removes lists of changes that no gateway reads any more.

@@ -2,21 +2,29 @@
 //! sees them through [`CatalogView`], a consistent snapshot at its transaction's timestamp.
 //!
 //! Reading order: `descriptor` (what is stored), `records` (under which keys), `store` (where), `snapshot`, `cache` (when a
-//! cached one is true), `footprint`, `types`, `change` (DDL, and how changes are kept apart), `build` (indexes beside writers), `sequence`, `system` (the views), `functions`, `garbage`.
+//! cached one is true), `databases`, `footprint`, `types`, `change` (DDL, and how changes are kept apart), `build` (indexes beside writers), `sequence`, `system` (the views), `functions`, `garbage`.
 
 pub mod build;
 pub mod cache;
 pub mod change;
+pub mod comment;
+pub mod databases;
 pub mod definition;
 pub mod deparse;
 pub mod descriptor;
+pub mod details;
+pub mod extension;
 pub mod footprint;
 pub mod functions;
 pub mod garbage;
 mod privileges;
 pub mod records;
+mod renumber;
 pub mod role;
+pub mod routine;
+mod routine_text;
 pub mod sequence;
+pub mod size;
 pub mod snapshot;
 pub mod store;
 pub mod system;
@@ -24,11 +32,14 @@ pub mod types;
 
 use std::sync::Arc;
 
+pub use databases::DatabaseInfo;
 pub use descriptor::{
     CheckConstraint, Column, ColumnId, ForeignKey, ForeignKeyAction, Identity, Index, IndexColumn, IndexKind, Relation,
     RelationKind, Schema, Sequence, Table, View,
 };
+pub use details::TableDetails;
 pub use role::{DatabaseAccess, DefaultAcl, Role, RoleSet};
+pub use routine::{Routine, Trigger};
 pub use snapshot::{SessionCatalog, Snapshot};
 
 use base::TableId;
@@ -54,5 +65,16 @@ pub trait CatalogView: Send + Sync {
     /// What those types are, by OID; `None`: the catalog has none.
     fn user_types(&self) -> Option<Arc<dyn UserTypes>> {
         None
+    }
+    /// Functions and procedures of users by name; without a schema, those of the search path, in its order.
+    fn routines(&self, _schema: Option<&str>, _name: &str) -> Vec<Arc<Routine>> {
+        Vec::new()
+    }
+    fn routine_by_oid(&self, _oid: u32) -> Option<Arc<Routine>> {
+        None
+    }
+    /// The triggers of a table, in the order in which they fire.
+    fn triggers(&self, _table: TableId) -> Vec<Arc<Trigger>> {
+        Vec::new()
     }
 }

@@ -1,15 +1,14 @@
 //! `has_table_privilege` and its kin.
 
-use auth::privilege::{self, Object, PUBLIC, Privileges, RoleId};
+use auth::privilege::{self, Acl, Object, PUBLIC, Privileges, RoleId};
 use base::TableId;
 
-use super::{CatalogView, Relation, SessionCatalog, types::data_type};
+use super::{CatalogView, Relation, SessionCatalog, Snapshot, databases::no_database, types::data_type};
 use crate::{
     access,
     error::{Result, SqlError, SqlState},
     expr::SessionView,
-    session::{BOOTSTRAP_ROLE, DATABASE_NAMES},
-    types::{DataType, Value, name::split_qualified},
+    types::{Array, DataType, Value, name::split_qualified},
 };
 
 /// The catalog as one session asks about privileges.
@@ -55,9 +54,17 @@ impl Privileged<'_> {
                 Some(oid) => access::schema_held(&self.catalog.snapshot, role, oid),
                 None => return Ok(Value::Null),
             },
-            "database" => self.database(object, role)?,
+            "database" => match self.database(object, role)? {
+                Some(held) => held,
+                None => return Ok(Value::Null),
+            },
             "type" => self.ty(object, role)?,
-            // Functions, languages, tablespaces: all are open to everybody.
+            "function" => {
+                let oid = self.routine(object)?;
+                let allowed = oid.is_none_or(|oid| access::check_routine(&self.catalog.snapshot, role, oid).is_ok());
+                return Ok(Value::Bool(allowed));
+            }
+            // Languages, tablespaces: all are open to everybody.
             _ => return Ok(Value::Bool(true)),
         };
         let mut any = false;
@@ -130,6 +137,23 @@ impl Privileged<'_> {
         Ok(privilege::held(snapshot.roles.facts(), role, Object::Type, owner, found.acl.as_ref()))
     }
 
+    /// A function of a user; `None`: one that is built in.
+    fn routine(&self, value: &Value) -> Result<Option<u32>> {
+        Ok(match value {
+            Value::Oid(oid) => self.catalog.snapshot.routines.get(*oid).map(|routine| routine.oid),
+            Value::Text(text) => {
+                let parts = split_qualified(text.split('(').next().unwrap_or_default());
+                let found = super::routine_text::named(self.catalog, &parts);
+                if found.is_none() && !parts.last().is_some_and(|name| crate::expr::function::exists(name)) {
+                    let message = format!("function \"{text}\" does not exist");
+                    return Err(SqlError::new(SqlState::UNDEFINED_FUNCTION, message));
+                }
+                found
+            }
+            _ => None,
+        })
+    }
+
     fn schema(&self, value: &Value) -> Result<Option<u32>> {
         let schemas = self.catalog.schemas();
         match value {
@@ -142,16 +166,38 @@ impl Privileged<'_> {
         }
     }
 
-    fn database(&self, value: &Value, role: RoleId) -> Result<Privileges> {
-        if let Value::Text(name) = value
-            && !DATABASE_NAMES.contains(&&**name)
-        {
-            let message = format!("database \"{name}\" does not exist");
-            return Err(SqlError::new(SqlState::INVALID_CATALOG_NAME, message));
-        }
-        let snapshot = &self.catalog.snapshot;
-        let database = snapshot.database();
-        let owner = snapshot.roles.oid(database.owner.as_deref().unwrap_or(BOOTSTRAP_ROLE));
-        Ok(privilege::held(snapshot.roles.facts(), role, Object::Database, owner, database.acl.as_ref()))
+    fn database(&self, value: &Value, role: RoleId) -> Result<Option<Privileges>> {
+        let databases = &self.catalog.snapshot.databases;
+        let found = match value {
+            Value::Text(name) => Some(databases.named(name).ok_or_else(|| no_database(name))?),
+            Value::Oid(oid) => databases.get(*oid),
+            _ => None,
+        };
+        Ok(found.map(|database| access::database_held(&self.catalog.snapshot, role, database)))
     }
+}
+
+/// `acldefault(kind, owner)`: what holds of an object before anybody has granted or revoked anything.
+pub(super) fn default_acl(snapshot: &Snapshot, args: &[Value]) -> Value {
+    let [Value::Char(kind), Value::Oid(owner)] = args else { return Value::Null };
+    let name = |role| snapshot.roles.name(role);
+    let object = match kind {
+        b'c' => Some(Object::Column),
+        b'r' => Some(Object::Table),
+        b's' => Some(Object::Sequence),
+        b'd' => Some(Object::Database),
+        b'n' => Some(Object::Schema),
+        _ => None,
+    };
+    let owner_name = name(*owner);
+    let items: Vec<String> = match (object, kind) {
+        (Some(object), _) => Acl::standard(object, *owner).0.iter().map(|item| item.show(&name)).collect(),
+        // Functions, languages and types are open to everybody.
+        (None, b'f') => ["", &owner_name].map(|role| format!("{role}=X/{owner_name}")).to_vec(),
+        (None, b'l' | b'T') => ["", &owner_name].map(|role| format!("{role}=U/{owner_name}")).to_vec(),
+        (None, b'L') => vec![format!("{owner_name}=rw/{owner_name}")],
+        (None, b't') => vec![format!("{owner_name}=C/{owner_name}")],
+        (None, _) => vec![format!("{owner_name}=U/{owner_name}")],
+    };
+    Value::Array(Box::new(Array { element: DataType::TEXT, values: items.into_iter().map(Value::text).collect() }))
 }

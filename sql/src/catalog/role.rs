@@ -63,7 +63,7 @@ impl Role {
     }
 }
 
-/// Who owns the database and may do what with it.
+/// Who owns the first database and may do what with it, as it was stored when there was no other.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DatabaseAccess {
     /// `None`: the role that owns the system.

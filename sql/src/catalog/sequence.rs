@@ -20,12 +20,16 @@ use txn::{LockMode, Stamp, Txn, TxnClient, WaitPolicy};
 
 use super::{
     CatalogView, RelationKind, Sequence, SessionCatalog,
+    size::Ranges,
     store::{self, Counter, SequenceState},
 };
 use crate::{
     access,
     error::{Result, SqlError, SqlState},
     exec::Sequences,
+    plan::{advisory::Advisory, size::Size},
+    session::{AdvisoryLocks, Signals},
+    types::Value,
 };
 
 /// Numbers reserved at once; doubled while they are used up quickly.
@@ -40,7 +44,7 @@ const ATTEMPTS_MAX: u32 = 20;
 
 /// Numbers reserved for this gateway, shared by its sessions.
 pub struct SequenceCache {
-    client: TxnClient,
+    pub(super) client: TxnClient,
     /// Each under a lock of its own: whoever waits for one sequence must not stop the others.
     blocks: Mutex<BTreeMap<TableId, SharedBlock>>,
     counters: AsyncMutex<BTreeMap<Counter, (u64, u64)>>,
@@ -57,6 +61,16 @@ struct Block {
     fence: Option<u64>,
     size: u64,
     reserved_at: Monotonic,
+}
+
+impl Block {
+    /// The state without what is left of the block, if it is the last one that was reserved.
+    fn handed_out(&self, state: SequenceState, increment: i64) -> SequenceState {
+        let unused = increment.wrapping_mul(self.left as i64);
+        let last = self.next.wrapping_sub(increment);
+        let is_newest = self.generation == state.generation && last.wrapping_add(unused) == state.last;
+        if is_newest { SequenceState { last, ..state } } else { state }
+    }
 }
 
 impl SequenceCache {
@@ -147,6 +161,22 @@ impl SequenceCache {
             })
         })
         .await
+    }
+
+    /// The state of a sequence as far as numbers were handed out, which is known if this gateway has reserved the last ones. What is
+    /// left of them is void. For a transaction that holds the lock on the state.
+    pub fn take_back(&self, id: TableId, state: SequenceState, increment: i64) -> SequenceState {
+        // Whoever has the block now may be waiting for this very transaction.
+        let shared = self.block(id);
+        let block = shared.try_lock().and_then(|mut held| held.take());
+        block.map_or(state, |block| block.handed_out(state, increment))
+    }
+
+    /// The same for who only wants to know.
+    pub fn handed_out(&self, id: TableId, state: SequenceState, increment: i64) -> SequenceState {
+        let shared = self.block(id);
+        let block = shared.try_lock().and_then(|held| *held);
+        block.map_or(state, |block| block.handed_out(state, increment))
     }
 
     /// Forgets what is reserved of a sequence (it is being changed or dropped).
@@ -284,6 +314,11 @@ pub struct StatementSequences {
     pub own: BTreeSet<TableId>,
     /// With whose rights they are used.
     pub role: RoleId,
+    /// What else of the session outlives its transactions.
+    pub locks: Arc<AdvisoryLocks>,
+    /// Of the transaction.
+    pub signals: Signals,
+    pub sizes: Ranges,
 }
 
 impl StatementSequences {
@@ -378,6 +413,18 @@ impl Sequences for StatementSequences {
             let message = "lastval is not yet defined in this session";
             SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message)
         })
+    }
+
+    async fn advisory(&self, function: Advisory, args: &[Value], txn: &mut Txn) -> Result<Value> {
+        self.locks.call(function, args, txn).await
+    }
+
+    fn notify(&self, channel: &str, payload: &str) -> Result<()> {
+        self.signals.notify(channel, payload)
+    }
+
+    async fn size(&self, size: Size, args: &[Value], txn: &mut Txn) -> Result<Value> {
+        self.measure(size, args, txn).await
     }
 
     async fn row_ids(&self, count: u64) -> Result<i64> {

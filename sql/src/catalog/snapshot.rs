@@ -7,8 +7,12 @@ use rpds::RedBlackTreeMapSync as SharedMap;
 
 use super::{
     CatalogView, Index, Relation, Schema,
-    role::{DatabaseAccess, DefaultAcl, RoleSet},
-    store::{DATABASE_OID, Stored},
+    comment::Comments,
+    databases::{DatabaseInfo, Databases},
+    extension::Extension,
+    role::{DefaultAcl, RoleSet},
+    routine::{Routine, Routines, Trigger},
+    store::Stored,
     system,
 };
 use crate::{
@@ -16,22 +20,43 @@ use crate::{
     types::{DataType, UserType, UserTypes},
 };
 
-/// All schemas and relations of users. System views are not among them: they are the same everywhere. A changed copy shares with the
+/// All schemas and relations of users, as one database sees them. System views are not among them: they are the same everywhere. A changed copy shares with the
 /// original what has not changed: it costs the same in a catalog of ten tables and of ten thousand.
 #[derive(Clone, Debug, Default)]
 pub struct Snapshot {
+    /// Whose objects these are.
+    database: Arc<DatabaseInfo>,
+    /// Those of the others, without what belongs to all.
+    elsewhere: BTreeMap<u32, Arc<Snapshot>>,
+    pub databases: Databases,
     schemas: SharedMap<u32, Arc<Schema>>,
     relations: SharedMap<TableId, Arc<Relation>>,
     names: SharedMap<(String, String), Named>,
     /// Referenced table → referencing ones.
     references: SharedMap<TableId, Vec<TableId>>,
     pub roles: Arc<RoleSet>,
-    database: DatabaseAccess,
+    pub routines: Arc<Routines>,
     default_acls: BTreeMap<u32, DefaultAcl>,
     types: BTreeMap<DataType, Arc<UserType>>,
     type_names: BTreeMap<(String, String), DataType>,
+    pub comments: Comments,
+    /// By name.
+    pub(super) created_extensions: BTreeMap<String, Extension>,
     /// See [`Snapshot::with_rights_of`].
     then: Option<Arc<Snapshot>>,
+}
+
+/// How a session calls the schema of its temporary objects; really it is called by this and a number.
+pub const TEMPORARY: &str = "pg_temp";
+pub const TEMPORARY_PREFIX: &str = "pg_temp_";
+
+/// The number of a schema of temporary objects.
+pub fn temporary_number(schema: &str) -> Option<u32> {
+    schema.strip_prefix(TEMPORARY_PREFIX)?.parse().ok()
+}
+
+pub fn is_temporary(schema: &str) -> bool {
+    temporary_number(schema).is_some()
 }
 
 /// What a name in a schema stands for: indexes share the name space of relations.
@@ -42,20 +67,49 @@ pub enum Named {
 }
 
 impl Snapshot {
-    /// Adds an object, or replaces its earlier version.
+    /// Adds an object, or replaces its earlier version: of this database, where it says of no other.
     pub fn put(&mut self, object: Stored) {
         match object {
+            Stored::Within(database, object) if database == self.database.oid => self.put(*object),
+            Stored::Within(database, object) => self.other_mut(database).put(*object),
+            Stored::Database(database) => self.put_database(Arc::new(database)),
+            Stored::FirstDatabase(access) => {
+                let mut database = DatabaseInfo { acl: access.acl, ..DatabaseInfo::default() };
+                database.owner = access.owner.unwrap_or(database.owner);
+                self.put_database(Arc::new(database));
+            }
             Stored::Relation(relation) => self.insert(Arc::new(relation)),
             Stored::Schema(schema) => self.schemas.insert_mut(schema.oid, Arc::new(schema)),
             Stored::Role(role) => Arc::make_mut(&mut self.roles).insert(Arc::new(role)),
-            Stored::Database(database) => self.database = database,
             Stored::DefaultAcl(default) => drop(self.default_acls.insert(default.oid, default)),
             Stored::Type(ty) => self.insert_type(Arc::new(ty)),
+            Stored::Comment(comment) => self.comments.insert(comment),
+            Stored::Extension(extension) => {
+                self.created_extensions.insert(extension.name.clone(), extension);
+            }
+            Stored::Routine(routine) => Arc::make_mut(&mut self.routines).insert(Arc::new(routine)),
+            Stored::Trigger(trigger) => Arc::make_mut(&mut self.routines).insert_trigger(Arc::new(trigger)),
         }
+    }
+
+    fn put_database(&mut self, database: Arc<DatabaseInfo>) {
+        if database.oid == self.database.oid {
+            self.database = Arc::clone(&database);
+        }
+        self.databases.insert(database);
+    }
+
+    fn other_mut(&mut self, database: u32) -> &mut Snapshot {
+        Arc::make_mut(self.elsewhere.entry(database).or_default())
     }
 
     /// Removes whatever has this OID.
     pub fn remove(&mut self, oid: u32) {
+        self.databases.remove(oid);
+        self.elsewhere.remove(&oid);
+        if let Some(database) = self.home_of(oid).filter(|database| *database != self.database.oid) {
+            return self.other_mut(database).remove(oid);
+        }
         self.remove_relation(TableId(oid));
         self.schemas.remove_mut(&oid);
         if self.roles.get(oid).is_some() {
@@ -63,13 +117,16 @@ impl Snapshot {
         }
         self.default_acls.remove(&oid);
         self.remove_type(DataType(oid));
+        self.comments.remove(oid);
+        self.created_extensions.retain(|_, extension| extension.oid != oid);
+        if self.routines.get(oid).is_some() || self.routines.trigger(oid).is_some() {
+            Arc::make_mut(&mut self.routines).remove(oid);
+        }
     }
 
     /// Makes the object with this OID what it is in another snapshot.
     pub fn take_over(&mut self, other: &Snapshot, oid: u32) {
-        if oid == DATABASE_OID {
-            self.database = other.database.clone();
-        } else if let Some(relation) = other.get(TableId(oid)) {
+        if let Some(relation) = other.get(TableId(oid)) {
             self.insert(Arc::clone(relation));
         } else if let Some(schema) = other.schemas.get(&oid) {
             self.schemas.insert_mut(oid, Arc::clone(schema));
@@ -79,13 +136,79 @@ impl Snapshot {
             self.default_acls.insert(oid, default.clone());
         } else if let Some(ty) = other.types.get(&DataType(oid)) {
             self.insert_type(Arc::clone(ty));
+        } else if let Some(comment) = other.comments.by_oid(oid) {
+            self.comments.insert(comment.clone());
+        } else if let Some(extension) = other.extension(oid) {
+            self.created_extensions.insert(extension.name.clone(), extension.clone());
+        } else if let Some(routine) = other.routines.get(oid) {
+            Arc::make_mut(&mut self.routines).insert(Arc::clone(routine));
+        } else if let Some(trigger) = other.routines.trigger(oid) {
+            Arc::make_mut(&mut self.routines).insert_trigger(Arc::clone(trigger));
+        } else if let Some(database) = other.databases.get(oid) {
+            self.put_database(Arc::clone(database));
+        } else if let Some((database, there)) = other.elsewhere.iter().find(|(_, there)| there.has(oid)) {
+            self.other_mut(*database).take_over(there, oid);
         } else {
             self.remove(oid);
         }
     }
 
-    pub fn database(&self) -> &DatabaseAccess {
+    /// The database whose catalog this is.
+    pub fn database(&self) -> &DatabaseInfo {
         &self.database
+    }
+
+    /// The same catalog as another database sees it; `None`: there is none with this OID.
+    pub fn seen_from(self: &Arc<Snapshot>, database: u32) -> Option<Arc<Snapshot>> {
+        if database == self.database.oid {
+            return Some(Arc::clone(self));
+        }
+        let mut here = Snapshot::clone(self);
+        let mut there = here.elsewhere.remove(&database).map_or_else(Snapshot::default, Arc::unwrap_or_clone);
+        there.database = Arc::clone(here.databases.get(database)?);
+        there.databases = std::mem::take(&mut here.databases);
+        there.roles = std::mem::take(&mut here.roles);
+        there.comments.take_shared(&mut here.comments);
+        there.elsewhere = std::mem::take(&mut here.elsewhere);
+        there.elsewhere.insert(here.database.oid, Arc::new(here));
+        Some(Arc::new(there))
+    }
+
+    /// The database that an object belongs to; `None` where it belongs to all, or is not there.
+    pub fn home_of(&self, oid: u32) -> Option<u32> {
+        if self.has(oid) {
+            return Some(self.database.oid);
+        }
+        self.elsewhere.iter().find(|(_, there)| there.has(oid)).map(|(database, _)| *database)
+    }
+
+    fn has(&self, oid: u32) -> bool {
+        self.relations.contains_key(&TableId(oid))
+            || self.schemas.contains_key(&oid)
+            || self.default_acls.contains_key(&oid)
+            || self.types.contains_key(&DataType(oid))
+            || self.comments.is_of_database(oid)
+            || self.extension(oid).is_some()
+            || self.routines.get(oid).is_some()
+            || self.routines.trigger(oid).is_some()
+    }
+
+    /// All that belongs to this database.
+    pub fn objects(&self) -> Vec<Stored> {
+        let mut objects: Vec<Stored> = self.schemas().map(|schema| Stored::Schema(Schema::clone(schema))).collect();
+        objects.extend(self.types().map(|ty| Stored::Type(UserType::clone(ty))));
+        objects.extend(self.relations().map(|relation| Stored::Relation(Relation::clone(relation))));
+        objects.extend(self.routines.all().map(|routine| Stored::Routine(Routine::clone(routine))));
+        objects.extend(self.routines.triggers().map(|trigger| Stored::Trigger(Trigger::clone(trigger))));
+        objects.extend(self.default_acls().cloned().map(Stored::DefaultAcl));
+        objects.extend(self.created_extensions.values().cloned().map(Stored::Extension));
+        objects.extend(self.comments.of_database().cloned().map(Stored::Comment));
+        objects
+    }
+
+    /// The relations of all databases.
+    pub fn relations_everywhere(&self) -> impl Iterator<Item = &Arc<Relation>> {
+        self.relations().chain(self.elsewhere.values().flat_map(|there| there.relations()))
     }
 
     /// This catalog of the past with the roles and the privileges of the present. What is gone by now belongs to its last owner
@@ -98,7 +221,9 @@ impl Snapshot {
         let mut snapshot = Snapshot::clone(self);
         snapshot.then = Some(Arc::clone(self));
         snapshot.roles = present.roles.clone();
-        snapshot.database = present.database.clone();
+        snapshot.database = Arc::clone(&present.database);
+        snapshot.databases = present.databases.clone();
+        snapshot.routines = Arc::new(self.routines.with_rights_of(&present.routines, &last_owner));
         for (oid, schema) in &self.schemas {
             let (owner, acl) = match present.schemas.get(oid) {
                 Some(current) => (current.owner.clone(), current.acl.clone()),
@@ -131,15 +256,22 @@ impl Snapshot {
         Arc::ptr_eq(&self.roles, &other.roles) && self.schemas.ptr_eq(&other.schemas) && self.database == other.database
     }
 
-    /// Whether a relation, and what refers to it, is the same in another catalog; or a type.
+    /// Whether a relation, what refers to it and its triggers are the same in another catalog; or a type, or a function.
     pub fn shares(&self, other: &Snapshot, oid: u32) -> bool {
         let id = TableId(oid);
         if let (Some(here), Some(there)) = (self.types.get(&DataType(oid)), other.types.get(&DataType(oid))) {
             return Arc::ptr_eq(here, there);
         }
+        if let (Some(here), Some(there)) = (self.routines.get(oid), other.routines.get(oid)) {
+            return Arc::ptr_eq(here, there);
+        }
         let is_same = self.get(id).zip(other.get(id)).is_some_and(|(here, there)| Arc::ptr_eq(here, there));
         let referencing = |snapshot: &Snapshot| snapshot.references.get(&id).filter(|all| !all.is_empty()).cloned();
-        is_same && referencing(self) == referencing(other)
+        let have_triggers_of_each_other = || {
+            let (here, there) = (self.routines.triggers_of(id), other.routines.triggers_of(id));
+            here.len() == there.len() && here.iter().zip(there).all(|(here, there)| Arc::ptr_eq(here, there))
+        };
+        is_same && referencing(self) == referencing(other) && have_triggers_of_each_other()
     }
 
     pub fn default_acls(&self) -> impl Iterator<Item = &DefaultAcl> {
@@ -269,13 +401,20 @@ impl SessionCatalog {
 
     /// The schema in which objects are created: the first of the search path that exists.
     pub fn creation_schema(&self) -> Option<&Arc<Schema>> {
-        self.search_path.iter().find_map(|name| self.snapshot.schema(name))
+        let mut permanent = self.search_path.iter().filter(|name| !is_temporary(name));
+        permanent.find_map(|name| self.snapshot.schema(name))
+    }
+
+    /// The schema that a statement means by this name.
+    pub fn meant<'a>(&'a self, schema: &'a str) -> &'a str {
+        let own = self.search_path.iter().find(|name| is_temporary(name)).filter(|_| schema == TEMPORARY);
+        own.map_or(schema, String::as_str)
     }
 
     /// Whatever has this name, indexes too.
     pub fn named(&self, schema: Option<&str>, name: &str) -> Option<Named> {
         match schema {
-            Some(schema) => self.snapshot.named(schema, name),
+            Some(schema) => self.snapshot.named(self.meant(schema), name),
             None => self.path().find_map(|schema| self.snapshot.named(schema, name)),
         }
     }
@@ -293,7 +432,7 @@ impl CatalogView for SessionCatalog {
             }
         };
         match schema {
-            Some(schema) => within(schema),
+            Some(schema) => within(self.meant(schema)),
             None => self.path().find_map(within),
         }
     }
@@ -325,5 +464,22 @@ impl CatalogView for SessionCatalog {
 
     fn user_types(&self) -> Option<Arc<dyn UserTypes>> {
         Some(Arc::new(self.clone()))
+    }
+
+    fn routines(&self, schema: Option<&str>, name: &str) -> Vec<Arc<Routine>> {
+        let routines = &self.snapshot.routines;
+        match schema {
+            _ if routines.is_empty() => Vec::new(),
+            Some(schema) => routines.named(schema, name).cloned().collect(),
+            None => self.path().flat_map(|schema| routines.named(schema, name)).cloned().collect(),
+        }
+    }
+
+    fn routine_by_oid(&self, oid: u32) -> Option<Arc<Routine>> {
+        self.snapshot.routines.get(oid).cloned()
+    }
+
+    fn triggers(&self, table: TableId) -> Vec<Arc<Trigger>> {
+        self.snapshot.routines.triggers_of(table).to_vec()
     }
 }

@@ -2,11 +2,14 @@
 //!
 //! | index | key | value |
 //! |---|---|---|
-//! | 1 | OID | [`Stored`]: a relation, a schema, a role, privileges, a type |
+//! | 1 | OID | [`Stored`]: a relation, a schema, a role, privileges, a type, a function, a trigger, a comment |
 //! | 2 | counter number | next free number (OIDs and key spaces, row ids, types) |
 //! | 3 | `1` | the epoch, a number; see below |
 //! | 4 | OID of a sequence | [`SequenceState`] |
 //! | 5 | table, index | [`Garbage`]: a key space to be cleared |
+//! | 17, 18 | database, number or two | nothing: they are only locked (`pg_advisory_lock`) |
+//! | 19 | number | what was said by NOTIFY (`notification`) |
+//! | 20 | database | nothing: whoever has sessions there locks it (`session::presence`) |
 //! | 6–11 | | what `security` keeps of factors, tickets, failures, rules, and the audit log |
 //! | 12 | scope, name | OID of what was given the name last: [`name_key`] |
 //! | 13 | OID, OID of what rests on it | the same OID once more: [`dependents_span`] |
@@ -38,9 +41,13 @@ use txn::{LockMode, ScanRequest, Txn, WaitPolicy};
 use super::{
     Relation, Schema, Snapshot,
     build::{Build, BuildId},
+    comment::{Comment, class},
+    databases::{self, DatabaseInfo},
+    extension::Extension,
     footprint::Scope,
     records::Records,
     role::{DatabaseAccess, DefaultAcl, Role},
+    routine::{Routine, Trigger},
 };
 use crate::{
     error::{Result, SqlError},
@@ -61,9 +68,16 @@ const DEPENDENTS: Records<(u32, u32)> = Records::new(13);
 const DEFINITIONS: Records<u32> = Records::new(14);
 const CHANGES: Records<u64> = Records::new(15);
 const BUILDS: Records<(u32, u32)> = Records::new(16);
+const ADVISORY: Records<(u32, u64)> = Records::new(17);
+const ADVISORY_PAIRS: Records<(u32, (u32, u32))> = Records::new(18);
+const NOTIFICATIONS: Records<u64> = Records::new(19);
+const PRESENCE: Records<u32> = Records::new(20);
+const TEMPORARY: Records<u32> = Records::new(21);
 
-/// The OID under which the privileges on the database are stored.
-pub const DATABASE_OID: u32 = 1;
+/// The OID under which the privileges on the first database were stored when there was no other.
+const FIRST_DATABASE_OID: u32 = 1;
+/// The same for the comment that the schema `public` begins with.
+pub const PUBLIC_COMMENT_OID: u32 = 2;
 
 /// What stands under the key of a descriptor. New forms are appended.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -71,20 +85,51 @@ pub enum Stored {
     Relation(Relation),
     Schema(Schema),
     Role(Role),
-    Database(DatabaseAccess),
+    FirstDatabase(DatabaseAccess),
     DefaultAcl(DefaultAcl),
     Type(UserType),
+    Routine(Routine),
+    Trigger(Trigger),
+    Comment(Comment),
+    Extension(Extension),
+    Database(DatabaseInfo),
+    /// An object of another database than the first: that one's OID.
+    Within(u32, Box<Stored>),
 }
 
 impl Stored {
+    /// The object as it is stored for a database. Some belong to all.
+    pub fn within(self, database: u32) -> Stored {
+        let is_shared = match &self {
+            Stored::Role(_) | Stored::FirstDatabase(_) | Stored::Database(_) | Stored::Within(..) => true,
+            Stored::Comment(comment) => class::is_shared(comment.subject.class),
+            _ => false,
+        };
+        if is_shared || database == databases::FIRST { self } else { Stored::Within(database, Box::new(self)) }
+    }
+
+    /// The database that it belongs to, and the object itself.
+    pub fn apart(self) -> (u32, Stored) {
+        match self {
+            Stored::Within(database, object) => (database, *object),
+            object => (databases::FIRST, object),
+        }
+    }
+
     pub fn oid(&self) -> u32 {
         match self {
             Stored::Relation(relation) => relation.id.0,
             Stored::Schema(schema) => schema.oid,
             Stored::Role(role) => role.oid,
-            Stored::Database(_) => DATABASE_OID,
+            Stored::FirstDatabase(_) => FIRST_DATABASE_OID,
+            Stored::Database(database) => database.oid,
+            Stored::Within(_, object) => object.oid(),
             Stored::DefaultAcl(default) => default.oid,
             Stored::Type(ty) => ty.oid.0,
+            Stored::Routine(routine) => routine.oid,
+            Stored::Trigger(trigger) => trigger.oid,
+            Stored::Comment(comment) => comment.oid,
+            Stored::Extension(extension) => extension.oid,
         }
     }
 }
@@ -129,6 +174,28 @@ pub fn counter_key(counter: Counter) -> Bytes {
 
 pub fn epoch_key() -> Bytes {
     STATE.key(&1)
+}
+
+/// The number of the newest record in the log of notifications.
+pub fn newest_notification_key() -> Bytes {
+    STATE.key(&2)
+}
+
+pub fn notification_key(number: u64) -> Bytes {
+    NOTIFICATIONS.key(&number)
+}
+
+pub fn notifications_after(number: u64) -> Span {
+    Span::new(NOTIFICATIONS.key(&(number + 1)), NOTIFICATIONS.span().end)
+}
+
+pub fn notification_number(key: &[u8]) -> Option<u64> {
+    NOTIFICATIONS.parse(key)
+}
+
+/// Locked by the session whose temporary objects are in the schema of this number. It never has a value.
+pub fn temporary_key(number: u32) -> Bytes {
+    TEMPORARY.key(&number)
 }
 
 pub fn sequence_key(sequence: TableId) -> Bytes {
@@ -187,6 +254,25 @@ pub fn old_changes_span(below: Timestamp) -> Span {
     Span::new(CHANGES.span().start, CHANGES.key(&below.0))
 }
 
+/// What an advisory lock is on.
+#[derive(Clone, Copy, Debug)]
+pub enum Lock {
+    Number(i64),
+    Pair(i32, i32),
+}
+
+pub fn advisory_key(database: u32, lock: Lock) -> Bytes {
+    match lock {
+        Lock::Number(number) => ADVISORY.key(&(database, number as u64)),
+        Lock::Pair(class, object) => ADVISORY_PAIRS.key(&(database, (class as u32, object as u32))),
+    }
+}
+
+/// Where those who are in a database meet whoever wants it for itself.
+pub fn presence_key(database: u32) -> Bytes {
+    PRESENCE.key(&database)
+}
+
 /// Encodes a stored value.
 pub fn encode<T: Serialize>(value: &T) -> Result<Bytes> {
     postcard::to_stdvec(value).map(Bytes::from).map_err(|error| SqlError::internal(format!("catalog record: {error}")))
@@ -197,7 +283,7 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T> {
     postcard::from_bytes(bytes).map_err(|error| SqlError::internal(format!("damaged catalog record: {error}")))
 }
 
-/// Reads the whole catalog at the transaction's timestamp, its own changes included.
+/// Reads the whole catalog at the transaction's timestamp, its own changes included, as the first database sees it.
 pub async fn load(txn: &mut Txn) -> Result<Snapshot> {
     let mut snapshot = Snapshot::default();
     for (_, value) in scan(txn, DESCRIPTORS.span()).await? {

@@ -2,13 +2,17 @@
 //! line a view); views that have nothing to show here are empty. Rows are computed by the gateway from the catalog, the
 //! session and the cluster's own reports.
 
+mod classes;
 mod cluster;
+pub(super) mod comments;
 mod information;
 mod listings;
+mod named;
 mod objects;
 mod observe;
 mod reader;
 pub mod roles;
+mod routines;
 mod security;
 mod types;
 
@@ -23,12 +27,12 @@ use async_trait::async_trait;
 use base::TableId;
 use txn::Txn;
 
-use super::{Column, ColumnId, Relation, RelationKind, Schema, SessionCatalog};
+use super::{Column, ColumnId, Relation, RelationKind, Schema, SessionCatalog, store::FIRST_USER_OID};
 use crate::{
     error::Result,
     exec::SystemRows,
     expr::EvalContext,
-    session::{BOOTSTRAP_ROLE, Database},
+    session::{BOOTSTRAP_ROLE, Database, Listing},
     settings::Settings,
     types::{Array, DataType, Row, Value, registry},
 };
@@ -39,7 +43,7 @@ pub const LOCUS: &str = "locus";
 pub const PG_CATALOG_OID: u32 = 11;
 pub const PUBLIC_OID: u32 = 2200;
 const INFORMATION_SCHEMA_OID: u32 = 13207;
-const LOCUS_OID: u32 = 13600;
+pub const LOCUS_OID: u32 = 13600;
 
 /// `name oid kind: column type, …`
 const COLUMNS: &str = include_str!("system/columns.txt");
@@ -79,7 +83,7 @@ fn parse_line(line: &str, schemas: &[Arc<Schema>]) -> Option<Relation> {
     let mut parsed = Vec::new();
     for (position, column) in columns.split(", ").enumerate() {
         let (name, ty) = column.split_once(' ')?;
-        parsed.push(Column::plain(ColumnId(position as u16 + 1), name.to_owned(), column_type(ty), -1));
+        parsed.push(system_column(position as u16 + 1, name, column_type(ty)));
     }
     Some(Relation {
         id: TableId(oid),
@@ -140,26 +144,60 @@ pub fn relations() -> impl Iterator<Item = &'static Arc<Relation>> {
     REGISTRY.by_id.values()
 }
 
+/// A sequence as a relation of one row.
+pub fn sequence_relation(sequence: &Relation) -> Arc<Relation> {
+    let columns = [("last_value", DataType::INT8), ("log_cnt", DataType::INT8), ("is_called", DataType::BOOL)];
+    let columns = columns.iter().zip(1..).map(|((name, ty), id)| system_column(id, name, *ty)).collect();
+    Arc::new(Relation { kind: RelationKind::System { columns }, ..sequence.clone() })
+}
+
+fn system_column(id: u16, name: &str, ty: DataType) -> Column {
+    Column {
+        id: ColumnId(id),
+        name: name.to_owned(),
+        ty,
+        typmod: -1,
+        not_null: false,
+        default: None,
+        owned_sequence: None,
+        missing: None,
+        identity: None,
+    }
+}
+
 /// What the views of one statement are computed from.
 pub struct SystemViews {
     pub(crate) database: Arc<Database>,
     pub(crate) catalog: SessionCatalog,
     settings: Settings,
+    listing: Listing,
 }
 
 impl SystemViews {
-    pub fn new(database: Arc<Database>, catalog: SessionCatalog, settings: &Settings) -> SystemViews {
-        SystemViews { database, catalog, settings: settings.clone() }
+    pub(crate) fn new(
+        database: Arc<Database>,
+        catalog: SessionCatalog,
+        settings: &Settings,
+        listing: Listing,
+    ) -> SystemViews {
+        SystemViews { database, catalog, settings: settings.clone(), listing }
     }
 }
 
 /// A view being filled.
 pub(super) struct Output<'a> {
+    /// Whose catalog it shows.
+    database: Arc<str>,
     columns: &'a [Column],
     rows: Vec<Row>,
 }
 
 impl Output<'_> {
+    /// The database as `information_schema` names it in each row.
+    fn catalog(&self) -> Value {
+        Value::Text(Arc::clone(&self.database))
+    }
+
     fn has(&self, name: &str) -> bool {
         self.columns.iter().any(|column| column.name == name)
     }
@@ -181,7 +219,12 @@ impl Output<'_> {
 #[async_trait]
 impl SystemRows for SystemViews {
     async fn rows(&self, relation: &Relation, txn: &mut Txn, _: &EvalContext) -> Result<Vec<Row>> {
-        let mut output = Output { columns: relation.columns(), rows: Vec::new() };
+        let database = self.catalog.snapshot.database().name.as_str().into();
+        let mut output = Output { database, columns: relation.columns(), rows: Vec::new() };
+        if relation.id.0 >= FIRST_USER_OID {
+            self.sequence(relation, &mut output, txn).await?;
+            return Ok(output.rows);
+        }
         match (relation.schema.as_str(), relation.name.as_str()) {
             (LOCUS, "last_commits") => self.locus_last_commits(&mut output),
             (LOCUS, "jobs") => self.locus_jobs(&mut output, txn).await?,
@@ -224,17 +267,29 @@ impl SystemViews {
             "pg_namespace" => self.pg_namespace(output),
             "pg_sequence" => self.pg_sequence(output),
             "pg_depend" => self.pg_depend(output),
+            "pg_extension" => self.pg_extension(output),
+            "pg_available_extensions" => self.pg_available_extensions(output),
+            "pg_description" => self.pg_description(output),
+            "pg_shdescription" => self.pg_shdescription(output),
             "pg_rewrite" => self.pg_rewrite(output),
             "pg_type" => self.pg_type(output),
             "pg_enum" => self.pg_enum(output),
-            "pg_proc" => self.pg_proc(output),
+            "pg_range" => self.pg_range(output),
+            "pg_ts_config" => self.pg_ts_config(output),
+            "pg_proc" => {
+                self.pg_proc(output);
+                self.pg_proc_of_users(output);
+            }
+            "pg_trigger" => self.pg_trigger(output),
             "pg_am" => self.pg_am(output),
+            "pg_opclass" => self.pg_opclass(output),
             "pg_collation" => self.pg_collation(output),
             "pg_language" => self.pg_language(output),
             "pg_tables" => self.pg_tables(output),
             "pg_indexes" => self.pg_indexes(output),
             "pg_views" => self.pg_views(output),
             "pg_stat_user_tables" | "pg_stat_all_tables" => self.pg_stat_tables(output),
+            "pg_stat_user_indexes" | "pg_stat_all_indexes" => self.pg_stat_indexes(output),
             "pg_database" => self.pg_database(output),
             "pg_roles" | "pg_authid" => self.pg_roles(output),
             "pg_user" | "pg_shadow" => self.pg_user(output),
@@ -245,6 +300,8 @@ impl SystemViews {
             "pg_settings" => self.pg_settings(output),
             "pg_stat_activity" => self.pg_stat_activity(output),
             "pg_locks" => self.pg_locks(output),
+            "pg_prepared_statements" => self.pg_prepared_statements(output),
+            "pg_cursors" => self.pg_cursors(output),
             _ => {}
         }
     }

@@ -27,7 +27,7 @@ impl SessionCatalog {
             named(name).or_else(|| named(name.strip_prefix('_')?)?.array())
         };
         match schema {
-            Some(schema) => within(schema),
+            Some(schema) => within(self.meant(schema)),
             None => self.path().find_map(within),
         }
     }

@@ -12,6 +12,8 @@ pub enum Format {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Options {
+    /// Nothing else counts then.
+    pub binary: bool,
     pub format: Format,
     pub delimiter: u8,
     pub null: String,
@@ -27,6 +29,7 @@ pub struct Options {
 /// What was given, before the defaults of the format are known.
 #[derive(Default)]
 struct Given {
+    binary: bool,
     csv: bool,
     delimiter: Option<char>,
     null: Option<String>,
@@ -55,9 +58,9 @@ impl Given {
     fn option(&mut self, option: &CopyOption) -> Result<()> {
         match option {
             CopyOption::Format(name) => match name.value.to_ascii_lowercase().as_str() {
-                "text" => self.csv = false,
-                "csv" => self.csv = true,
-                "binary" => return Err(SqlError::unsupported("COPY in binary format")),
+                "text" => (self.csv, self.binary) = (false, false),
+                "csv" => (self.csv, self.binary) = (true, false),
+                "binary" => (self.csv, self.binary) = (false, true),
                 _ => {
                     let message = format!("COPY format \"{}\" not recognized", name.value);
                     return Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message));
@@ -85,7 +88,7 @@ impl Given {
 
     fn legacy(&mut self, option: &CopyLegacyOption) -> Result<()> {
         match option {
-            CopyLegacyOption::Binary => return Err(SqlError::unsupported("COPY in binary format")),
+            CopyLegacyOption::Binary => self.binary = true,
             CopyLegacyOption::Delimiter(delimiter) => self.delimiter = Some(*delimiter),
             CopyLegacyOption::Null(null) => self.null = Some(null.clone()),
             CopyLegacyOption::Header => self.header = true,
@@ -107,6 +110,12 @@ impl Given {
     }
 
     fn finish(self) -> Result<Options> {
+        let text_only =
+            [("DELIMITER", self.delimiter.is_some()), ("NULL", self.null.is_some()), ("HEADER", self.header)];
+        if let (true, Some((name, _))) = (self.binary, text_only.iter().find(|(_, given)| *given)) {
+            let message = format!("cannot specify {name} in BINARY mode");
+            return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
+        }
         let csv_only: [(&str, bool); 5] = [
             ("quote", self.quote.is_some()),
             ("escape", self.escape.is_some()),
@@ -137,6 +146,7 @@ impl Given {
             return Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message));
         }
         Ok(Options {
+            binary: self.binary,
             format: if self.csv { Format::Csv } else { Format::Text },
             delimiter,
             null,

@@ -3,6 +3,7 @@ use super::*;
 fn options(format: Format) -> Options {
     let csv = format == Format::Csv;
     Options {
+        binary: false,
         format,
         delimiter: if csv { b',' } else { b'\t' },
         null: if csv { String::new() } else { "\\N".to_owned() },

@@ -240,8 +240,8 @@ fn group_bytes(key: &Row, aggregates: usize) -> usize {
 impl Slot {
     fn new(call: &AggregateCall) -> Result<Slot> {
         let growth = match call.kind()? {
-            Kind::ArrayAgg => Growth::AllValues,
-            Kind::StringAgg | Kind::BytesAgg => Growth::OneValue,
+            Kind::ArrayAgg | Kind::RangeAgg => Growth::AllValues,
+            Kind::StringAgg | Kind::BytesAgg | Kind::RangeIntersect | Kind::Json { .. } => Growth::OneValue,
             Kind::Min | Kind::Max if registry::get(call.ty).is_none_or(|info| info.len < 0) => Growth::OneValue,
             _ => Growth::Fixed,
         };
@@ -263,12 +263,12 @@ impl Slot {
         {
             return Ok(());
         }
-        self.feed(&eval_all(&call.args, row, eval)?, memory)
+        self.feed(&eval_all(&call.args, row, eval)?, eval, memory)
     }
 
     /// Takes in the arguments of one row.
-    pub fn feed(&mut self, args: &[Value], memory: &mut Reservation) -> Result<()> {
-        self.state.update(args)?;
+    pub fn feed(&mut self, args: &[Value], eval: &EvalContext, memory: &mut Reservation) -> Result<()> {
+        self.state.update(args, eval)?;
         if self.growth == Growth::AllValues {
             let bytes = args.first().map_or(0, Value::size_bytes);
             self.state_bytes += bytes;

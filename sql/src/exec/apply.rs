@@ -114,7 +114,11 @@ impl Apply {
                 run.step().await?;
                 joining.next += 1;
                 let pair = [&joining.row[..], &other[..]].concat();
-                if on.as_ref().map_or(Ok(true), |on| on.eval_filter(&pair, run.eval))? {
+                let fits = match on {
+                    Some(on) => run.holds(on, &pair).await?,
+                    None => true,
+                };
+                if fits {
                     joining.found = true;
                     output.push(pair)?;
                 }
@@ -176,7 +180,7 @@ async fn value(kind: &ApplyKind, row: &Row, mut subrows: Subrows, subplan: &Plan
                     run.step().await?;
                     pair.truncate(row.len());
                     pair.extend_from_slice(other);
-                    match comparison.eval(&pair, run.eval)? {
+                    match run.value(comparison, &pair).await? {
                         Value::Bool(truth) if truth != *all => return Ok(Value::Bool(truth)),
                         Value::Bool(_) => {}
                         _ => unknown = true,

@@ -62,7 +62,7 @@ impl Arguments {
         let compared = [&keys[..1], &args[..]].concat();
         let whole = [keys, args].concat();
         match firsts.pass(Some(compared), whole).await? {
-            Some(whole) if call.order_by.is_empty() => slot.feed(&whole[1..], memory),
+            Some(whole) if call.order_by.is_empty() => slot.feed(&whole[1..], run.eval, memory),
             Some(whole) => self.add(apart(whole, aggregates)?, aggregates, run).await,
             None => Ok(()),
         }
@@ -85,7 +85,7 @@ impl Arguments {
             while let Some(whole) = firsts.rest(run).await? {
                 let (position, call) = place(&whole, aggregates)?;
                 if aggregates[call].order_by.is_empty() {
-                    slots[position][call].feed(&whole[1..], memory)?;
+                    slots[position][call].feed(&whole[1..], run.eval, memory)?;
                 } else {
                     self.add(apart(whole, aggregates)?, aggregates, run).await?;
                 }
@@ -114,7 +114,7 @@ impl Arguments {
         while let Some((keys, args)) = &self.next {
             let slot = number(keys)?.checked_sub(first).and_then(|slot| slots.get_mut(slot as usize));
             let Some(slot) = slot else { return Ok(()) };
-            slot.feed(args, memory)?;
+            slot.feed(args, run.eval, memory)?;
             self.next = sorted.next(&by_slot, run).await?;
         }
         Ok(())

@@ -28,7 +28,7 @@ impl Operator for Values {
         {
             run.step().await?;
             self.next += 1;
-            output.push(eval_all(exprs, &[], run.eval)?)?;
+            output.push(run.values(exprs, &[]).await?)?;
         }
         Ok(output.finish())
     }
@@ -66,7 +66,7 @@ impl Operator for Filter {
         while self.input.may_fill(&output)
             && let Some(row) = self.input.row(input, run).await?
         {
-            if predicate.eval_filter(&row, run.eval)? {
+            if run.holds(predicate, &row).await? {
                 output.push(row)?;
             }
         }
@@ -86,7 +86,7 @@ impl Operator for Project {
         while self.input.may_fill(&output)
             && let Some(row) = self.input.row(input, run).await?
         {
-            output.push(eval_all(expressions, &row, run.eval)?)?;
+            output.push(run.values(expressions, &row).await?)?;
         }
         Ok(output.finish())
     }

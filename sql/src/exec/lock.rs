@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use async_trait::async_trait;
+use base::Timestamp;
 use bytes::Bytes;
 use txn::{LockMode, LockedRow, WaitPolicy};
 
@@ -26,13 +27,15 @@ pub(crate) struct Lock {
     /// Of the last batch, whose memory is kept with them.
     pending: VecDeque<Row>,
     memory: Option<Reservation>,
+    /// When they were read.
+    read_at: Timestamp,
     /// Rows still wanted (`None`: all), once known.
     left: Option<Option<u64>>,
 }
 
 impl Lock {
     pub fn new(input: Box<Input>) -> Lock {
-        Lock { input, pending: VecDeque::new(), memory: None, left: None }
+        Lock { input, pending: VecDeque::new(), memory: None, read_at: Timestamp::default(), left: None }
     }
 }
 
@@ -48,12 +51,17 @@ impl Operator for Lock {
         while output.is_empty() && left != Some(0) {
             if self.pending.is_empty() {
                 self.memory = None;
-                let Some(batch) = self.input.batch(input, run).await? else { break };
+                self.read_at = run.txn.stamp().await?.timestamp;
+                // Also a serializable transaction does not depend on rows that it leaves to others.
+                run.txn.read_in_passing(rows.iter().all(|row| row.wait == WaitPolicy::SkipLocked));
+                let batch = self.input.batch(input, run).await;
+                run.txn.read_in_passing(false);
+                let Some(batch) = batch? else { break };
                 (self.pending, self.memory) = (batch.rows.into(), Some(batch.memory));
             }
             let take = left.map_or(usize::MAX, |left| usize::try_from(left).unwrap_or(usize::MAX));
             let chunk: Vec<Row> = self.pending.drain(..take.min(self.pending.len())).collect();
-            output = lock(input, rows, chunk, run).await?;
+            output = lock(input, rows, chunk, self.read_at, run).await?;
             if let Some(left) = &mut left {
                 *left = left.saturating_sub(output.len() as u64);
             }
@@ -64,7 +72,13 @@ impl Operator for Lock {
 }
 
 /// Locks some rows; what is left of them, each at its newest.
-async fn lock(input: &Plan, locks: &[RowLock], batch: Vec<Row>, run: &mut Run<'_>) -> Result<Vec<Row>> {
+async fn lock(
+    input: &Plan,
+    locks: &[RowLock],
+    batch: Vec<Row>,
+    read_at: Timestamp,
+    run: &mut Run<'_>,
+) -> Result<Vec<Row>> {
     let mut locked: BTreeMap<Bytes, LockedRow> = BTreeMap::new();
     for (mode, wait, slots) in kinds(locks) {
         let keys: BTreeSet<Bytes> =
@@ -81,7 +95,8 @@ async fn lock(input: &Plan, locks: &[RowLock], batch: Vec<Row>, run: &mut Run<'_
         if states.clone().any(|state| !state.granted || state.value.is_none()) {
             continue;
         }
-        if !states.any(|state| state.newer) {
+        // A serializable transaction has moved forward, and what it read in passing may have changed before.
+        if !states.any(|state| state.newer || state.version > read_at) {
             output.push(row);
         } else if rechecked.insert(keys.clone()) {
             let mut pins = Pins::new();

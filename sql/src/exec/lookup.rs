@@ -87,7 +87,8 @@ async fn fetch_unique(
         }
     }
     let mut found = fetch(layouts, primary, read, run).await?;
-    if matches!(read, Read::Locked(..)) {
+    // Whether a row still has a computed key is for the filter to say.
+    if matches!(read, Read::Locked(..)) && !layouts[index].is_computed() {
         // At its newest a row may stand elsewhere in the index.
         let mut moved = Vec::new();
         for (position, (row, _)) in found.iter().enumerate() {

@@ -29,6 +29,7 @@ mod parts;
 mod project_set;
 mod recheck;
 mod recursive;
+pub mod routine;
 mod rows;
 mod scan;
 mod seen;
@@ -54,7 +55,7 @@ use base::TableId;
 use txn::Txn;
 
 pub use self::{
-    change::Inserter,
+    change::{Inserter, deferred::Deferral},
     memory::MemoryPool,
     spill::{DiskQuota, Workspace},
 };
@@ -62,14 +63,14 @@ pub(crate) use self::{
     memory::Reservation,
     spool::{Spool, Spooled},
 };
-use self::{operator::Input, pace::Pace, spool::Shared};
+use self::{operator::Input, pace::Pace, routine::Routines, spool::Shared};
 use crate::{
     catalog::Relation,
     error::{Result, SqlError},
     expr::EvalContext,
     interrupt,
-    plan::Statement,
-    types::Row,
+    plan::{Statement, advisory::Advisory, size::Size},
+    types::{Row, Value},
 };
 
 /// Rows handed on at a time, and their bytes, as soon as there is one row.
@@ -91,6 +92,10 @@ pub struct Context<'a> {
     pub memory_bytes_max: usize,
     /// Where it goes on before that.
     pub workspace: &'a Workspace,
+    /// What runs functions and triggers of users; `None`: nothing here may call any.
+    pub routines: Option<&'a mut dyn Routines>,
+    /// What constraints put off until the transaction ends.
+    pub deferral: &'a Deferral,
 }
 
 impl Context<'_> {
@@ -103,6 +108,7 @@ impl Context<'_> {
             pins: recheck::Pins::new(),
             scanned: 0,
             measuring: None,
+            calls: 0,
             written: Written { before: self.txn.buffered_bytes(), memory: Reservation::new(self.memory, 0) },
         }
     }
@@ -120,6 +126,11 @@ impl Context<'_> {
             cancel: self.cancel,
             system: self.system,
             sequences: self.sequences,
+            routines: match &mut self.routines {
+                Some(routines) => Some(&mut **routines),
+                None => None,
+            },
+            deferral: self.deferral,
             state,
         }
     }
@@ -139,6 +150,12 @@ pub trait Sequences: Send + Sync {
     async fn current_value(&self, sequence: TableId) -> Result<i64>;
     async fn set_value(&self, sequence: TableId, value: i64, is_called: bool, txn: &mut Txn) -> Result<i64>;
     async fn last_value(&self) -> Result<i64>;
+    /// `pg_advisory_lock` and its kin.
+    async fn advisory(&self, function: Advisory, args: &[Value], txn: &mut Txn) -> Result<Value>;
+    /// `pg_notify`.
+    fn notify(&self, channel: &str, payload: &str) -> Result<()>;
+    /// `pg_table_size` and its kin.
+    async fn size(&self, size: Size, args: &[Value], txn: &mut Txn) -> Result<Value>;
     /// The first of `count` consecutive numbers that nobody else in the cluster ever gets: hidden row ids.
     async fn row_ids(&self, count: u64) -> Result<i64>;
 }
@@ -172,6 +189,8 @@ pub(crate) struct StatementState {
     /// What each node takes, for EXPLAIN ANALYZE.
     measuring: Option<measure::Measuring>,
     written: Written,
+    /// Calls of functions and triggers of users so far.
+    calls: u64,
 }
 
 /// What the statement adds to the transaction's buffered writes. They have a limit of their own, but count in the pool; when the
@@ -188,6 +207,8 @@ pub(crate) struct Run<'a> {
     pub cancel: &'a AtomicBool,
     pub system: &'a dyn SystemRows,
     pub sequences: &'a dyn Sequences,
+    pub routines: Option<&'a mut dyn Routines>,
+    pub deferral: &'a Deferral,
     pub state: &'a mut StatementState,
 }
 

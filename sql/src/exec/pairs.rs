@@ -146,7 +146,7 @@ impl Probe {
             self.at = table.after(self.at);
             pairing.pair(&self.row, &table.rows[position], &mut pair);
             if let Some(on) = pairing.on
-                && !on.eval_filter(&pair, run.eval)?
+                && !run.holds(on, &pair).await?
             {
                 continue;
             }

@@ -74,11 +74,20 @@ impl Set {
 }
 
 impl Current {
-    fn new(row: Row, functions: &[SetFunction], run: &Run<'_>) -> Result<Current> {
+    async fn new(row: Row, functions: &[SetFunction], run: &mut Run<'_>) -> Result<Current> {
         let mut memory = run.reservation();
         let mut sets = Vec::with_capacity(functions.len());
         for function in functions {
-            let set = Set::new(&function.call, &row, run.eval)?;
+            let set = match run.routine_set(&function.call, &row).await? {
+                Some(values) => Set { values: values.into_iter(), rest: None },
+                None => match Set::new(&function.call, &row, run.eval) {
+                    Err(error) if error.is_routine_call() => {
+                        let call = run.settled(&function.call, &row).await?;
+                        Set::new(&call, &row, run.eval)?
+                    }
+                    set => set?,
+                },
+            };
             memory.add_bytes(set.values.as_slice().iter().map(Value::size_bytes).sum())?;
             sets.push(set);
         }
@@ -92,10 +101,13 @@ impl Current {
         for (set, function) in self.sets.iter_mut().zip(functions) {
             let value = set.next(eval)?;
             ended &= value.is_none();
-            match (value.unwrap_or(Value::Null), function.types.len()) {
-                (value, 1) => extended.push(value),
-                (Value::Record(fields), _) => extended.extend(fields),
-                (_, width) => extended.extend(std::iter::repeat_n(Value::Null, width)),
+            match value.unwrap_or(Value::Null) {
+                value if !function.is_record => extended.push(value),
+                Value::Record(mut record) => {
+                    record.values.resize(function.types.len(), Value::Null);
+                    extended.extend(record.values);
+                }
+                _ => extended.extend(std::iter::repeat_n(Value::Null, function.types.len())),
             }
         }
         self.number += 1;
@@ -134,7 +146,7 @@ impl Operator for ProjectSet {
                 return Ok(output.finish());
             }
             match self.input.row(input, run).await? {
-                Some(row) => self.current = Some(Current::new(row, functions, run)?),
+                Some(row) => self.current = Some(Current::new(row, functions, run).await?),
                 None => return Ok(output.finish()),
             }
         }

@@ -46,7 +46,8 @@ pub(super) fn scan(
 ) -> Result<Option<Row>> {
     let Some((row, key)) = pinned else { return Ok(None) };
     let layout = &scan.layouts[scan.index];
-    let matches = reaches(layout, &layout.encode_key(&row)?)?
+    // Where the key is computed, all conditions are in the filter.
+    let matches = (layout.is_computed() || reaches(layout, &layout.encode_key(&row)?)?)
         && scan.filter.as_ref().map_or(Ok(true), |filter| filter.eval_filter(&row, run.eval))?;
     Ok(matches.then(|| project(scan, row, key)))
 }

@@ -25,8 +25,9 @@ pub(crate) struct Cte {
 impl Operator for Cte {
     async fn next(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Batch>> {
         let Plan::Cte { id, definition, input, .. } = plan else { return Err(mismatch()) };
-        if !self.ready {
-            self.ready = true;
+        // Where a plan is run again for a row that has changed (`recheck`), nothing is written or locked once more.
+        let is_done = || !run.state.pins.is_empty() && run.state.ctes.contains_key(id) && acts(definition);
+        if !self.ready && !is_done() {
             let mut rows = Spool::new(run.reservation());
             let mut operator = run.build(definition);
             while let Some(row) = operator.row(definition, run).await? {
@@ -35,8 +36,16 @@ impl Operator for Cte {
             let rows = rows.share().await?;
             run.state.ctes.insert(*id, rows);
         }
+        self.ready = true;
         self.input.batch(input, run).await
     }
+}
+
+/// Whether a plan writes or locks rows.
+fn acts(plan: &Plan) -> bool {
+    let mut found = matches!(plan, Plan::Change(_) | Plan::Lock { .. });
+    plan.for_each_child(&mut |child, _| found = found || acts(child));
+    found
 }
 
 #[derive(Default)]

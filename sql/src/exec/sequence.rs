@@ -6,9 +6,7 @@ use async_trait::async_trait;
 use base::TableId;
 
 use super::{
-    Run,
-    basic::eval_all,
-    mismatch,
+    Run, mismatch,
     operator::{Batch, Input, Operator},
 };
 use crate::{
@@ -38,7 +36,7 @@ pub(crate) async fn extend(batch: &mut [Row], calls: &[SequenceCall], run: &mut 
     for row in batch {
         run.step().await?;
         for call in calls {
-            let args = eval_all(&call.args, row, run.eval)?;
+            let args = run.values(&call.args, row).await?;
             row.push(value(call.function, &args, run).await?);
         }
     }
@@ -47,12 +45,19 @@ pub(crate) async fn extend(batch: &mut [Row], calls: &[SequenceCall], run: &mut 
 
 async fn value(function: SequenceFunction, args: &[Value], run: &mut Run<'_>) -> Result<Value> {
     match run.eval.draws.clone() {
+        // A lock of the transaction goes with it, and what it has said: another run must do it again.
+        Some(_) if function.is_of_transaction() => fresh_value(function, args, run).await,
         Some(draws) => draws.draw_later(function.name(), fresh_value(function, args, run)).await,
         None => fresh_value(function, args, run).await,
     }
 }
 
 async fn fresh_value(function: SequenceFunction, args: &[Value], run: &mut Run<'_>) -> Result<Value> {
+    if let SequenceFunction::Notify = function {
+        // PostgreSQL takes NULL for nothing.
+        let text = |at: usize| if let Some(Value::Text(text)) = args.get(at) { text } else { "" };
+        return run.sequences.notify(text(0), text(1)).map(|()| Value::text(""));
+    }
     if args.iter().any(Value::is_null) {
         return Ok(Value::Null);
     }
@@ -65,6 +70,8 @@ async fn fresh_value(function: SequenceFunction, args: &[Value], run: &mut Run<'
             run.sequences.set_value(TableId(*oid), *value, is_called, run.txn).await?
         }
         (SequenceFunction::Sleep, [Value::Float8(seconds)]) => return sleep(*seconds, run).await,
+        (SequenceFunction::Advisory(function), args) => return run.sequences.advisory(function, args, run.txn).await,
+        (SequenceFunction::Size(size), args) => return run.sequences.size(size, args, run.txn).await,
         _ => return Err(SqlError::internal("a sequence function with arguments of other types")),
     };
     Ok(Value::Int8(value))

@@ -5,7 +5,7 @@ use super::*;
 use crate::{
     exec::MemoryPool,
     scratch::InMemory,
-    types::{Array, DataType, Interval, Numeric, Value},
+    types::{Array, DataType, Interval, Numeric, Record, Value},
 };
 
 fn memory(memory_bytes: usize) -> (InMemory, Reservation) {
@@ -48,7 +48,7 @@ fn values_of_all_kinds_come_back_as_they_were() {
         Value::Oid(u32::MAX),
         Value::Char(200),
         Value::Array(Box::new(Array { element: DataType::INT4, values: vec![Value::Int4(1), Value::Null] })),
-        Value::Record(vec![Value::text(""), Value::Null]),
+        Value::Record(Record::of_type(vec![Value::text(""), Value::Null])),
     ];
     let (_, memory) = memory(0);
     let tape = write([row.clone(), Vec::new()], &memory);

@@ -6,11 +6,13 @@ use serde::{Deserialize, Serialize};
 use super::{
     EvalContext, Expr, FunctionId, cast,
     function::{self, Body, Registry, Resolved},
+    functions::{JsonState, common, gathered},
     limit::{check_bytes, check_items},
+    spread::{add_float, finish_floats, numeric_spread},
 };
 use crate::{
     error::{Result, SqlError, SqlState},
-    types::{Array, DataType, Interval, Numeric, Value, interval},
+    types::{Array, DataType, Described, Interval, Numeric, Value, described::money_out_of_range, interval},
 };
 
 /// An aggregate in a plan.
@@ -60,6 +62,14 @@ pub enum Kind {
     StringAgg,
     BytesAgg,
     ArrayAgg,
+    SumMoney,
+    RangeAgg,
+    RangeIntersect,
+    /// `json_agg`, `jsonb_agg`, `json_object_agg`, `jsonb_object_agg`.
+    Json {
+        binary: bool,
+        object: bool,
+    },
     /// Variances and standard deviations.
     Spread {
         root: bool,
@@ -81,11 +91,14 @@ pub fn resolve(name: &str, schema: Option<&str>, args: Vec<Expr>) -> Result<Aggr
     if let ([element], DataType::ANYARRAY) = (&arg_types[..], return_type) {
         return_type = *element;
     }
-    let args = args
+    let mut args = args
         .into_iter()
         .zip(&arg_types)
         .map(|(arg, ty)| cast::coerce(arg, *ty, -1, cast::CastContext::Implicit))
         .collect::<Result<Vec<Expr>>>()?;
+    if let (Body::Aggregate(Kind::Json { object: true, .. }), [key, _]) = (&function::get(id).body, &mut args[..]) {
+        *key = function::call("json_key", None, vec![key.clone()])?;
+    }
     Ok(AggregateCall { function: id, args, ty: return_type, distinct: false, order_by: Vec::new(), filter: None })
 }
 
@@ -99,7 +112,8 @@ impl AggregateCall {
 
     /// Whether range leaders can make partial states that merge to the same result.
     pub fn is_splittable(&self) -> bool {
-        let ordered = matches!(self.kind(), Ok(Kind::StringAgg | Kind::BytesAgg | Kind::ArrayAgg) | Err(_));
+        let ordered =
+            matches!(self.kind(), Ok(Kind::StringAgg | Kind::BytesAgg | Kind::ArrayAgg | Kind::Json { .. }) | Err(_));
         !self.distinct
             && self.order_by.is_empty()
             && !ordered
@@ -108,7 +122,7 @@ impl AggregateCall {
 
     /// The state of an empty group.
     pub fn start(&self) -> Result<State> {
-        let element = self.args.first().map_or(DataType::UNKNOWN, Expr::ty);
+        let element = self.args.last().map_or(DataType::UNKNOWN, Expr::ty);
         Ok(State::new(self.kind()?, element))
     }
 
@@ -120,11 +134,11 @@ impl AggregateCall {
             return Ok(());
         }
         match &self.args[..] {
-            [] => state.update(&[]),
-            [arg] => state.update(std::slice::from_ref(&*arg.eval_ref(row, context)?)),
+            [] => state.update(&[], context),
+            [arg] => state.update(std::slice::from_ref(&*arg.eval_ref(row, context)?), context),
             args => {
                 let values: Vec<Value> = args.iter().map(|arg| arg.eval(row, context)).collect::<Result<_>>()?;
-                state.update(&values)
+                state.update(&values, context)
             }
         }
     }
@@ -164,6 +178,7 @@ enum Data {
     Text(Option<String>),
     Bytes(Option<Vec<u8>>),
     List(Vec<Value>),
+    Json(JsonState),
 }
 
 /// [`Kind`] as it travels.
@@ -202,10 +217,17 @@ const KINDS: &[Kind] = &[
     Kind::Spread { root: false, population: true, float: true },
     Kind::Spread { root: true, population: false, float: true },
     Kind::Spread { root: true, population: true, float: true },
+    Kind::Json { binary: false, object: false },
+    Kind::Json { binary: false, object: true },
+    Kind::Json { binary: true, object: false },
+    Kind::Json { binary: true, object: true },
+    Kind::SumMoney,
+    Kind::RangeAgg,
+    Kind::RangeIntersect,
 ];
 
 impl State {
-    /// `element` is the type of the first argument.
+    /// `element` is the type of the last argument.
     pub fn new(kind: Kind, element: DataType) -> State {
         let data = match kind {
             Kind::CountRows | Kind::Count => Data::Count(0),
@@ -220,9 +242,11 @@ impl State {
             Kind::Min | Kind::Max | Kind::BoolAnd | Kind::BoolOr | Kind::BitAnd | Kind::BitOr | Kind::BitXor => {
                 Data::One(None)
             }
+            Kind::SumMoney | Kind::RangeIntersect => Data::One(None),
             Kind::StringAgg => Data::Text(None),
             Kind::BytesAgg => Data::Bytes(None),
-            Kind::ArrayAgg => Data::List(Vec::new()),
+            Kind::ArrayAgg | Kind::RangeAgg => Data::List(Vec::new()),
+            Kind::Json { binary, object } => Data::Json(JsonState::new(binary, object)),
         };
         let code = KINDS.iter().position(|known| *known == kind).unwrap_or(0);
         State { kind: KindCode(code as u8), element, data }
@@ -236,10 +260,10 @@ impl State {
     }
 
     /// Takes in one row's arguments.
-    pub fn update(&mut self, args: &[Value]) -> Result<()> {
+    pub fn update(&mut self, args: &[Value], context: &EvalContext) -> Result<()> {
         let kind = self.kind()?;
         let first = args.first().unwrap_or(&Value::Null);
-        if first.is_null() && !matches!(kind, Kind::CountRows | Kind::ArrayAgg) {
+        if first.is_null() && !matches!(kind, Kind::CountRows | Kind::ArrayAgg | Kind::Json { .. }) {
             return Ok(());
         }
         match &mut self.data {
@@ -292,6 +316,7 @@ impl State {
                 check_items(values.len() + 1)?;
                 values.push(first.clone());
             }
+            Data::Json(state) => state.update(args, self.element, context.format())?,
         }
         Ok(())
     }
@@ -302,6 +327,7 @@ impl State {
             Data::One(Some(value)) => value.size_bytes(),
             Data::Text(Some(text)) => text.capacity(),
             Data::Bytes(Some(bytes)) => bytes.capacity(),
+            Data::Json(state) => state.size_bytes(),
             _ => 0,
         }
     }
@@ -371,6 +397,8 @@ impl State {
             Data::One(value) => value.unwrap_or(Value::Null),
             Data::Text(text) => text.map_or(Value::Null, Value::text),
             Data::Bytes(bytes) => bytes.map_or(Value::Null, |bytes| Value::Bytea(bytes.into())),
+            Data::Json(state) => state.finish()?,
+            Data::List(values) if kind == Kind::RangeAgg => gathered(&values),
             Data::List(values) if values.is_empty() => Value::Null,
             Data::List(values) => Value::Array(Box::new(match self.element.element() {
                 Some(element) if self.element.array().is_none() => accumulated(element, values)?,
@@ -405,24 +433,6 @@ fn float(value: &Value) -> Result<f64> {
     }
 }
 
-fn add_float(kind: Kind, state: (&mut f64, &mut f64, &mut f64), value: f64, spread: bool) -> Result<()> {
-    let (count, sum, squares) = state;
-    let before = *sum;
-    *count += 1.0;
-    // `sum(real)` rounds at each step, as PostgreSQL's float4pl does.
-    *sum = if kind == Kind::SumFloat4 { f64::from(*sum as f32 + value as f32) } else { *sum + value };
-    if sum.is_infinite() && before.is_finite() && value.is_finite() {
-        return Err(SqlError::new(SqlState::NUMERIC_VALUE_OUT_OF_RANGE, "value out of range: overflow"));
-    }
-    if spread && *count > 1.0 {
-        let difference = value * *count - *sum;
-        *squares += difference * difference / (*count * (*count - 1.0));
-    } else if spread && !value.is_finite() {
-        *squares = f64::NAN;
-    }
-    Ok(())
-}
-
 fn combine_one(kind: Kind, best: &mut Option<Value>, value: &Value) -> Result<()> {
     let Some(current) = best else {
         *best = Some(value.clone());
@@ -436,7 +446,19 @@ fn combine_one(kind: Kind, best: &mut Option<Value>, value: &Value) -> Result<()
             let (Value::Bool(current), Value::Bool(value)) = (current, value) else { return Err(mismatch()) };
             *current = if kind == Kind::BoolAnd { *current && *value } else { *current || *value };
         }
+        Kind::RangeIntersect => *current = common(current, value),
+        Kind::SumMoney => match (current, value) {
+            (Value::Described(Described::Money(sum)), Value::Described(Described::Money(more))) => {
+                sum.0 = sum.0.checked_add(more.0).ok_or_else(money_out_of_range)?;
+            }
+            _ => return Err(mismatch()),
+        },
         _ => {
+            let (verb, join): (&str, fn(u8, u8) -> u8) = match kind {
+                Kind::BitAnd => ("AND", |a, b| a & b),
+                Kind::BitOr => ("OR", |a, b| a | b),
+                _ => ("XOR", |a, b| a ^ b),
+            };
             let combine = |a: i64, b: i64| match kind {
                 Kind::BitAnd => a & b,
                 Kind::BitOr => a | b,
@@ -446,30 +468,14 @@ fn combine_one(kind: Kind, best: &mut Option<Value>, value: &Value) -> Result<()
                 (Value::Int2(a), Value::Int2(b)) => *a = combine(i64::from(*a), i64::from(*b)) as i16,
                 (Value::Int4(a), Value::Int4(b)) => *a = combine(i64::from(*a), i64::from(*b)) as i32,
                 (Value::Int8(a), Value::Int8(b)) => *a = combine(*a, *b),
+                (Value::Described(Described::Bits(a)), Value::Described(Described::Bits(b))) => {
+                    *a = a.join(b, verb, join)?;
+                }
                 _ => return Err(mismatch()),
             }
         }
     }
     Ok(())
-}
-
-fn finish_floats(kind: Kind, count: f64, sum: f64, squares: f64) -> Value {
-    if count == 0.0 {
-        return Value::Null;
-    }
-    match kind {
-        Kind::SumFloat4 => Value::Float4(sum as f32),
-        Kind::SumFloat8 => Value::Float8(sum),
-        Kind::Spread { root, population, .. } => {
-            let divisor = if population { count } else { count - 1.0 };
-            if divisor == 0.0 {
-                return Value::Null;
-            }
-            let variance = squares / divisor;
-            Value::Float8(if root { variance.sqrt() } else { variance })
-        }
-        _ => Value::Float8(sum / count),
-    }
 }
 
 /// Arrays of one shape, gathered into one with a dimension more.
@@ -488,23 +494,6 @@ fn accumulated(element: DataType, values: Vec<Value>) -> Result<Array> {
         .ok_or_else(|| SqlError::new(SqlState("2202E"), "cannot accumulate arrays of different dimensionality"))
 }
 
-fn numeric_spread(count: i64, sum: &Numeric, squares: &Numeric, root: bool, population: bool) -> Result<Value> {
-    let divisor = if population { count } else { count - 1 };
-    if divisor == 0 {
-        return Ok(Value::Null);
-    }
-    if sum.is_special() {
-        return Ok(Value::Numeric(Numeric::NaN));
-    }
-    let count_numeric = Numeric::from(count);
-    let numerator = count_numeric.mul(squares)?.sub(&sum.mul(sum)?)?;
-    if numerator.is_negative() || numerator.is_zero() {
-        return Ok(Value::Numeric(Numeric::from(0i64)));
-    }
-    let variance = numerator.div(&count_numeric.mul(&Numeric::from(divisor))?)?;
-    Ok(Value::Numeric(if root { variance.sqrt()? } else { variance }))
-}
-
 /// Types that `min` and `max` know.
 const ORDERED: &[&str] = &[
     "int2",
@@ -521,6 +510,9 @@ const ORDERED: &[&str] = &[
     "timestamptz",
     "interval",
     "oid",
+    "inet",
+    "timetz",
+    "money",
     "anyarray",
     "anyenum",
 ];
@@ -532,14 +524,25 @@ pub(super) fn register(registry: &mut Registry) {
     };
     add("count() int8".into(), Kind::CountRows);
     add("count(any) int8".into(), Kind::Count);
+    // The binder knows what it gives.
+    for args in ["any", "any, any", "any, any, any", "any, any, any, any"] {
+        add(format!("grouping({args}) int4"), Kind::Count);
+    }
     for ty in ["int2", "int4", "int8"] {
         let (sum, kind) = if ty == "int8" { ("numeric", Kind::SumBigint) } else { ("int8", Kind::SumInteger) };
         add(format!("sum({ty}) {sum}"), kind);
         add(format!("avg({ty}) numeric"), Kind::AverageInteger);
+    }
+    for ty in ["int2", "int4", "int8", "bit"] {
         add(format!("bit_and({ty}) {ty}"), Kind::BitAnd);
         add(format!("bit_or({ty}) {ty}"), Kind::BitOr);
         add(format!("bit_xor({ty}) {ty}"), Kind::BitXor);
     }
+    for ty in ["anyrange", "anymultirange"] {
+        add(format!("range_agg({ty}) anymultirange"), Kind::RangeAgg);
+        add(format!("range_intersect_agg({ty}) {ty}"), Kind::RangeIntersect);
+    }
+    add("sum(money) money".into(), Kind::SumMoney);
     add("sum(numeric) numeric".into(), Kind::SumNumeric);
     add("sum(float4) float4".into(), Kind::SumFloat4);
     add("sum(float8) float8".into(), Kind::SumFloat8);
@@ -558,6 +561,10 @@ pub(super) fn register(registry: &mut Registry) {
     add("string_agg(text, text) text".into(), Kind::StringAgg);
     add("string_agg(bytea, bytea) bytea".into(), Kind::BytesAgg);
     add("array_agg(anyelement) anyarray".into(), Kind::ArrayAgg);
+    for (ty, binary) in [("json", false), ("jsonb", true)] {
+        add(format!("{ty}_agg(anyelement) {ty}"), Kind::Json { binary, object: false });
+        add(format!("{ty}_object_agg(any, any) {ty}"), Kind::Json { binary, object: true });
+    }
     for (name, root, population) in [
         ("variance", false, false),
         ("var_samp", false, false),

@@ -4,7 +4,7 @@
 use super::Expr;
 use crate::{
     error::{Result, SqlError, SqlState},
-    types::{DataType, FormatOptions, Value, decode_text, format_type, registry},
+    types::{DataType, FormatOptions, Value, decode_text, described, format_type, registry},
 };
 
 #[path = "cast_value.rs"]
@@ -33,6 +33,8 @@ pub fn can_cast(from: DataType, to: DataType, context: CastContext) -> bool {
         (DataType::ANYNONARRAY, from) => return !from.is_array(),
         (DataType::ANYARRAY | DataType::ANYCOMPATIBLEARRAY, from) => return from.is_array(),
         (DataType::ANYENUM, from) => return from.is_enum(),
+        (DataType::ANYRANGE, from) => return from.is_range(),
+        (DataType::ANYMULTIRANGE, from) => return from.is_multirange(),
         _ => {}
     }
     if (from == DataType::RECORD && to.is_composite()) || (from.is_composite() && to == DataType::RECORD) {
@@ -57,7 +59,7 @@ pub fn can_cast(from: DataType, to: DataType, context: CastContext) -> bool {
 fn listed(from: DataType, to: DataType) -> Option<CastContext> {
     use CastContext::{Assignment, Explicit, Implicit};
     type T = DataType;
-    const REG: [DataType; 5] = [T::REGPROC, T::REGCLASS, T::REGTYPE, T::REGNAMESPACE, DataType(4096)];
+    const REG: [DataType; 6] = [T::REGPROC, T::REGCLASS, T::REGTYPE, T::REGNAMESPACE, T::REGCONFIG, DataType(4096)];
     let integer = |ty: T| match ty {
         T::INT2 => Some(2),
         T::INT4 => Some(4),
@@ -90,8 +92,10 @@ fn listed(from: DataType, to: DataType) -> Option<CastContext> {
         (T::TIME, T::INTERVAL) => Some(Implicit),
         (T::TIMESTAMP, T::DATE | T::TIME) | (T::TIMESTAMPTZ, T::DATE | T::TIME | T::TIMESTAMP) => Some(Assignment),
         (T::INTERVAL, T::TIME) => Some(Assignment),
+        (T::JSON, T::JSONB) | (T::JSONB, T::JSON) => Some(Assignment),
+        (T::JSONB, T::BOOL | T::INT2 | T::INT4 | T::INT8 | T::FLOAT4 | T::FLOAT8 | T::NUMERIC) => Some(Explicit),
         (T::INT2VECTOR, T::INT2_ARRAY) | (T::OIDVECTOR, T::OID_ARRAY) => Some(Implicit),
-        _ => None,
+        _ => described::conversion(from, to).map(|found| found.context),
     }
 }
 
@@ -240,6 +244,8 @@ pub(super) fn input_typmod(to: DataType, typmod: i32) -> i32 {
 fn depends_on_session(text: &str, to: DataType) -> bool {
     match to.element().unwrap_or(to) {
         to if to.user_kind().is_some() => true,
+        DataType::TIMETZ => true,
+        to if to.range_values().is_some_and(|values| registry::category(values) == 'D') => true,
         DataType::TIMESTAMPTZ | DataType::REGCLASS | DataType::REGPROC | DataType::REGNAMESPACE | DataType(4096) => {
             true
         }

@@ -7,9 +7,8 @@ use crate::{
     error::{Result, SqlError, SqlState},
     expr::EvalContext,
     types::{
-        DataType, Numeric, Value,
-        binary::type_of,
-        datetime, decode_text, interval,
+        DataType, Jsonb, Numeric, Record, Value, datetime, decode_text, described, interval,
+        json::Json,
         name::{character_length, numeric_precision},
         registry, text, to_text,
         user::Attribute,
@@ -43,6 +42,9 @@ fn convert(
     if let Some(number) = convert_number(&value, to)? {
         return Ok(number);
     }
+    if let Some(conversion) = described::conversion(from, to) {
+        return (conversion.convert)(&value, typmod, context.format());
+    }
     let zone = || &context.format().time_zone;
     Ok(match (&*value, to) {
         (Value::Array(array), to) if to.is_array() => {
@@ -51,8 +53,10 @@ fn convert(
                 |item: &Value| cast_value(Cow::Borrowed(item), array.element, element, typmod, explicit, context);
             Value::Array(Box::new(array.map(element, &mut |item| convert_item(item))?))
         }
-        (Value::Record(_), DataType::RECORD) => value.into_owned(),
-        (Value::Record(fields), to) if to.is_composite() => convert_record(fields, to, explicit, context)?,
+        (Value::Record(record), DataType::RECORD) => {
+            Value::Record(Record { values: record.values.clone(), row_type: record.fields(from, context.format()) })
+        }
+        (Value::Record(record), to) if to.is_composite() => convert_record(record, (from, to), explicit, context)?,
         (Value::Bool(value), DataType::INT4) => Value::Int4(i32::from(*value)),
         (Value::Bool(value), to) if registry::category(to) == 'S' => Value::text(if *value { "true" } else { "false" }),
         (Value::Int4(value), DataType::BOOL) => Value::Bool(*value != 0),
@@ -80,6 +84,8 @@ fn convert(
         (Value::Interval(interval), DataType::TIME) => {
             Value::Time(interval.micros.rem_euclid(datetime::MICROS_PER_DAY))
         }
+        (Value::Jsonb(_), DataType::JSON) => Value::text(to_text(&value, from, context.format())),
+        (Value::Jsonb(jsonb), to) if registry::category(to) != 'S' => scalar_of(jsonb, to)?,
         (Value::Oid(_), to) if registry::is_oid_like(to) => value.into_owned(),
         // Trailing blanks of CHAR are not significant.
         (Value::Text(text), to) if from == DataType::BPCHAR && registry::category(to) == 'S' => {
@@ -99,17 +105,41 @@ fn convert(
 }
 
 /// Makes a record one of a composite type, field by field.
-fn convert_record(fields: &[Value], to: DataType, explicit: bool, context: &EvalContext) -> Result<Value> {
+fn convert_record(
+    record: &Record,
+    (from, to): (DataType, DataType),
+    explicit: bool,
+    context: &EvalContext,
+) -> Result<Value> {
     let attributes = context.format().attributes(to).unwrap_or_default();
+    let (fields, types) = (&record.values, record.fields(from, context.format()).types());
     if fields.len() != attributes.len() {
         let many = if fields.len() > attributes.len() { "many" } else { "few" };
         return Err(SqlError::new(SqlState::CANNOT_COERCE, format!("cannot cast type record to {to}"))
             .detail(format!("Input has too {many} columns.")));
     }
-    let convert = |(field, attribute): (&Value, &Attribute)| {
-        cast_value(Cow::Borrowed(field), type_of(field), attribute.ty, attribute.typmod, explicit, context)
+    let convert = |((field, from), attribute): ((&Value, DataType), &Attribute)| {
+        cast_value(Cow::Borrowed(field), from, attribute.ty, attribute.typmod, explicit, context)
     };
-    Ok(Value::Record(fields.iter().zip(&attributes).map(convert).collect::<Result<_>>()?))
+    let converted = fields.iter().zip(types).zip(&attributes).map(convert).collect::<Result<_>>()?;
+    Ok(Value::Record(Record::of_type(converted)))
+}
+
+/// The number or boolean that a document is.
+fn scalar_of(jsonb: &Jsonb, to: DataType) -> Result<Value> {
+    let found = match jsonb.root().view() {
+        Json::Number(number) if to != DataType::BOOL => {
+            return Ok(convert_number(&Value::Numeric(number.value()), to)?.unwrap_or_default());
+        }
+        Json::Bool(value) if to == DataType::BOOL => return Ok(Value::Bool(value)),
+        Json::Null => "null",
+        Json::String(_) => "string",
+        Json::Number(_) => "numeric",
+        Json::Bool(_) => "boolean",
+        Json::Array(_) => "array",
+        Json::Object(_) => "object",
+    };
+    Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, format!("cannot cast jsonb {found} to type {to}")))
 }
 
 fn time_of(local: i64) -> Value {
@@ -156,7 +186,13 @@ fn convert_number(value: &Value, to: DataType) -> Result<Option<Value>> {
             }
         }
         Value::Numeric(number) => match to {
-            DataType::FLOAT8 => Value::Float8(number.to_f64()),
+            DataType::FLOAT8 => match number.to_f64() {
+                // Too large or too small, unless it is 0: reading its digits tells.
+                0.0 | f64::INFINITY | f64::NEG_INFINITY if !number.is_special() => {
+                    decode_text(&number.to_string(), to, -1, &Default::default())?
+                }
+                float => Value::Float8(float),
+            },
             DataType::FLOAT4 => {
                 if number.is_special() {
                     Value::Float4(number.to_f64() as f32)
@@ -246,6 +282,7 @@ pub fn apply_typmod(value: Value, ty: DataType, typmod: i32, explicit: bool) -> 
         (_, Value::Timestamp(micros)) => Ok(Value::Timestamp(datetime::round_micros(micros, typmod))),
         (_, Value::TimestampTz(micros)) => Ok(Value::TimestampTz(datetime::round_micros(micros, typmod))),
         (_, Value::Interval(value)) => Ok(Value::Interval(interval::with_typmod(value, typmod))),
+        (_, Value::Described(value)) => value.with_typmod(typmod, explicit).map(Value::Described),
         (ty, Value::Array(array)) => {
             let element = ty.element().unwrap_or(array.element);
             let changed =

@@ -48,6 +48,8 @@ pub struct SessionView {
     pub client: crate::session::ClientInfo,
     pub database: String,
     pub search_path: Vec<String>,
+    /// Where its temporary objects go, once it makes any.
+    pub temporary_schema: Option<String>,
     pub backend_pid: i32,
     /// The `TimeZone` setting: an IANA name or a fixed offset.
     pub time_zone: String,

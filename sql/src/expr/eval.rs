@@ -1,6 +1,6 @@
 //! Evaluation of one row. Columns, constants and parameters are borrowed, never cloned, on the way to a function's body.
 
-use std::borrow::Cow;
+use std::{borrow::Cow, sync::Arc};
 
 use super::{
     EvalContext, Expr, FunctionId, cast,
@@ -9,7 +9,7 @@ use super::{
 use crate::{
     error::{Result, SqlError, SqlState},
     interrupt::{self, is_large},
-    types::{Array, DataType, Row, Value},
+    types::{Array, DataType, Record, Row, Value},
 };
 
 /// Records within records: as text each doubles the quotes of those within.
@@ -17,7 +17,7 @@ const RECORD_LEVELS_MAX: usize = 20;
 
 fn record_levels(values: &[Value]) -> usize {
     let levels = |value: &Value| match value {
-        Value::Record(fields) => record_levels(fields),
+        Value::Record(record) => record_levels(&record.values),
         Value::Array(array) if array.element == DataType::RECORD || array.element.is_composite() => {
             record_levels(&array.values)
         }
@@ -95,6 +95,7 @@ impl Expr {
                 self.eval_array_compare(*function, left, array, *all, row, context)?
             }
             Expr::InList { function, left, list } => self.eval_in_list(*function, left, list, row, context)?,
+            Expr::Routine { call, .. } => return Err(SqlError::calls_routine(&call.name)),
             Expr::Array { elements, element } => {
                 let values = elements.iter().map(|expr| expr.eval(row, context)).collect::<Result<Vec<Value>>>()?;
                 match elements.first().is_some_and(|first| first.ty().element() == Some(*element)) {
@@ -102,12 +103,12 @@ impl Expr {
                     false => Value::Array(Box::new(Array { element: *element, values })),
                 }
             }
-            Expr::Row(fields) => {
+            Expr::Row { fields, row_type } => {
                 let values: Vec<Value> = fields.iter().map(|expr| expr.eval(row, context)).collect::<Result<_>>()?;
                 if record_levels(&values) > RECORD_LEVELS_MAX {
                     return Err(SqlError::too_deep());
                 }
-                Value::Record(values)
+                Value::Record(Record { values, row_type: Arc::clone(row_type) })
             }
         }))
     }
@@ -261,7 +262,7 @@ fn compare(id: FunctionId, left: &Value, right: &Value, context: &EvalContext) -
 fn is_null(value: &Value) -> bool {
     match value {
         Value::Null => true,
-        Value::Record(fields) => fields.iter().all(Value::is_null),
+        Value::Record(record) => record.values.iter().all(Value::is_null),
         _ => false,
     }
 }

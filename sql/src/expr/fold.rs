@@ -31,7 +31,7 @@ impl Expr {
     /// that could take much time or memory for one row (`travel`).
     pub fn is_pushable(&self) -> bool {
         let mut stays = |part: &Expr| match part {
-            Expr::Outer { .. } | Expr::Parameter { .. } => true,
+            Expr::Outer { .. } | Expr::Parameter { .. } | Expr::Routine { .. } => true,
             Expr::Cast { expr, to, .. } => needs_catalog(*to) || needs_catalog(expr.ty()),
             // Its checks may ask for anything.
             Expr::Domain { .. } => true,
@@ -91,6 +91,8 @@ impl Expr {
             Expr::Domain { checks, .. } => {
                 checks.checks.iter().map(|(_, check)| check.volatility()).max().unwrap_or(Volatility::Immutable)
             }
+            // Whatever it promises, it is evaluated in place: nobody but the executor can do that.
+            Expr::Routine { .. } => Volatility::Volatile,
             _ => Volatility::Immutable,
         }
     }
@@ -103,7 +105,11 @@ impl Expr {
 
     /// Whether this node itself (not one below) returns a set.
     pub fn is_set_returning(&self) -> bool {
-        matches!(self, Expr::Call { function, .. } if function::get(*function).returns_set)
+        match self {
+            Expr::Call { function, .. } => function::get(*function).returns_set,
+            Expr::Routine { call, .. } => call.returns_set,
+            _ => false,
+        }
     }
 }
 
@@ -119,9 +125,11 @@ fn has_grown(value: &Value, expr: &Expr) -> bool {
 
 /// Conversions that depend on the session's settings: time zone, DateStyle, or names of the catalog.
 fn cast_is_stable(from: DataType, to: DataType) -> bool {
-    let from = from.element().unwrap_or(from);
-    let to = to.element().unwrap_or(to);
-    let zoned = |ty: DataType| ty == DataType::TIMESTAMPTZ;
+    // Of an array or a range its values decide.
+    let values = |ty: DataType| ty.element().unwrap_or(ty);
+    let values = |ty: DataType| values(ty).range_values().unwrap_or(values(ty));
+    let (from, to) = (values(from), values(to));
+    let zoned = |ty: DataType| matches!(ty, DataType::TIMESTAMPTZ | DataType::TIMETZ);
     let moment =
         |ty: DataType| matches!(ty, DataType::DATE | DataType::TIMESTAMP | DataType::TIME | DataType::INTERVAL);
     let text = registry::is_text_like;
@@ -135,7 +143,7 @@ fn cast_is_stable(from: DataType, to: DataType) -> bool {
 
 /// Whether text of a value of this type, or of one in it, has names of the catalog in it.
 fn needs_catalog(ty: DataType) -> bool {
-    let named = |ty: DataType| registry::is_oid_like(ty) && ty != DataType::OID;
+    let named = |ty: DataType| registry::is_oid_like(ty) && !matches!(ty, DataType::OID | DataType::REGCONFIG);
     ty.user_kind().is_some() || named(ty.element().unwrap_or(ty)) || ty == DataType::RECORD
 }
 

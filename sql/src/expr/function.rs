@@ -9,7 +9,7 @@ use std::{
 use super::{EvalContext, Expr, FunctionId, aggregate, cast, resolve};
 use crate::{
     error::{Result, SqlError, SqlState},
-    types::{DataType, Value, parse_type_name},
+    types::{DataType, Value, parse_type_name, user::Attribute},
 };
 
 /// One function or operator.
@@ -23,6 +23,8 @@ pub struct Function {
     /// The last argument may be repeated (its type in `args` is the element's).
     pub variadic: bool,
     pub returns: DataType,
+    /// What it returns by name: one, or the fields of a record. Most functions have none.
+    pub columns: Vec<Attribute>,
     /// Returns a set of rows: allowed in FROM and, through a plan node, in the select list.
     pub returns_set: bool,
     /// NULL in, NULL out, without calling the body.
@@ -33,7 +35,7 @@ pub struct Function {
     pub body: Body,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
 pub enum Volatility {
     /// Depends on its arguments only.
     Immutable,
@@ -152,7 +154,19 @@ pub fn resolve_operator(name: &str, left: Option<DataType>, right: DataType) -> 
 /// PostgreSQL.
 pub fn call(name: &str, schema: Option<&str>, args: Vec<Expr>) -> Result<Expr> {
     let types: Vec<DataType> = args.iter().map(Expr::ty).collect();
-    match resolve(name, schema, &types) {
+    let resolved = match (&types[..], parse_type_name(name)) {
+        // A literal is read as the type, whatever functions of its name there are.
+        ([DataType::UNKNOWN], Ok((to, _))) if to.range_values().is_some() => {
+            return cast::coerce(
+                args.into_iter().next().unwrap_or(Expr::null(to)),
+                to,
+                -1,
+                cast::CastContext::Explicit,
+            );
+        }
+        _ => resolve(name, schema, &types),
+    };
+    match resolved {
         Ok(resolved) => build(resolved, args),
         Err(error) => {
             if let ([from], Ok((to, typmod))) = (&types[..], parse_type_name(name))
@@ -258,7 +272,8 @@ fn canonical_operator(name: &str) -> &str {
 
 impl Registry {
     /// Adds a function. The signature reads `name(type, …) type`, with `variadic` before the last argument's type where it
-    /// may be repeated and `setof` before a set's. Operators are named by their symbol.
+    /// may be repeated and `setof` before a set's; the result type may be a list of named ones, `(key text, value json)`. Operators are
+    /// named by their symbol.
     pub fn add(&mut self, signature: &'static str, body: Body) -> &mut Function {
         let (name, rest) = signature.split_once('(').expect("a signature has parentheses");
         let (args, returns) = rest.rsplit_once(") ").expect("a signature has a result type");
@@ -270,6 +285,19 @@ impl Registry {
         };
         let args: Vec<DataType> = args.split(',').filter(|arg| !arg.trim().is_empty()).map(parse).collect();
         let returns_set = returns.starts_with("setof ");
+        let returns = returns.trim_start_matches("setof ");
+        let column = |column: &str| {
+            let (name, ty) = column.trim().split_once(' ').expect("a column has a name and a type");
+            Attribute { name: name.to_owned(), ty: parse(ty), typmod: -1 }
+        };
+        let columns: Vec<Attribute> = returns
+            .strip_prefix('(')
+            .map_or(Vec::new(), |list| list.trim_end_matches(')').split(',').map(column).collect());
+        let returns = match &columns[..] {
+            [] => parse(returns),
+            [column] => column.ty,
+            _ => DataType::RECORD,
+        };
         let id = FunctionId(self.functions.len() as u32);
         let stable = fnv(signature);
         assert!(self.by_stable.insert(stable, id).is_none(), "registered twice: {signature}");
@@ -282,7 +310,8 @@ impl Registry {
             operator,
             args,
             variadic,
-            returns: parse(returns.trim_start_matches("setof ")),
+            returns,
+            columns,
             returns_set,
             strict: true,
             volatility: Volatility::Immutable,

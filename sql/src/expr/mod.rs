@@ -38,15 +38,21 @@ pub mod functions;
 mod limit;
 mod posix;
 pub mod resolve;
+mod spread;
 mod travel;
 
 pub use eval::eval_batch;
+pub(crate) use limit::check_items;
 
 pub use context::{CatalogFunctions, EvalContext, SequenceFunctions, SessionView};
 pub use domain::DomainChecks;
 pub use draws::Draws;
+pub(crate) use limit::check_bytes;
+pub(crate) use posix::compile as compile_regex;
 
-use crate::types::{DataType, Value};
+use std::sync::Arc;
+
+use crate::types::{DataType, RowType, Value, record};
 
 /// A typed expression. Serialisable, because filters travel to the range leaders (`travel` puts a bound to that).
 #[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
@@ -120,13 +126,36 @@ pub enum Expr {
         elements: Vec<Expr>,
         element: DataType,
     },
-    Row(Vec<Expr>),
+    Row {
+        fields: Vec<Expr>,
+        #[serde(with = "record::shared")]
+        row_type: Arc<RowType>,
+    },
     /// A cast to a domain, from its base type: the same value, or an error. The checks are about that value alone and no parts of the
     /// expression around.
     Domain {
         expr: Box<Expr>,
         checks: Box<DomainChecks>,
     },
+    /// A function of a user. It runs statements, so it cannot be evaluated here: the executor makes the call.
+    Routine {
+        call: Box<RoutineCall>,
+        args: Vec<Expr>,
+        ty: DataType,
+    },
+}
+
+/// Which function of a user is called, and how.
+#[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
+pub struct RoutineCall {
+    pub oid: u32,
+    pub name: String,
+    /// NULL in, NULL out, without a call.
+    pub strict: bool,
+    pub volatility: function::Volatility,
+    pub returns_set: bool,
+    /// Of the arguments; polymorphic ones are what they stand for.
+    pub types: Vec<DataType>,
 }
 
 /// Index into the function registry. Travels and is stored as a hash of the function's signature (see `expr::function`),
@@ -153,8 +182,10 @@ macro_rules! visit_parts {
     ($expr:expr, $visit:expr, $iter:ident) => {
         match $expr {
             Expr::Const { .. } | Expr::Column { .. } | Expr::Outer { .. } | Expr::Parameter { .. } => {}
-            Expr::Call { args, .. } | Expr::Coalesce { args, .. } => args.$iter().for_each($visit),
-            Expr::And(parts) | Expr::Or(parts) | Expr::Row(parts) => parts.$iter().for_each($visit),
+            Expr::Call { args, .. } | Expr::Coalesce { args, .. } | Expr::Routine { args, .. } => {
+                args.$iter().for_each($visit);
+            }
+            Expr::And(parts) | Expr::Or(parts) | Expr::Row { fields: parts, .. } => parts.$iter().for_each($visit),
             Expr::Array { elements, .. } => elements.$iter().for_each($visit),
             Expr::Not(expr) | Expr::IsNull(expr) => $visit(expr),
             Expr::IsBool { expr, .. } | Expr::Cast { expr, .. } | Expr::Domain { expr, .. } => $visit(expr),
@@ -190,6 +221,21 @@ impl Expr {
         Expr::Const { value: Value::Bool(value), ty: DataType::BOOL }
     }
 
+    /// `ROW(…)`.
+    pub fn row(fields: Vec<Expr>) -> Expr {
+        let row_type = Arc::new(RowType::unnamed(fields.iter().map(Expr::ty)));
+        Expr::Row { fields, row_type }
+    }
+
+    /// What the record is made of that it gives, where that is known without evaluating it.
+    pub fn row_type(&self) -> Option<&Arc<RowType>> {
+        match self {
+            Expr::Row { row_type, .. } => Some(row_type),
+            Expr::Const { value: Value::Record(record), .. } => Some(&record.row_type),
+            _ => None,
+        }
+    }
+
     /// The type of its result.
     pub fn ty(&self) -> DataType {
         match self {
@@ -199,7 +245,8 @@ impl Expr {
             | Expr::Parameter { ty, .. }
             | Expr::Call { ty, .. }
             | Expr::Case { ty, .. }
-            | Expr::Coalesce { ty, .. } => *ty,
+            | Expr::Coalesce { ty, .. }
+            | Expr::Routine { ty, .. } => *ty,
             Expr::Cast { to, .. } => *to,
             Expr::Domain { expr, .. } => expr.ty(),
             Expr::And(_)
@@ -210,7 +257,7 @@ impl Expr {
             | Expr::ArrayCompare { .. }
             | Expr::InList { .. } => DataType::BOOL,
             Expr::Array { element, .. } => element.array().unwrap_or(DataType::TEXT_ARRAY),
-            Expr::Row(_) => DataType::RECORD,
+            Expr::Row { .. } => DataType::RECORD,
         }
     }
 
@@ -246,7 +293,7 @@ impl Expr {
     /// Rewrites from the leaves up.
     pub fn transform(mut self, rewrite: &mut dyn FnMut(Expr) -> Expr) -> Expr {
         self.for_each_child_mut(&mut |child| {
-            let taken = std::mem::replace(child, Expr::Row(Vec::new()));
+            let taken = std::mem::replace(child, Expr::boolean(false));
             *child = taken.transform(rewrite);
         });
         rewrite(self)

@@ -38,6 +38,38 @@ pub(crate) fn select(ids: &[FunctionId], actual: &[DataType], operator: bool) ->
     }
 }
 
+/// Chooses among functions that are not all of the registry, by what each declares for these arguments: its place among them, or
+/// `None` where no one fits. `Err`: more than one is left.
+pub(crate) fn choose(declared: &[Vec<DataType>], actual: &[DataType]) -> Result<Option<usize>, ()> {
+    let candidates = declared.iter().enumerate();
+    let candidates: Vec<Candidate> =
+        candidates.map(|(place, args)| Candidate { id: FunctionId(place as u32), args: args.clone() }).collect();
+    if let Some(exact) = exact(&candidates, actual, false) {
+        return Ok(Some(exact.id.0 as usize));
+    }
+    let matching = candidates.into_iter().filter(|candidate| accepts(candidate, actual)).collect();
+    Ok(narrow(matching, actual)?.map(|candidate| candidate.id.0 as usize))
+}
+
+/// What a function of the registry declares for so many arguments.
+pub(crate) fn declared(id: FunctionId, count: usize) -> Option<Vec<DataType>> {
+    expand(id, count).map(|candidate| candidate.args)
+}
+
+/// Declared types and a result type without polymorphic ones; `None` where those cannot be determined.
+pub(crate) fn concrete(
+    declared: &[DataType],
+    actual: &[DataType],
+    returns: DataType,
+) -> Option<(Vec<DataType>, DataType)> {
+    let solved = Polymorphic::solve(declared, actual).ok()?;
+    let declared = declared.iter().zip(actual).map(|(declared, actual)| match *declared {
+        DataType::ANY => *actual,
+        other => solved.replace(other),
+    });
+    Some((declared.collect(), solved.replace(returns)))
+}
+
 fn expand(id: FunctionId, count: usize) -> Option<Candidate> {
     let function: &Function = function::get(id);
     let mut args = function.args.clone();
@@ -81,6 +113,8 @@ fn accepts_one(actual: DataType, declared: DataType) -> bool {
         DataType::ANYELEMENT | DataType::ANYCOMPATIBLE => true,
         DataType::ANYENUM => actual.is_enum(),
         DataType::ANYARRAY | DataType::ANYCOMPATIBLEARRAY => actual.is_array(),
+        DataType::ANYRANGE => actual.is_range(),
+        DataType::ANYMULTIRANGE => actual.is_multirange(),
         _ => cast::can_cast(actual, declared, CastContext::Implicit),
     }
 }
@@ -200,7 +234,7 @@ fn finish(candidate: &Candidate, actual: &[DataType]) -> Selection {
     Selection::One(Resolved { id: candidate.id, arg_types, return_type: solved.replace(function.returns) })
 }
 
-/// What the polymorphic types of one call stand for: `anyelement` and `anyarray` are tied exactly, the `anycompatible` ones
+/// What the polymorphic types of one call stand for: `anyelement`, `anyarray` and `anyrange` are tied exactly, the `anycompatible` ones
 /// by their common type.
 struct Polymorphic {
     exact: Option<DataType>,
@@ -220,11 +254,12 @@ impl Polymorphic {
         for (declared, actual) in declared.iter().zip(actual) {
             let element = match *declared {
                 DataType::ANYARRAY | DataType::ANYCOMPATIBLEARRAY => actual.element(),
+                DataType::ANYRANGE | DataType::ANYMULTIRANGE => actual.range_values(),
                 DataType::ANYELEMENT | DataType::ANYCOMPATIBLE | DataType::ANYENUM => Some(*actual),
                 _ => continue,
             }
             .filter(|ty| *ty != DataType::UNKNOWN);
-            if matches!(*declared, DataType::ANYARRAY | DataType::ANYELEMENT | DataType::ANYENUM) {
+            if !matches!(*declared, DataType::ANYCOMPATIBLE | DataType::ANYCOMPATIBLEARRAY) {
                 has_exact = true;
                 match (exact, element) {
                     (Some(known), Some(new)) if known != new => return Err(Conflict::Mismatch),
@@ -254,6 +289,8 @@ impl Polymorphic {
         match ty {
             DataType::ANYELEMENT | DataType::ANYENUM => self.exact,
             DataType::ANYARRAY => array(self.exact),
+            DataType::ANYRANGE => self.exact.and_then(DataType::range),
+            DataType::ANYMULTIRANGE => self.exact.and_then(DataType::multirange),
             DataType::ANYCOMPATIBLE => self.compatible,
             DataType::ANYCOMPATIBLEARRAY => array(self.compatible),
             other => Some(other),
@@ -264,6 +301,11 @@ impl Polymorphic {
 
 pub(crate) fn function_error(name: &str, schema: Option<&str>, args: &[DataType], found: Selection) -> SqlError {
     let types: Vec<String> = args.iter().map(DataType::to_string).collect();
+    function_call_error(name, schema, &types, found)
+}
+
+/// The same with arguments as they were given: `name => type`.
+pub(crate) fn function_call_error(name: &str, schema: Option<&str>, types: &[String], found: Selection) -> SqlError {
     let name = match schema {
         Some(schema) => format!("{schema}.{name}"),
         None => name.to_owned(),

@@ -51,7 +51,9 @@ impl Serialize for Expr {
 /// Whether a call may make much of little: one row of it can take seconds and gigabytes.
 pub(super) fn may_grow(function: &Function, args: &[Expr]) -> bool {
     match function.name {
-        "format" | "lpad" | "repeat" | "rpad" => true,
+        "format" | "lpad" | "repeat" | "rpad" | "jsonb_pretty" | "jsonb_subscript_assign" | "@?" | "@@" => true,
+        // What a path finds can be far more than there is.
+        name if name.starts_with("jsonb_path_") => true,
         "regexp_replace" | "replace" => !matches!(args.get(2), Some(Expr::Const { .. })),
         _ => false,
     }

@@ -1,7 +1,7 @@
 //! Which index a scan uses, and how: by full unique key where the conditions give one, else by the longest prefix they fix.
 
 use super::{
-    bottom_up, estimate,
+    bottom_up, estimate, implied,
     predicates::{combine, comparison, is_fixed, split},
 };
 use crate::{
@@ -45,19 +45,33 @@ fn choose(mut scan: Scan) -> Scan {
     }
     let mut conditions: Vec<Expr> = scan.filter.take().into_iter().flat_map(split).collect();
     let facts: Vec<Option<(usize, Fact)>> = conditions.iter().map(|condition| fact(condition, &scan)).collect();
-    let candidates = (0..scan.layouts.len()).filter_map(|index| candidate(&scan, index, &facts));
+    let usable = (0..scan.layouts.len()).filter(|index| has_all_rows(&scan, *index, &conditions));
+    let candidates = usable.filter_map(|index| candidate(&scan, index, &facts));
     let best = candidates.min_by(|a, b| a.cost.total_cmp(&b.cost));
     if let Some(best) = best {
         scan.index = best.index;
         scan.access = best.access;
+        // A computed key cannot be told from the row when that is looked at again: its conditions stay.
+        let is_computed = scan.layouts[best.index].is_computed();
         let mut position = 0;
         conditions.retain(|_| {
             position += 1;
-            !best.used.contains(&(position - 1))
+            is_computed || !best.used.contains(&(position - 1))
         });
     }
     scan.filter = combine(conditions);
     scan
+}
+
+/// Whether an index has all rows that the conditions leave: a partial one only if they imply its predicate.
+fn has_all_rows(scan: &Scan, index: usize, conditions: &[Expr]) -> bool {
+    match scan.layouts[index].predicate_slot() {
+        None => true,
+        Some(slot) => scan
+            .computed
+            .get(slot - scan.layouts[index].width())
+            .is_some_and(|predicate| implied(predicate, conditions)),
+    }
 }
 
 fn candidate(scan: &Scan, index: usize, facts: &[Option<(usize, Fact)>]) -> Option<Candidate> {
@@ -120,16 +134,20 @@ fn candidate(scan: &Scan, index: usize, facts: &[Option<(usize, Fact)>]) -> Opti
         bounds += 1;
         used.push(at);
     }
-    if used.is_empty() {
+    let is_partial = layout.predicate_slot().is_some();
+    if used.is_empty() && !is_partial {
         return None;
     }
-    // A scan that finds next to nothing is still more than a point read.
-    let cost = (1.0 + estimate::range_rows(prefix.len(), bounds)) * per_row;
+    // A scan that finds next to nothing is still more than a point read. The predicate is taken for as good as a fixed column.
+    let cost = (1.0 + estimate::range_rows(prefix.len() + usize::from(is_partial), bounds)) * per_row;
     Some(Candidate { index, access: Access::Range { prefix, lower, upper }, used, cost })
 }
 
 /// Reads a condition as a statement about one column of the table.
 fn fact(condition: &Expr, scan: &Scan) -> Option<(usize, Fact)> {
+    // What an index computes counts as a column: it has a slot in the key.
+    let computed = |expr: &Expr| scan.computed.iter().position(|known| known == expr);
+    let column = |expr: &Expr| column(expr).or_else(|| Some((scan.layouts[0].width() + computed(expr)?, expr.ty())));
     match condition {
         Expr::InList { function, left, list } if is_equal(*function) => {
             let (slot, ty) = column(left)?;

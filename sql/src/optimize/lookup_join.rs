@@ -54,7 +54,8 @@ fn choose<'e>(outer: &Plan, inner: &Plan, keys: impl Iterator<Item = (&'e Expr, 
     let mut best: Option<(bool, Choice)> = None;
     for index in 0..scan.layouts.len() {
         let table_index = &scan.table().indexes[index];
-        if table_index.hidden_row_id || !table_index.is_whole() {
+        // The join's keys are columns, and say nothing of what a partial index leaves out.
+        if table_index.hidden_row_id || !table_index.is_whole() || scan.layouts[index].is_computed() {
             continue;
         }
         let pair_of = |slot: usize| {

@@ -3,10 +3,12 @@
 
 mod access;
 mod build_side;
+mod calls;
 mod ctes;
 mod decorrelate;
 mod estimate;
 mod fold;
+mod implied;
 mod join_keys;
 mod join_order;
 mod limits;
@@ -15,6 +17,8 @@ mod lookup_join;
 mod predicates;
 mod prune;
 mod push_filters;
+
+pub(crate) use implied::implied;
 
 use crate::{
     error::Result,
@@ -42,6 +46,7 @@ pub const RULES: &[Rule] = &[
     Rule { name: "build_side", apply: build_side::apply },
     Rule { name: "limits", apply: limits::apply },
     Rule { name: "locks", apply: locks::apply },
+    Rule { name: "calls", apply: calls::apply },
 ];
 
 /// Applies all rules in order.

@@ -6,6 +6,7 @@ use sqlparser::{keywords::Keyword, parser::Parser, tokenizer::Token};
 use super::roles::{
     Objects, Parse, PrivilegeStatement, RoleStatement, expect, identifier, list, role_name, skip, word, words,
 };
+use super::routine::{RoutineKind, signature};
 
 pub(super) fn grant(parser: &mut Parser<'_>, revoke: bool) -> Parse<RoleStatement> {
     skip(parser, 1);
@@ -90,9 +91,13 @@ fn objects(parser: &mut Parser<'_>) -> Parse<Objects> {
     }
     for plural in ["FUNCTIONS", "PROCEDURES", "ROUTINES"] {
         if words(parser, &["ALL", plural, "IN", "SCHEMA"]) {
-            list(parser, identifier)?;
-            return Ok(Objects::Others);
+            return Ok(Objects::AllInSchemas(Object::Routine, list(parser, identifier)?));
         }
+    }
+    let kinds =
+        [("FUNCTION", RoutineKind::Function), ("PROCEDURE", RoutineKind::Procedure), ("ROUTINE", RoutineKind::Routine)];
+    if let Some((_, kind)) = kinds.into_iter().find(|(kind, _)| word(parser, kind)) {
+        return Ok(Objects::Routines(kind, list(parser, signature)?));
     }
     if word(parser, "SCHEMA") {
         return Ok(Objects::Schemas(list(parser, identifier)?));
@@ -106,7 +111,7 @@ fn objects(parser: &mut Parser<'_>) -> Parse<Objects> {
     if word(parser, "TYPE") || word(parser, "DOMAIN") {
         return Ok(Objects::Types(list(parser, |parser| parser.parse_object_name(false))?));
     }
-    if ["FUNCTION", "PROCEDURE", "ROUTINE", "LANGUAGE"].iter().any(|kind| word(parser, kind)) {
+    if word(parser, "LANGUAGE") {
         while !matches!(&parser.peek_token().token, Token::EOF)
             && !matches!(&parser.peek_token().token, Token::Word(word) if matches!(word.keyword, Keyword::TO | Keyword::FROM))
         {
@@ -126,7 +131,7 @@ fn kind(parser: &mut Parser<'_>) -> Parse<Objects> {
         "SEQUENCES" => Objects::Kind(Object::Sequence),
         "SCHEMAS" => Objects::Kind(Object::Schema),
         "TYPES" => Objects::Kind(Object::Type),
-        "FUNCTIONS" | "ROUTINES" => Objects::Others,
+        "FUNCTIONS" | "ROUTINES" => Objects::Kind(Object::Routine),
         _ => return parser.expected("TABLES, SEQUENCES or SCHEMAS", token),
     })
 }

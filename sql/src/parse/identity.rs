@@ -13,6 +13,7 @@ use super::{
     depth,
     own::{Options, OwnStatement, Read},
     rescue::is_word,
+    table::{self, TableChange},
 };
 
 /// ALTER TABLE with an operation on an identity column, and perhaps others.
@@ -26,6 +27,7 @@ pub struct AlterIdentity {
 #[derive(Clone, Debug)]
 pub enum TableOperation {
     Identity { column: ast::Ident, change: IdentityChange },
+    Own(TableChange),
     Other(Box<ast::AlterTableOperation>),
 }
 
@@ -50,7 +52,7 @@ pub enum IdentityChange {
 
 /// Reads ALTER TABLE if it is about identity columns. `tokens` are the whole statement.
 pub(super) fn read(parser: &mut Parser<'_>, tokens: &[TokenWithSpan]) -> Option<Result<Read, ParserError>> {
-    let is_about = (0..tokens.len()).any(|at| changes_identity(&tokens[at..]));
+    let is_about = (0..tokens.len()).any(|at| changes_identity(&tokens[at..]) || table::begins(&tokens[at..]));
     is_about.then(|| alter_table(parser).map(Read::Own))
 }
 
@@ -76,7 +78,11 @@ fn alter_table(parser: &mut Parser<'_>) -> Result<OwnStatement, ParserError> {
 }
 
 fn operation(parser: &mut Parser<'_>) -> Result<TableOperation, ParserError> {
-    if !changes_identity(&parser.peek_tokens_with_location::<5>()) {
+    let next = parser.peek_tokens_with_location::<5>();
+    if table::begins(&next) {
+        return table::read(parser);
+    }
+    if !changes_identity(&next) {
         let other = parser.parse_alter_table_operation().and_then(depth::checked)?;
         return Ok(TableOperation::Other(Box::new(other)));
     }

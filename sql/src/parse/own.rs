@@ -10,8 +10,12 @@ use sqlparser::{
     tokenizer::{Token, TokenWithSpan},
 };
 
+use super::comment::{self, Comment};
+use super::cursor;
+use super::databases::{self, DatabaseStatement};
 use super::identity::{self, AlterIdentity};
 use super::roles::{self, RoleStatement};
+use super::routine::{self, RoutineStatement};
 use super::transaction::{self, TransactionStatement};
 use super::types::{self, TypeStatement};
 
@@ -31,9 +35,18 @@ pub enum OwnStatement {
         node: u64,
     },
     Transaction(TransactionStatement),
+    Comment(Box<Comment>),
+    /// As FETCH, without the rows.
+    Move {
+        name: ast::Ident,
+        direction: ast::FetchDirection,
+    },
     /// Roles, privileges, tickets, rules.
     Role(Box<RoleStatement>),
     Type(TypeStatement),
+    Database(Box<DatabaseStatement>),
+    /// Functions, procedures, triggers, and DO.
+    Routine(Box<RoutineStatement>),
 }
 
 impl OwnStatement {
@@ -44,9 +57,23 @@ impl OwnStatement {
             OwnStatement::AlterIdentity(_) => "ALTER TABLE",
             OwnStatement::TransferLeader { .. } => "ALTER RANGE",
             OwnStatement::Transaction(_) => "SET TRANSACTION",
+            OwnStatement::Comment(_) => "COMMENT",
+            OwnStatement::Move { .. } => "MOVE",
             OwnStatement::Role(statement) => statement.tag(),
             OwnStatement::Type(statement) => statement.tag(),
+            OwnStatement::Database(statement) => statement.tag(),
+            OwnStatement::Routine(statement) => statement.tag(),
         }
+    }
+
+    /// DO: nothing changes but by what it runs.
+    pub fn is_do(&self) -> bool {
+        matches!(self, OwnStatement::Routine(statement) if matches!(**statement, RoutineStatement::Do { .. }))
+    }
+
+    /// Whether it is refused in a transaction with others.
+    pub fn stands_alone(&self) -> bool {
+        matches!(self, OwnStatement::Database(statement) if statement.stands_alone())
     }
 
     /// The columns that it returns, all of them text; `None`: no rows.
@@ -99,7 +126,10 @@ pub(super) fn read(parser: &mut Parser<'_>, tokens: &[TokenWithSpan]) -> Option<
         (verb @ ("CREATE" | "ALTER" | "DROP"), what @ ("TYPE" | "DOMAIN")) => {
             Some(types::read(parser, verb, what == "DOMAIN"))
         }
-        _ => transaction::read(parser).or_else(|| roles::read(parser)),
+        (verb @ ("CREATE" | "ALTER" | "DROP"), "DATABASE") => Some(databases::read(parser, verb)),
+        ("COMMENT", _) => Some(comment::read(parser)),
+        ("FETCH" | "MOVE", _) => cursor::read(parser),
+        _ => transaction::read(parser).or_else(|| roles::read(parser)).or_else(|| routine::read(parser)),
     }
 }
 

@@ -3,19 +3,29 @@
 //! | PostgreSQL | parsed as |
 //! |---|---|
 //! | locking clauses | see [`locking`] |
-//! | `ON CONFLICT (a) WHERE p DO` | `ON CONFLICT (a) DO` (there are no partial indexes that `p` could choose) |
+//! | `ON CONFLICT (lower(a)) WHERE p DO` | see [`conflict`] |
+//! | `CREATE TABLE … (LIKE …)` | see [`like`] |
 //! | `DROP INDEX CONCURRENTLY` | `DROP INDEX` |
 //! | `INSERT INTO t … OVERRIDING USER VALUE` | `INSERT INTO TABLE t …` |
 //! | `INSERT INTO t … OVERRIDING SYSTEM VALUE` | `INSERT OVERWRITE INTO t …` |
 //! | `AS IDENTITY (START 5 INCREMENT 2)` | `AS IDENTITY (INCREMENT 2 START 5)` |
 //! | `VACUUM (…) ANALYZE t` | `VACUUM t` (there is nothing to vacuum) |
+//! | `FROM ONLY t` | `FROM t` |
 //! | `INTERVAL(2) '1 day'` | `'1 day'::INTERVAL(2)` |
+//! | `inet '10.0.0.1'` | `'10.0.0.1'::inet` |
 //! | `(expr).*` | `(expr)."*"`, a field of that name |
 //! | `COPY … (FREEZE ON, HEADER OFF)` | `COPY … (FREEZE TRUE, HEADER FALSE)` |
+//! | `UPDATE t SET a[1] = 2` | see [`subscripts`] |
+//! | `CREATE TABLE t (…) WITHOUT OIDS` | `CREATE TABLE t (…)` |
+//! | `FROM f(x) AS (a int)` | `FROM f(x) AS f (a int)` |
 
-use sqlparser::tokenizer::{Token, TokenWithSpan, Word};
+use sqlparser::{
+    keywords::Keyword,
+    tokenizer::{Token, TokenWithSpan, Word},
+};
 
-use super::locking;
+use super::{conflict, like, locking, subscripts};
+use crate::types::{described, registry};
 
 pub(super) fn rescue(tokens: Vec<TokenWithSpan>) -> Vec<TokenWithSpan> {
     let mut output: Vec<TokenWithSpan> = Vec::with_capacity(tokens.len());
@@ -46,22 +56,34 @@ pub(super) fn rescue(tokens: Vec<TokenWithSpan>) -> Vec<TokenWithSpan> {
             output.push(TokenWithSpan { token: Token::DoubleColon, span: literal.span });
             output.extend_from_slice(ty);
             rest = &rest[ty.len() + 1..];
+        } else if let Some(literal) = typed_literal(&output, rest) {
+            output.push(literal.clone());
+            output.push(TokenWithSpan { token: Token::DoubleColon, span: literal.span });
+            output.push(token.clone());
+            rest = &rest[2..];
         } else if output.len() == 2 && starts(&output, &["DROP", "INDEX"]) && is_word(token, "CONCURRENTLY") {
             rest = tail;
         } else if token.token == Token::Mul && ends_in_field(&output) {
             output.push(TokenWithSpan { token: Token::make_word("*", Some('"')), span: token.span });
             rest = tail;
+        } else if is_only(&output, rest) {
+            rest = tail;
+        } else if starts(&output, &["CREATE"]) && starts(rest, &["WITHOUT", "OIDS"]) {
+            rest = &rest[2..];
         } else if let Some(switch) = copy_switch(&output, token) {
             output.push(switch);
             rest = tail;
-        } else if let Some(length) = conflict_predicate(&output, rest) {
+        } else if let Some(length) = conflict::rewrite(&mut output, rest).or_else(|| like::rewrite(&mut output, rest)) {
             rest = &rest[length..];
+        } else if let Some(function) = defined_function(&output, rest) {
+            output.extend([token.clone(), function]);
+            rest = tail;
         } else {
             output.push(token.clone());
             rest = tail;
         }
     }
-    output
+    subscripts::rewrite(output)
 }
 
 /// Puts a word of another dialect into the last INSERT, so many tokens behind its beginning.
@@ -116,9 +138,30 @@ fn precise_interval(tokens: &[TokenWithSpan]) -> Option<(&[TokenWithSpan], &Toke
     precise.then_some((ty, literal))
 }
 
+/// The literal behind the name of a type that the parser has no word for.
+fn typed_literal<'t>(output: &[TokenWithSpan], tokens: &'t [TokenWithSpan]) -> Option<&'t TokenWithSpan> {
+    let [name, literal, ..] = tokens else { return None };
+    let Token::Word(Word { value, quote_style: None, keyword: Keyword::NoKeyword }) = &name.token else { return None };
+    let is_literal = matches!(literal.token, Token::SingleQuotedString(_) | Token::EscapedStringLiteral(_));
+    if !is_literal || output.last().is_some_and(|before| before.token == Token::Period) {
+        return None;
+    }
+    let ty = registry::by_name(&value.to_ascii_lowercase())?.oid;
+    (described::is_one(ty) || registry::is_oid_like(ty)).then_some(literal)
+}
+
 /// Whether what comes next is a field of an expression in parentheses.
 fn ends_in_field(output: &[TokenWithSpan]) -> bool {
     matches!(output, [.., before, period] if before.token == Token::RParen && period.token == Token::Period)
+}
+
+/// The `ONLY` before a table: there is no inheritance that it could leave out.
+fn is_only(output: &[TokenWithSpan], rest: &[TokenWithSpan]) -> bool {
+    let opens = |token: &TokenWithSpan| {
+        token.token == Token::Comma || ["FROM", "JOIN", "UPDATE"].iter().any(|word| is_word(token, word))
+    };
+    let is_table = rest.get(1).is_some_and(|token| matches!(token.token, Token::Word(_)));
+    is_table && is_word(&rest[0], "ONLY") && output.last().is_some_and(opens)
 }
 
 /// The `ON` or `OFF` of a switch of COPY as the parser knows it.
@@ -132,27 +175,35 @@ fn copy_switch(output: &[TokenWithSpan], token: &TokenWithSpan) -> Option<TokenW
     Some(TokenWithSpan { token: Token::make_keyword(word), span: token.span })
 }
 
-/// `rest` is `WHERE … DO` after `ON CONFLICT (…)`: how many tokens to leave out.
-fn conflict_predicate(output: &[TokenWithSpan], rest: &[TokenWithSpan]) -> Option<usize> {
-    if !is_word(rest.first()?, "WHERE") || output.last()?.token != Token::RParen {
+/// `rest` is `AS (name type, …)` after the call of a function: the function's name, which is the alias that the parser misses.
+fn defined_function(output: &[TokenWithSpan], rest: &[TokenWithSpan]) -> Option<TokenWithSpan> {
+    let [word, open, name, ty, ..] = rest else { return None };
+    let is_list = is_word(word, "AS")
+        && open.token == Token::LParen
+        && matches!((&name.token, &ty.token), (Token::Word(_), Token::Word(_)))
+        && !["SELECT", "WITH", "VALUES", "TABLE", "INSERT", "UPDATE", "DELETE"].iter().any(|word| is_word(name, word));
+    let function = opening(output).filter(|_| is_list)?.checked_sub(1)?;
+    let is_call = function > 0
+        && (["FROM", "JOIN", "LATERAL"].iter().any(|word| is_word(&output[function - 1], word))
+            || matches!(output[function - 1].token, Token::Comma | Token::Period));
+    Some(output[function].clone()).filter(|name| is_call && matches!(name.token, Token::Word(_)))
+}
+
+/// Where the bracket opens that the last token closes.
+fn opening(output: &[TokenWithSpan]) -> Option<usize> {
+    if output.last()?.token != Token::RParen {
         return None;
     }
     let mut depth = 0usize;
-    let open = output.iter().rposition(|token| {
+    output.iter().rposition(|token| {
         match token.token {
             Token::RParen => depth += 1,
             Token::LParen => depth = depth.saturating_sub(1),
             _ => {}
         }
         depth == 0
-    })?;
-    if open < 2 || !starts(&output[open - 2..], &["ON", "CONFLICT"]) {
-        return None;
-    }
-    rest.windows(2)
-        .position(|pair| is_word(&pair[0], "DO") && (is_word(&pair[1], "NOTHING") || is_word(&pair[1], "UPDATE")))
+    })
 }
-
 pub(super) fn starts(tokens: &[TokenWithSpan], words: &[&str]) -> bool {
     tokens.len() >= words.len() && words.iter().zip(tokens).all(|(word, token)| is_word(token, word))
 }

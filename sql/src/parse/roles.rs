@@ -12,6 +12,7 @@ use sqlparser::{
 use super::{
     grants,
     own::{OwnStatement, Read},
+    routine::{RoutineKind, Signature},
 };
 
 pub(super) type Parse<T> = Result<T, ParserError>;
@@ -156,9 +157,10 @@ pub enum Objects {
     Schemas(Vec<String>),
     Databases(Vec<String>),
     Types(Vec<ast::ObjectName>),
+    Routines(RoutineKind, Vec<Signature>),
     /// Of default privileges: what will be made.
     Kind(Object),
-    /// Functions, languages: every one is built in and open to everybody.
+    /// Languages: every one is built in and open to everybody.
     Others,
 }
 
@@ -222,7 +224,7 @@ pub(super) fn read(parser: &mut Parser<'_>) -> Option<Parse<Read>> {
         ("GRANT", ..) => grants::grant(parser, false),
         ("REVOKE", ..) => grants::grant(parser, true),
         ("ALTER", "DEFAULT", "PRIVILEGES") => grants::defaults(parser),
-        ("ALTER", "SCHEMA" | "DATABASE" | "VIEW", _) => grants::owner(parser)?,
+        ("ALTER", "SCHEMA" | "VIEW", _) => grants::owner(parser)?,
         ("REASSIGN", "OWNED", _) => grants::reassign(parser),
         ("DROP", "OWNED", _) => grants::drop_owned(parser),
         ("CREATE", "TICKET", _) => {
@@ -317,6 +319,22 @@ fn alter(parser: &mut Parser<'_>) -> Parse<RoleStatement> {
     if let Some(change) = factor(parser)? {
         return Ok(RoleStatement::Factor { name, change });
     }
+    if let Some((setting, value)) = setting(parser)? {
+        return Ok(RoleStatement::Set { name, setting, value });
+    }
+    // ALTER GROUP … ADD USER …
+    for (verb, revoke) in [("ADD", false), ("DROP", true)] {
+        if words(parser, &[verb, "USER"]) {
+            let members = list(parser, role_name)?;
+            return Ok(RoleStatement::Grant { revoke, roles: vec![name], members, admin: false });
+        }
+    }
+    word(parser, "WITH");
+    Ok(RoleStatement::Alter { name, options: options(parser)? })
+}
+
+/// `SET name TO value`, `RESET name` or `RESET ALL`, if that comes next. `None` as value: RESET; as name: ALL.
+pub(super) fn setting(parser: &mut Parser<'_>) -> Parse<Option<(Option<String>, Option<String>)>> {
     if word(parser, "SET") {
         let setting = parser.parse_object_name(false)?.to_string();
         if !word(parser, "TO") {
@@ -330,22 +348,13 @@ fn alter(parser: &mut Parser<'_>) -> Parse<RoleStatement> {
             })
         })?;
         let value = value.join(", ");
-        let value = (!value.eq_ignore_ascii_case("default")).then_some(value);
-        return Ok(RoleStatement::Set { name, setting: Some(setting), value });
+        return Ok(Some((Some(setting), (!value.eq_ignore_ascii_case("default")).then_some(value))));
     }
     if word(parser, "RESET") {
         let setting = if word(parser, "ALL") { None } else { Some(parser.parse_object_name(false)?.to_string()) };
-        return Ok(RoleStatement::Set { name, setting, value: None });
+        return Ok(Some((setting, None)));
     }
-    // ALTER GROUP … ADD USER …
-    for (verb, revoke) in [("ADD", false), ("DROP", true)] {
-        if words(parser, &[verb, "USER"]) {
-            let members = list(parser, role_name)?;
-            return Ok(RoleStatement::Grant { revoke, roles: vec![name], members, admin: false });
-        }
-    }
-    word(parser, "WITH");
-    Ok(RoleStatement::Alter { name, options: options(parser)? })
+    Ok(None)
 }
 
 fn factor(parser: &mut Parser<'_>) -> Parse<Option<FactorChange>> {

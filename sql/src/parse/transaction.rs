@@ -12,6 +12,7 @@ use super::{
     depth,
     own::{OwnStatement, Read},
     rescue::{is_word, starts},
+    roles::{expect, list, skip, word},
 };
 
 /// A statement about the characteristics of transactions.
@@ -23,6 +24,8 @@ pub enum TransactionStatement {
     Set(Vec<Mode>),
     /// `SET SESSION CHARACTERISTICS AS TRANSACTION`: of those to come.
     SetDefaults(Vec<Mode>),
+    /// `SET CONSTRAINTS`; without names: ALL.
+    Constraints { names: Option<Vec<ast::ObjectName>>, deferred: bool },
 }
 
 #[derive(Clone, Debug)]
@@ -75,6 +78,9 @@ impl Level {
 pub(super) fn read(parser: &mut Parser<'_>) -> Option<Result<Read, ParserError>> {
     let words: Vec<String> = (0..5).map(|at| parser.peek_nth_token(at).token.to_string().to_uppercase()).collect();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
+    if let ["SET", "CONSTRAINTS", ..] = words[..] {
+        return Some(constraints(parser).map(|statement| Read::Own(OwnStatement::Transaction(statement))));
+    }
     let (skip, make): (usize, fn(Vec<Mode>) -> TransactionStatement) = match words[..] {
         ["BEGIN", "WORK" | "TRANSACTION", ..] => (2, |modes| TransactionStatement::Begin { start: false, modes }),
         ["BEGIN", ..] => (1, |modes| TransactionStatement::Begin { start: false, modes }),
@@ -89,6 +95,16 @@ pub(super) fn read(parser: &mut Parser<'_>) -> Option<Result<Read, ParserError>>
     let required = words[0] == "SET";
     let read = modes(parser, required).map(|modes| Read::Own(OwnStatement::Transaction(make(modes))));
     Some(read)
+}
+
+fn constraints(parser: &mut Parser<'_>) -> Result<TransactionStatement, ParserError> {
+    skip(parser, 2);
+    let names = if word(parser, "ALL") { None } else { Some(list(parser, |parser| parser.parse_object_name(false))?) };
+    let deferred = word(parser, "DEFERRED");
+    if !deferred {
+        expect(parser, "IMMEDIATE")?;
+    }
+    Ok(TransactionStatement::Constraints { names, deferred })
 }
 
 /// Modes with or without commas between them.

@@ -7,9 +7,10 @@ use base::TableId;
 
 use super::{Layouts, Mark, Plan};
 use crate::{
-    catalog::{ForeignKey, Relation, RelationKind},
-    expr::{DomainChecks, Expr},
-    types::DataType,
+    catalog::{ForeignKey, Relation, RelationKind, Trigger},
+    error::Result,
+    expr::{DomainChecks, EvalContext, Expr},
+    types::{DataType, Row},
 };
 
 #[derive(Clone, Debug)]
@@ -92,6 +93,22 @@ pub struct Target {
     pub defaults: Vec<Option<Expr>>,
     pub outgoing: Vec<OutgoingKey>,
     pub incoming: Vec<IncomingKey>,
+    /// Those that are enabled, in the order in which they fire.
+    pub triggers: Vec<TriggerCall>,
+    /// What indexes need of a row besides its columns (`Table::computed`).
+    pub computed: Arc<[Expr]>,
+    /// Positions of generated columns, and what they are computed by.
+    pub generated: Vec<(usize, Expr)>,
+}
+
+/// A trigger of a table that is written to.
+#[derive(Clone, Debug)]
+pub struct TriggerCall {
+    pub trigger: Arc<Trigger>,
+    /// Positions of the columns of `UPDATE OF`.
+    pub slots: Vec<usize>,
+    /// Over rows of (old row, new row).
+    pub condition: Option<Expr>,
 }
 
 /// A foreign key of the table itself: a written row must find its parent.
@@ -128,6 +145,28 @@ pub struct IncomingKey {
 #[derive(Clone, Debug, Default)]
 pub struct Targets(pub BTreeMap<TableId, Arc<Target>>);
 
+impl Target {
+    /// Fills in the generated columns. They do not look at each other.
+    pub fn generate(&self, row: &mut Row, eval: &EvalContext) -> Result<()> {
+        for (slot, expr) in &self.generated {
+            row[*slot] = expr.eval(row, eval)?;
+        }
+        Ok(())
+    }
+
+    /// Puts behind a storage row what its indexes need besides: only then it can be encoded for them.
+    pub fn complete(&self, row: &mut Row, eval: &EvalContext) -> Result<()> {
+        if self.computed.is_empty() {
+            return Ok(());
+        }
+        row.truncate(self.layouts[0].width());
+        for expr in &*self.computed {
+            row.push(expr.eval(row, eval)?);
+        }
+        Ok(())
+    }
+}
+
 impl Change {
     /// A change of nothing, to stand in while the real one is being rewritten.
     pub(crate) fn placeholder() -> Change {
@@ -150,6 +189,9 @@ impl Change {
             defaults: Vec::new(),
             outgoing: Vec::new(),
             incoming: Vec::new(),
+            triggers: Vec::new(),
+            computed: Arc::from([]),
+            generated: Vec::new(),
         };
         Change::Delete(Delete {
             target: Arc::new(target),

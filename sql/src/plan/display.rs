@@ -13,10 +13,7 @@ use super::{
     figures::{Figures, NodeKey},
     table_of,
 };
-use crate::{
-    catalog::{IndexColumn, Relation},
-    expr::function,
-};
+use crate::{catalog::Relation, expr::function};
 
 /// The lines of a statement's plan.
 pub fn explain(statement: &Statement) -> Vec<String> {
@@ -275,9 +272,8 @@ impl Output {
         let reverse = if scan.reverse { " Backward" } else { "" };
         self.node(depth, role, &format!("{method}{reverse} on {name}{by}"));
         let columns = |position: usize| -> String {
-            let column: Option<&IndexColumn> = index.columns.get(position);
-            let name = column.and_then(|column| table.column(column.column)).map(|column| column.name.clone());
-            name.unwrap_or_else(|| "?".to_owned())
+            let parts = table.key_parts(index, str::to_owned);
+            parts.into_iter().nth(position).unwrap_or_else(|| "?".to_owned())
         };
         let scope = self.labels.scope(&[]);
         let access = match &scan.access {

@@ -2,9 +2,12 @@
 //! Rows between nodes are positional; every node knows the types of its output. A plan holds all that execution needs
 //! (descriptors, bound constraints), so that it can be kept and run again with other parameters.
 
+pub mod advisory;
 pub mod change;
 pub mod display;
 pub mod figures;
+mod sequence;
+pub mod size;
 pub(crate) mod verify;
 pub(crate) mod visit;
 
@@ -12,8 +15,10 @@ use std::{mem, sync::Arc};
 
 pub use crate::expr::aggregate::{AggregateCall, SortKey};
 pub use change::{
-    Change, ConflictAction, Delete, IncomingKey, Insert, OnConflict, OutgoingKey, Returning, Target, Targets, Update,
+    Change, ConflictAction, Delete, IncomingKey, Insert, OnConflict, OutgoingKey, Returning, Target, Targets,
+    TriggerCall, Update,
 };
+pub use sequence::{SequenceCall, SequenceFunction};
 use txn::{LockMode, WaitPolicy};
 
 use crate::{
@@ -226,6 +231,8 @@ pub struct Scan {
     /// Point access only: rows are locked and read at their newest in one go.
     pub lock: Option<(LockMode, WaitPolicy)>,
     pub alias: Option<String>,
+    /// What indexes compute from a row (`Table::computed`), over the table's columns: conditions may be about it.
+    pub computed: Arc<[Expr]>,
 }
 
 #[derive(Clone, Debug)]
@@ -319,6 +326,8 @@ pub struct SetFunction {
     pub call: Expr,
     /// Types of the columns it gives: one, or the fields of the records it returns.
     pub types: Vec<DataType>,
+    /// It returns records, whose fields are the columns.
+    pub is_record: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -397,51 +406,6 @@ pub enum FrameBound {
     CurrentRow,
     Following(Expr),
     UnboundedFollowing,
-}
-
-#[derive(Clone, Debug)]
-pub struct SequenceCall {
-    pub function: SequenceFunction,
-    /// `lastval` has none, `pg_sleep` the seconds (`float8`); the others begin with the sequence (`regclass`).
-    pub args: Vec<Expr>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum SequenceFunction {
-    NextValue,
-    CurrentValue,
-    SetValue,
-    LastValue,
-    /// `pg_sleep`: no sequence, but like them a call that takes more than computing.
-    Sleep,
-}
-
-impl SequenceFunction {
-    const ALL: [SequenceFunction; 5] = [
-        SequenceFunction::NextValue,
-        SequenceFunction::CurrentValue,
-        SequenceFunction::SetValue,
-        SequenceFunction::LastValue,
-        SequenceFunction::Sleep,
-    ];
-
-    pub fn by_name(name: &str) -> Option<SequenceFunction> {
-        Self::ALL.into_iter().find(|function| function.name() == name)
-    }
-
-    pub fn name(self) -> &'static str {
-        match self {
-            SequenceFunction::NextValue => "nextval",
-            SequenceFunction::CurrentValue => "currval",
-            SequenceFunction::SetValue => "setval",
-            SequenceFunction::LastValue => "lastval",
-            SequenceFunction::Sleep => "pg_sleep",
-        }
-    }
-
-    pub fn returns(self) -> DataType {
-        if self == SequenceFunction::Sleep { DataType::VOID } else { DataType::INT8 }
-    }
 }
 
 /// A statement's parameters, as bound.
@@ -539,6 +503,7 @@ impl Scan {
             limit: None,
             lock: None,
             alias,
+            computed: Arc::from([]),
         })
     }
 

@@ -9,7 +9,7 @@ use auth::{
     factor::SecondFactor,
     keys::Pin,
     password::{Cleartext, Encryption, Stored, Verifier},
-    privilege::{self, Object, Privileges},
+    privilege::{self, Privileges, RoleId},
     rules::{Attempt as RuleAttempt, Method, Rules},
     scram::Scram,
     throttle::{self, Count, Subject},
@@ -23,7 +23,8 @@ use super::{
     record::{self, credential_key, decode, failures_key, rules_key, ticket_key},
 };
 use crate::{
-    catalog::{Role, Snapshot, system::roles::BOOTSTRAP_OID},
+    access,
+    catalog::{DatabaseInfo, Role, Snapshot, databases::no_database, system::roles::BOOTSTRAP_OID},
     error::{Result, SqlError, SqlState},
     session::{BOOTSTRAP_ROLE, Database},
 };
@@ -70,7 +71,8 @@ pub struct Dossier {
     name: String,
     stored: Stored,
     ticket: Option<(String, Ticket)>,
-    may_connect: bool,
+    /// Into the database.
+    entrance: Result<Arc<DatabaseInfo>>,
     secret: [u8; 32],
 }
 
@@ -78,6 +80,7 @@ pub struct Dossier {
 #[derive(Clone, Debug)]
 pub struct SignedIn {
     pub role: Arc<Role>,
+    pub database: Arc<DatabaseInfo>,
     pub factors: Factors,
 }
 
@@ -116,12 +119,8 @@ impl Dossier {
     }
 
     /// The last question: whether the role may use the database.
-    fn connected(&self, signed_in: SignedIn, attempt: &Attempt) -> Result<SignedIn> {
-        if self.may_connect {
-            return Ok(signed_in);
-        }
-        let message = format!("permission denied for database \"{}\"", attempt.database);
-        Err(SqlError::new(INSUFFICIENT_PRIVILEGE, message).detail("User does not have CONNECT privilege."))
+    fn connected(&self, role: &Arc<Role>, factors: Factors) -> Result<SignedIn> {
+        Ok(SignedIn { role: Arc::clone(role), database: self.entrance.clone()?, factors })
     }
 }
 
@@ -151,6 +150,35 @@ impl Database {
             None if self.options.security.insecure => Ok(Rules::insecure()),
             None => Ok(Rules::standard()),
         }
+    }
+
+    /// Lets a role into a database, which the session is then begun with. An empty name: the first one.
+    pub async fn enter(&self, name: &str, role: RoleId) -> Result<Arc<DatabaseInfo>> {
+        let mut txn = self.client.begin();
+        let snapshot = self.catalog.snapshot(&mut txn).await;
+        txn.rollback().await;
+        self.entrance(&*snapshot?, name, role)
+    }
+
+    fn entrance(&self, snapshot: &Snapshot, name: &str, role: RoleId) -> Result<Arc<DatabaseInfo>> {
+        let found = if name.is_empty() { Some(snapshot.database()) } else { None };
+        let named = || snapshot.databases.named(name).map(|database| &**database);
+        let database = found.or_else(named).ok_or_else(|| no_database(name))?;
+        if !database.allows_connections {
+            let message = format!("database \"{name}\" is not currently accepting connections");
+            return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message));
+        }
+        if !access::database_held(snapshot, role, database).contains(Privileges::CONNECT) {
+            return Err(SqlError::new(INSUFFICIENT_PRIVILEGE, format!("permission denied for database \"{name}\""))
+                .detail("User does not have CONNECT privilege."));
+        }
+        let is_full =
+            usize::try_from(database.connection_limit).is_ok_and(|limit| self.sessions_in(database.oid).len() >= limit);
+        if is_full && !privilege::is_superuser(snapshot.roles.facts(), role) {
+            let message = format!("too many connections for database \"{name}\"");
+            return Err(SqlError::new(SqlState::TOO_MANY_CONNECTIONS, message));
+        }
+        Ok(Arc::new(database.clone()))
     }
 
     /// Reads what is needed to decide on a sign-in.
@@ -186,7 +214,7 @@ impl Database {
         stored.held_up = Counts::read(txn, &name, attempt.address, now_millis).await?.hold_up(Factors::PASSWORD);
         Ok(Dossier {
             way: self.way(attempt, &snapshot, &name, &rules, is_ticket, &credential, &stored),
-            may_connect: may_connect(&snapshot, oid),
+            entrance: self.entrance(&snapshot, &attempt.database, oid),
             secret: self.options.security.cluster_key.as_ref().map_or([0; 32], |key| key.derive("scram")),
             ticket: ticket.map(|ticket| (attempt.user.clone(), ticket)),
             role,
@@ -293,7 +321,7 @@ impl Database {
             return Err(SqlError::new(INVALID_AUTHORIZATION, message.clone()));
         }
         if dossier.way == Way::Trust {
-            return dossier.connected(trusted(dossier, attempt)?, attempt);
+            return dossier.connected(trusted(dossier, attempt)?, Factors::TRUST);
         }
         let outcome = match (outcome, dossier.stored.hopeless) {
             // What makes a password hopeless (NOLOGIN, VALID UNTIL) ends tickets that were made with it.
@@ -309,9 +337,7 @@ impl Database {
             self.audit_later(audit_row(self, attempt, dossier, stands, Factors::default()));
         }
         match (stands, outcome, &dossier.role) {
-            (Ok(()), Ok(proof), Some(role)) => {
-                dossier.connected(SignedIn { role: Arc::clone(role), factors: proof.factors }, attempt)
-            }
+            (Ok(()), Ok(proof), Some(role)) => dossier.connected(role, proof.factors),
             (stands, outcome, _) => {
                 let reason = stands.err().or(outcome.err()).map_or("unknown role", Reason::name);
                 tracing::info!(user = attempt.user, address = %attempt.address, reason, "sign-in refused");
@@ -508,7 +534,7 @@ fn audit_row(
     }
 }
 
-fn trusted(dossier: &Dossier, attempt: &Attempt) -> Result<SignedIn> {
+fn trusted<'d>(dossier: &'d Dossier, attempt: &Attempt) -> Result<&'d Arc<Role>> {
     match &dossier.role {
         None => {
             let message = format!("role \"{}\" does not exist", attempt.user);
@@ -518,13 +544,6 @@ fn trusted(dossier: &Dossier, attempt: &Attempt) -> Result<SignedIn> {
             let message = format!("role \"{}\" is not permitted to log in", role.name);
             Err(SqlError::new(INVALID_AUTHORIZATION, message))
         }
-        Some(role) => Ok(SignedIn { role: Arc::clone(role), factors: Factors::TRUST }),
+        Some(role) => Ok(role),
     }
-}
-
-fn may_connect(snapshot: &Snapshot, role: u32) -> bool {
-    let database = snapshot.database();
-    let owner = snapshot.roles.oid(database.owner.as_deref().unwrap_or(BOOTSTRAP_ROLE));
-    let held = privilege::held(snapshot.roles.facts(), role, Object::Database, owner, database.acl.as_ref());
-    held.contains(Privileges::CONNECT)
 }

@@ -18,6 +18,7 @@ use parking_lot::Mutex;
 use txn::CommitInfo;
 
 use crate::{
+    catalog::DatabaseInfo,
     error::Result,
     interrupt::{Watch, Watched, cancelled},
 };
@@ -112,7 +113,7 @@ pub struct Activity {
     pub role: RoleId,
     pub user: String,
     pub client: super::ClientInfo,
-    pub database: String,
+    pub database: Arc<DatabaseInfo>,
     /// Microseconds since 1970.
     pub backend_start: i64,
     pub canceller: Canceller,

@@ -8,10 +8,14 @@ use super::{
     portal::Run,
     prepare::failed_block,
     run::{Advance, read_only},
+    temporary::is_temporary,
     transcript::Request,
 };
 use crate::{
-    catalog::change::{self, Change, Done},
+    catalog::{
+        change::{self, Change, Done},
+        routine::Timing,
+    },
     error::Result,
     parse::Parsed,
 };
@@ -24,17 +28,25 @@ impl Session {
         portal.run = Run::Done;
         self.ask(|| Request::Once("a change of the schema"));
         let parsed = Arc::clone(&portal.prepared.statement.parsed);
+        if is_temporary(&parsed.body) {
+            self.have_temporary_schema().await?;
+        }
         let Some(transaction) = self.transaction() else { return Err(failed_block()) };
         if transaction.characteristics.read_only {
             return Err(read_only(change::tag(&parsed.body)));
         }
+        let due = Box::pin(self.due_on_truncate(&parsed.body)).await?;
+        self.fire_on_truncate(&due, Timing::Before).await?;
         let canceller = self.activity.canceller.clone();
         let runtime = Arc::clone(&self.database.client.runtime);
         let timeout = self.statement_timeout();
-        canceller.guard(&runtime, timeout, pin!(self.change_until_settled(&parsed))).await
+        let advance = canceller.guard(&runtime, timeout, pin!(self.change_until_settled(&parsed))).await?;
+        self.note_on_commit(&parsed.body);
+        self.fire_on_truncate(&due, Timing::After).await?;
+        Ok(advance)
     }
 
-    async fn change_until_settled(&mut self, parsed: &Parsed) -> Result<Advance> {
+    pub(super) async fn change_until_settled(&mut self, parsed: &Parsed) -> Result<Advance> {
         let mut attempt = 0;
         loop {
             match self.try_change(parsed).await? {

@@ -105,7 +105,9 @@ impl Session {
         let acting = self.settings.identity().acting();
         let shown = if index.hidden_row_id {
             "A row without key".to_owned()
-        } else if !access::may_read_keys(&self.view.as_ref()?.snapshot, relation, index, acting) {
+        } else if table_of(relation).is_computed(index)
+            || !access::may_read_keys(&self.view.as_ref()?.snapshot, relation, index, acting)
+        {
             // It may have come here through a view.
             "A row".to_owned()
         } else {

@@ -24,6 +24,10 @@ impl Session {
         match statement {
             TransactionStatement::Set(modes) => self.set_transaction(modes).await?,
             TransactionStatement::SetDefaults(modes) => self.set_default_modes(modes)?,
+            TransactionStatement::Constraints { names, deferred } => {
+                self.set_constraints(names.as_deref(), *deferred).await?;
+                return Ok("SET CONSTRAINTS".to_owned());
+            }
             TransactionStatement::Begin { .. } => {}
         }
         Ok("SET".to_owned())
@@ -84,7 +88,13 @@ impl Session {
             }
         };
         match syntax {
-            Ast::Commit { chain, .. } => self.end_block(true, *chain).await,
+            Ast::Commit { chain, .. } => {
+                if let Err(error) = self.prepare_commit().await {
+                    self.end_silently().await;
+                    return Err(error);
+                }
+                self.end_block(true, *chain).await
+            }
             Ast::Rollback { chain, savepoint: None } => self.end_block(false, *chain).await,
             Ast::Rollback { savepoint: Some(name), .. } => {
                 self.rollback_to(&fold(name))?;

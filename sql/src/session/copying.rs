@@ -8,6 +8,7 @@ use super::{
     Ending, Portal, Session, Step, fold,
     portal::Run,
     prepare::failed_block,
+    program::Lent,
     run::{Advance, read_only},
     state::State,
     transcript::Request,
@@ -64,19 +65,20 @@ impl Session {
         if transaction.characteristics.read_only {
             return Err(read_only("COPY FROM"));
         }
-        let relied_on = insert.targets.0.keys().map(|id| id.0).chain([relation.id.0]);
+        let functions = insert.target.triggers.iter().map(|call| call.trigger.function);
+        let relied_on = insert.targets.0.keys().map(|id| id.0).chain([relation.id.0]).chain(functions);
         cache::depend_on(&mut transaction.txn, relied_on.filter(|oid| *oid >= FIRST_USER_OID));
         let table = relation.table().ok_or_else(|| SqlError::internal("COPY into something else than a table"))?;
-        let bulk = transaction.changes.takes_bulk(table);
+        let bulk = transaction.changes.takes_bulk(table) && insert.target.triggers.is_empty();
         if bulk {
             let spaces: Vec<_> = table.indexes.iter().map(|index| index.id).collect();
             backfill::prepare_bulk(&database, &mut transaction.txn, &mut transaction.changes, relation.id, spaces)
                 .await?;
         }
-        let count = columns.len();
+        let (count, binary) = (columns.len(), options.binary);
         let copy = CopyIn::new(transaction.serial, relation, &columns, options, insert, bulk, environment);
         portal.run = Run::CopyIn(Box::new(copy));
-        Ok(Advance::Step(Step::CopyIn { columns: count, binary: false }))
+        Ok(Advance::Step(Step::CopyIn { columns: count, binary }))
     }
 
     async fn begin_copy_out(&mut self, portal: &mut Portal, source: &CopySource, options: Options) -> Result<Advance> {
@@ -105,10 +107,10 @@ impl Session {
         let environment = self.environment().await?;
         let Some(transaction) = self.transaction() else { return Err(failed_block()) };
         cache::depend_on(&mut transaction.txn, relations);
-        let count = columns.len();
+        let (count, binary) = (columns.len(), options.binary);
         let copy = CopyOut::new(transaction.serial, cursor, columns, options, environment);
         portal.run = Run::CopyOut(Box::new(copy));
-        Ok(Advance::Step(Step::CopyOut { columns: count, binary: false }))
+        Ok(Advance::Step(Step::CopyOut { columns: count, binary }))
     }
 
     pub(super) async fn advance_copy_out(&mut self, portal: &mut Portal) -> Result<Advance> {
@@ -117,10 +119,12 @@ impl Session {
         let runtime = Arc::clone(&self.database.client.runtime);
         let timeout = self.statement_timeout();
         let serial = copy.serial;
-        let Some(transaction) = self.transaction().filter(|transaction| transaction.serial == serial) else {
+        if self.transaction().is_none_or(|transaction| transaction.serial != serial) {
             return Err(failed_block());
-        };
-        let lines = canceller.guard(&runtime, timeout, pin!(copy.next(&mut transaction.txn, &canceller))).await?;
+        }
+        let mut lent = Lent::new(self)?;
+        let (txn, mut host) = lent.parts();
+        let lines = canceller.guard(&runtime, timeout, pin!(copy.next(txn, &mut host, &canceller))).await?;
         match lines {
             Some(lines) => Ok(Advance::Step(Step::CopyData(lines))),
             None => {
@@ -138,11 +142,15 @@ impl Session {
         let database = Arc::clone(&self.database);
         let timeout = self.statement_timeout();
         let serial = copy.serial;
-        let Some(transaction) = self.transaction().filter(|transaction| transaction.serial == serial) else {
+        if self.transaction().is_none_or(|transaction| transaction.serial != serial) {
             return Err(failed_block());
-        };
-        canceller.guard(&runtime, timeout, pin!(copy.data(&data, &mut transaction.txn, &canceller))).await?;
-        transaction.account_writes(&database)
+        }
+        {
+            let mut lent = Lent::new(self)?;
+            let (txn, mut host) = lent.parts();
+            canceller.guard(&runtime, timeout, pin!(copy.data(&data, txn, &mut host, &canceller))).await?;
+        }
+        self.transaction().ok_or_else(failed_block)?.account_writes(&database)
     }
 
     pub(super) async fn finish_copy(&mut self, portal: &mut Portal, ending: Ending) -> Result<String> {
@@ -151,10 +159,14 @@ impl Session {
         let runtime = Arc::clone(&self.database.client.runtime);
         let timeout = self.statement_timeout();
         let serial = copy.serial;
-        let Some(transaction) = self.transaction().filter(|transaction| transaction.serial == serial) else {
+        if self.transaction().is_none_or(|transaction| transaction.serial != serial) {
             return Err(failed_block());
+        }
+        let rows = {
+            let mut lent = Lent::new(self)?;
+            let (txn, mut host) = lent.parts();
+            canceller.guard(&runtime, timeout, pin!(copy.finish(txn, &mut host, &canceller))).await?
         };
-        let rows = canceller.guard(&runtime, timeout, pin!(copy.finish(&mut transaction.txn, &canceller))).await?;
         if ending == Ending::Commit && matches!(self.state, State::Implicit(_)) {
             self.commit_implicit().await?;
         }
@@ -181,8 +193,12 @@ fn find_table(catalog: &dyn CatalogView, name: &ast::ObjectName) -> Result<Arc<R
 
 /// The positions of the columns that COPY names; of all, when it names none.
 fn positions(relation: &Relation, columns: &[ast::Ident]) -> Result<Vec<usize>> {
+    let is_generated = |position: &usize| {
+        let id = relation.columns()[*position].id;
+        relation.table().is_some_and(|table| table.details.generated.contains_key(&id))
+    };
     if columns.is_empty() {
-        return Ok((0..relation.columns().len()).collect());
+        return Ok((0..relation.columns().len()).filter(|position| !is_generated(position)).collect());
     }
     let mut positions = Vec::new();
     for name in columns.iter().map(fold) {
@@ -193,6 +209,13 @@ fn positions(relation: &Relation, columns: &[ast::Ident]) -> Result<Vec<usize>> 
         if positions.contains(&position) {
             let message = format!("column \"{name}\" specified more than once");
             return Err(SqlError::new(SqlState::DUPLICATE_COLUMN, message));
+        }
+        if is_generated(&position) {
+            return Err(SqlError::new(
+                SqlState::INVALID_COLUMN_REFERENCE,
+                format!("column \"{name}\" is a generated column"),
+            )
+            .detail("Generated columns cannot be used in COPY."));
         }
         positions.push(position);
     }

@@ -16,7 +16,7 @@ use crate::{
     bind,
     error::{Result, SqlError, SqlState},
     exec::{Reservation, Spool, Spooled},
-    parse::{Body, Parsed},
+    parse::{Body, OwnStatement, Parsed},
     plan::OutputColumn,
     types::{DataType, Row, Value, row_bytes},
 };
@@ -29,6 +29,7 @@ impl Session {
     pub(super) async fn prepare_named(
         &mut self,
         name: &ast::Ident,
+        text: &Arc<str>,
         types: &[ast::DataType],
         statement: &Ast,
     ) -> Result<Advance> {
@@ -49,6 +50,7 @@ impl Session {
         let statement = synthetic(statement);
         let prepared = self.prepare_statement(&statement, &types).await?;
         self.indelible += 1;
+        self.list(&name, text, &prepared, true);
         self.named.insert(name, prepared);
         Ok(Advance::Finished(Vec::new(), "PREPARE".to_owned()))
     }
@@ -95,34 +97,42 @@ impl Session {
         self.indelible += 1;
         if name.quote_style.is_none() && folded == "all" {
             self.named.clear();
+            self.listed.lock().clear();
             return Ok("DEALLOCATE ALL".to_owned());
         }
-        match self.named.remove(&folded) {
-            Some(_) => Ok("DEALLOCATE".to_owned()),
-            None => Err(no_statement(&folded)),
-        }
+        self.named.remove(&folded).ok_or_else(|| no_statement(&folded))?;
+        self.listed.lock().remove(&folded);
+        Ok("DEALLOCATE".to_owned())
     }
 
-    /// DECLARE and FETCH.
-    pub(super) async fn cursor_statement(&mut self, portal: &mut Portal, syntax: &Ast) -> Result<Advance> {
+    /// FETCH and MOVE.
+    pub(super) async fn go_to(&mut self, portal: &mut Portal, place: Place<'_>) -> Result<Advance> {
         portal.run = Run::Done;
-        match syntax {
-            Ast::Declare { stmts } => {
-                for declare in stmts {
-                    self.declare(declare).await?;
-                }
-                Ok(Advance::Finished(Vec::new(), "DECLARE CURSOR".to_owned()))
-            }
-            Ast::Fetch { name, direction, .. } => {
-                let rows = self.fetch(&fold(name), fetch_count(direction)?).await?;
-                let tag = format!("FETCH {}", rows.len());
-                Ok(Advance::Finished(rows, tag))
-            }
-            _ => Err(SqlError::internal("not a statement of cursors")),
+        let (name, mut left) = (fold(place.name), count_to(place.direction)?);
+        if !place.moves {
+            let rows = self.fetch(&name, left).await?;
+            let tag = format!("FETCH {}", rows.len());
+            return Ok(Advance::Finished(rows, tag));
         }
+        let mut passed = 0;
+        while left > 0 {
+            let rows = self.fetch(&name, left.min(HELD_AT_ONCE)).await?.len();
+            passed += rows;
+            left = if rows == 0 { 0 } else { left - rows };
+        }
+        Ok(Advance::Finished(Vec::new(), format!("MOVE {passed}")))
     }
 
-    async fn declare(&mut self, declare: &ast::Declare) -> Result<()> {
+    pub(super) async fn declare_all(&mut self, portal: &mut Portal, statements: &[ast::Declare]) -> Result<Advance> {
+        portal.run = Run::Done;
+        let text = Arc::clone(&portal.prepared.statement.text);
+        for declare in statements {
+            self.declare(declare, &text).await?;
+        }
+        Ok(Advance::Finished(Vec::new(), "DECLARE CURSOR".to_owned()))
+    }
+
+    async fn declare(&mut self, declare: &ast::Declare, text: &Arc<str>) -> Result<()> {
         let (Some(query), [name]) = (&declare.for_query, &declare.names[..]) else {
             return Err(SqlError::unsupported("DECLARE without a query"));
         };
@@ -144,9 +154,10 @@ impl Session {
         let mut portal = Portal::new(Arc::clone(&prepared), Arc::from([]));
         self.start_plan(&mut portal, &prepared, Arc::from([])).await?;
         let held = if hold { Some(self.all_rows(&mut portal).await?) } else { None };
+        let (text, declared_at) = (Arc::clone(text), self.now_micros());
         if let Some(transaction) = self.transaction() {
             let depth = transaction.savepoints.len();
-            transaction.cursors.insert(name, NamedCursor { portal, held, depth });
+            transaction.cursors.insert(name, NamedCursor { portal, text, declared_at, held, depth });
         }
         Ok(())
     }
@@ -169,7 +180,7 @@ impl Session {
         }
     }
 
-    async fn fetch(&mut self, name: &str, count: usize) -> Result<Vec<Row>> {
+    pub(super) async fn fetch(&mut self, name: &str, count: usize) -> Result<Vec<Row>> {
         let mut memory = Reservation::new(&self.database.memory, self.database.options.statement_memory_bytes_max);
         let canceller = self.activity.canceller.clone();
         let runtime = Arc::clone(&self.database.client.runtime);
@@ -251,20 +262,50 @@ fn synthetic(syntax: &Ast) -> Statement {
         text: Arc::clone(&text),
         source: Arc::clone(&text),
         as_of: None,
+        placed: Vec::new(),
     };
     Statement { text, parsed: Arc::new(parsed), _memory: None }
 }
 
-fn fetch_count(direction: &FetchDirection) -> Result<usize> {
-    let number = |limit: &ast::ValueWithSpan| -> Result<usize> {
-        let text = limit.value.to_string();
-        text.parse().map_err(|_| SqlError::unsupported(format!("FETCH {text}")))
+/// Where FETCH or MOVE takes a cursor.
+pub(super) struct Place<'s> {
+    name: &'s ast::Ident,
+    direction: &'s FetchDirection,
+    moves: bool,
+}
+
+impl Place<'_> {
+    pub(super) fn of(body: &Body) -> Option<Place<'_>> {
+        match body {
+            Body::Sql(syntax) => match &**syntax {
+                Ast::Fetch { name, direction, .. } => Some(Place { name, direction, moves: false }),
+                _ => None,
+            },
+            Body::Own(own) => match &**own {
+                OwnStatement::Move { name, direction } => Some(Place { name, direction, moves: true }),
+                _ => None,
+            },
+            Body::SplitAt { .. } | Body::Empty => None,
+        }
+    }
+}
+
+/// How many rows on a place is.
+fn count_to(direction: &FetchDirection) -> Result<usize> {
+    let number = |limit: &ast::ValueWithSpan| match &limit.value {
+        // Beyond all rows.
+        ast::Value::Number(digits, _) => digits.parse().unwrap_or(i64::MAX),
+        _ => 0,
     };
-    match direction {
-        FetchDirection::Next | FetchDirection::Forward { limit: None } => Ok(1),
+    let rows = match direction {
+        FetchDirection::Next | FetchDirection::Forward { limit: None } => 1,
         FetchDirection::Count { limit } | FetchDirection::Forward { limit: Some(limit) } => number(limit),
-        FetchDirection::All | FetchDirection::ForwardAll => Ok(usize::MAX),
-        FetchDirection::Relative { limit } if number(limit)? == 1 => Ok(1),
+        FetchDirection::All | FetchDirection::ForwardAll => i64::MAX,
+        FetchDirection::Relative { limit } if number(limit) == 1 => 1,
+        _ => 0,
+    };
+    match usize::try_from(rows) {
+        Ok(rows) if rows > 0 => Ok(rows),
         _ => Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, "cursor can only scan forward")
             .hint("Declare it with SCROLL option to enable backward scan.")),
     }

@@ -9,31 +9,27 @@ use std::{
     time::Duration,
 };
 
-use auth::{
-    audit::Record,
-    privilege::{Acl, Object, PUBLIC, Privileges, RoleId},
-};
+use auth::{audit::Record, privilege::RoleId};
 use base::TxnId;
 use parking_lot::Mutex;
 use txn::{LockMode, Txn, TxnClient, WaitPolicy};
 
-use super::{activity::Activity, conflict_statistics::ConflictStatistics, statistics::Statistics};
+use super::{activity::Activity, conflict_statistics::ConflictStatistics, presence::Presence, statistics::Statistics};
 use crate::{
     catalog::{
-        Role, Schema, Snapshot,
+        Role, Snapshot,
         cache::CatalogCache,
+        databases::{TEMPLATE0, founded, public_schema},
         sequence::SequenceCache,
         store::{self, Stored, descriptor_key},
         system::{PUBLIC_OID, roles::BOOTSTRAP_OID},
     },
     error::{Result, SqlError, SqlState},
     exec::{MemoryPool, Reservation},
+    notification::Listeners,
     scratch::{InMemory, Scratch},
     security::{Security, audit::Backlog},
 };
-
-/// The names under which the one database can be reached. The first is its own.
-pub const DATABASE_NAMES: &[&str] = &["locus", "postgres"];
 
 /// The role that owns what bootstrap creates.
 pub const BOOTSTRAP_ROLE: &str = "locus";
@@ -110,10 +106,12 @@ pub struct Database {
     pub(crate) memory: Arc<MemoryPool>,
     pub(crate) catalog: CatalogCache,
     pub(crate) sequences: Arc<SequenceCache>,
+    pub(crate) listeners: Arc<Listeners>,
     refusals: Arc<Backlog>,
     pub(crate) statistics: Statistics,
     pub(crate) conflicts: ConflictStatistics,
     sessions: Mutex<BTreeMap<i32, Arc<Activity>>>,
+    presence: Presence,
     /// The catalog that sessions were compared with last.
     reviewed: Mutex<Weak<Snapshot>>,
     next_pid: AtomicI32,
@@ -124,9 +122,11 @@ impl Database {
         Arc::new(Database {
             catalog: CatalogCache::new(client.clone()),
             sequences: Arc::new(SequenceCache::new(client.clone())),
+            listeners: Listeners::new(client.clone()),
             statistics: Statistics::default(),
             conflicts: ConflictStatistics::default(),
             memory: MemoryPool::new(options.memory_bytes_max),
+            presence: Presence::new(client.clone()),
             client,
             options,
             refusals: Arc::default(),
@@ -136,7 +136,7 @@ impl Database {
         })
     }
 
-    /// Creates what must be there before the first session: the schema `public` and the role that owns the system. Does
+    /// Creates what must be there before the first session: databases, their schemas `public`, and the role that owns the system. Does
     /// nothing where it is there already; any number of gateways may do this at the same time.
     pub async fn bootstrap(&self) -> Result<()> {
         let mut attempt = 0;
@@ -177,11 +177,15 @@ impl Database {
     }
 
     pub(crate) fn register(&self, activity: Arc<Activity>) {
+        self.presence.enter(activity.database.oid);
         self.sessions.lock().insert(activity.pid, activity);
     }
 
     pub(crate) fn unregister(&self, pid: i32) {
-        self.sessions.lock().remove(&pid);
+        let ended = self.sessions.lock().remove(&pid);
+        if let Some(activity) = ended {
+            self.presence.leave(activity.database.oid);
+        }
     }
 
     /// A process id for a session whose gateway gave none.
@@ -201,26 +205,30 @@ impl Database {
         theirs.for_each(|activity| activity.canceller.terminate());
     }
 
-    /// Ends the sessions whose roles were dropped at another gateway; called with the catalog of each transaction. A catalog may be
-    /// older than a role, so what is missing in it is looked for once more.
+    /// Ends the sessions whose roles or databases were dropped at another gateway; called with the catalog of each transaction. A catalog
+    /// may be older than a role, so what is missing in it is looked for once more.
     pub(crate) fn review_sessions(&self, snapshot: &Arc<Snapshot>) {
         let before = std::mem::replace(&mut *self.reviewed.lock(), Arc::downgrade(snapshot));
         if std::ptr::eq(before.as_ptr(), Arc::as_ptr(snapshot)) {
             return;
         }
-        let mut suspects = self.activities();
-        suspects.retain(|activity| snapshot.roles.get(activity.role).is_none());
+        let missing = |activity: &Activity| match snapshot.roles.get(activity.role) {
+            None => Some(activity.role),
+            Some(_) => Some(activity.database.oid).filter(|oid| snapshot.databases.get(*oid).is_none()),
+        };
+        let suspects = self.activities().into_iter();
+        let suspects: Vec<_> = suspects.filter_map(|activity| missing(&activity).map(|oid| (activity, oid))).collect();
         if suspects.is_empty() {
             return;
         }
         let client = self.client.clone();
         self.client.runtime.spawn(Box::pin(async move {
             let mut txn = client.begin();
-            let keys: Vec<_> = suspects.iter().map(|activity| descriptor_key(activity.role)).collect();
+            let keys: Vec<_> = suspects.iter().map(|(_, oid)| descriptor_key(*oid)).collect();
             // Where it cannot be found out now, the session's next statement will.
             let found = txn.get(&keys).await.unwrap_or_default();
             txn.rollback().await;
-            for (activity, _) in suspects.iter().zip(found).filter(|(_, role)| role.is_none()) {
+            for ((activity, _), _) in suspects.iter().zip(found).filter(|(_, found)| found.is_none()) {
                 activity.canceller.terminate();
             }
         }));
@@ -259,6 +267,13 @@ impl Database {
         sessions.values().find(|activity| activity.now.lock().transaction == Some(txn)).cloned()
     }
 
+    /// The sessions of this gateway in a database.
+    pub(crate) fn sessions_in(&self, database: u32) -> Vec<Arc<Activity>> {
+        let mut sessions = self.activities();
+        sessions.retain(|activity| activity.database.oid == database);
+        sessions
+    }
+
     pub(crate) fn process_of(&self, txn: TxnId) -> Option<i32> {
         self.session_of(txn).map(|activity| activity.pid)
     }
@@ -288,7 +303,7 @@ impl Database {
 }
 
 async fn bootstrap_in(txn: &mut Txn) -> Result<()> {
-    let keys = [descriptor_key(PUBLIC_OID), descriptor_key(BOOTSTRAP_OID)];
+    let keys = [PUBLIC_OID, BOOTSTRAP_OID, TEMPLATE0].map(descriptor_key);
     if txn.get(&keys).await?.iter().all(Option::is_some) {
         return Ok(());
     }
@@ -296,15 +311,13 @@ async fn bootstrap_in(txn: &mut Txn) -> Result<()> {
     let found = txn.lock(&keys, LockMode::Update, WaitPolicy::Wait).await?;
     let mut made = Vec::new();
     if found[0].value.is_none() {
-        // Everybody may look into it, its owner alone may create in it (PostgreSQL 15).
-        let mut acl = Acl::standard(Object::Schema, BOOTSTRAP_OID);
-        acl.grant(BOOTSTRAP_OID, PUBLIC, Privileges::USAGE, false);
-        let public =
-            Schema { oid: PUBLIC_OID, name: "public".to_owned(), owner: BOOTSTRAP_ROLE.to_owned(), acl: Some(acl) };
-        made.push(Stored::Schema(public));
+        made.extend(public_schema(PUBLIC_OID, store::PUBLIC_COMMENT_OID));
     }
     if found[1].value.is_none() {
         made.push(Stored::Role(Role::bootstrap()));
+    }
+    if found[2].value.is_none() {
+        made.extend(founded());
     }
     for object in &made {
         txn.put(descriptor_key(object.oid()), store::encode(object)?)?;

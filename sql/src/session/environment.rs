@@ -20,6 +20,7 @@ pub(crate) struct Environment {
     pub memory: Arc<exec::MemoryPool>,
     pub memory_bytes_max: usize,
     pub workspace: exec::Workspace,
+    pub deferral: exec::Deferral,
 }
 
 impl Environment {
@@ -33,6 +34,8 @@ impl Environment {
             memory: &self.memory,
             memory_bytes_max: self.memory_bytes_max,
             workspace: &self.workspace,
+            routines: None,
+            deferral: &self.deferral,
         }
     }
 

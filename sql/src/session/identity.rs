@@ -131,7 +131,7 @@ impl Session {
             event: "denied".to_owned(),
             role: self.current_user().to_owned(),
             address: self.activity.client.address.map_or(String::new(), |address| address.to_string()),
-            object: self.activity.database.clone(),
+            object: self.activity.database.name.clone(),
             succeeded: false,
             detail: error.fields().message.clone(),
         });
@@ -159,6 +159,6 @@ fn named(roles: &RoleSet, name: &str) -> Result<RoleId> {
     roles.named(name).map(|role| role.oid).ok_or_else(|| SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message()))
 }
 
-fn shown(roles: &RoleSet, role: RoleId) -> (String, bool) {
+pub(super) fn shown(roles: &RoleSet, role: RoleId) -> (String, bool) {
     (roles.name(role), privilege::is_superuser(roles.facts(), role))
 }

@@ -72,7 +72,8 @@ impl Session {
         time: &ast::Expr,
         now: Timestamp,
     ) -> Result<(Timestamp, Arc<Snapshot>)> {
-        let snapshot = self.database.catalog.snapshot(present).await?;
+        let catalog = self.database.catalog.snapshot(present).await?;
+        let snapshot = self.database.catalog.seen_from(&catalog, &self.activity.database)?;
         let (view, catalog) = self.view(&snapshot)?;
         let now_micros = now.millis() as i64 * 1000 - POSTGRES_EPOCH_MICROS;
         let context = EvalContext {

@@ -57,6 +57,8 @@ pub(super) struct Planned {
     pub mentions: Vec<Mention>,
     pub snapshot: Arc<Snapshot>,
     pub view: Arc<SessionView>,
+    /// It may call functions of users, or fire triggers.
+    pub calls: bool,
 }
 
 impl Planned {
@@ -104,11 +106,38 @@ pub(super) struct Running {
     pub pending: VecDeque<Row>,
     /// For the rows of the step that is on its way to the client.
     pub memory: Vec<exec::Reservation>,
+    pub portion: Portion,
+}
+
+/// What one call of the client for a limited number of rows has brought so far.
+#[derive(Default)]
+pub(super) struct Portion {
+    pub rows: usize,
+    /// It has brought all that was asked for: the next call begins to count anew.
+    pub is_full: bool,
+}
+
+impl Portion {
+    /// How many of `max_rows` rows (0: any number) the call may still bring.
+    pub(super) fn left(&mut self, max_rows: usize) -> usize {
+        if self.is_full {
+            *self = Portion::default();
+        }
+        if max_rows == 0 { 0 } else { max_rows.saturating_sub(self.rows).max(1) }
+    }
 }
 
 impl Portal {
     pub(super) fn new(prepared: Arc<Prepared>, parameters: Arc<[Value]>) -> Portal {
         Portal { prepared, parameters, run: Run::Ready }
+    }
+
+    /// Rows that the current call of the client has brought.
+    pub(super) fn brought(&self) -> usize {
+        match &self.run {
+            Run::Rows(running) => running.portion.rows,
+            _ => 0,
+        }
     }
 }
 

@@ -13,10 +13,12 @@ use super::{
 };
 use crate::{
     bind::{self, BindOptions},
-    catalog::{cache, store::FIRST_USER_OID},
+    catalog::{Snapshot, cache, store::FIRST_USER_OID},
     error::{Result, SqlError, SqlState},
+    expr::SessionView,
     optimize,
-    parse::{Body, Level},
+    parse::{Body, Level, Parsed},
+    plan::OutputColumn,
     types::DataType,
 };
 
@@ -57,6 +59,7 @@ impl Session {
             Body::SplitAt { .. } | Body::Own(_) => None,
             Body::Sql(syntax) => Some(&**syntax),
         };
+        self.check_databases(&statement.parsed)?;
         if matches!(self.state, State::Failed(_)) && !syntax.is_some_and(utility::ends_failed_block) {
             return Err(failed_block());
         }
@@ -66,6 +69,10 @@ impl Session {
                 let prepared = self.prepare_plan(statement, syntax, types).await?;
                 self.answer(|digester| digester.description(&prepared))?;
                 Ok(prepared)
+            }
+            Some(ast::Statement::Call(call)) => {
+                let columns = Box::pin(self.call_columns(call)).await?;
+                Ok(Arc::new(Prepared { columns, ..Prepared::bare(statement) }))
             }
             Some(syntax) => {
                 let columns = self.utility_columns(syntax)?;
@@ -163,27 +170,52 @@ impl Session {
         statement: &Statement,
         syntax: &ast::Statement,
         types: &[DataType],
-    ) -> Result<(Planned, Vec<DataType>, Option<Vec<crate::plan::OutputColumn>>)> {
+    ) -> Result<(Planned, Vec<DataType>, Option<Vec<OutputColumn>>)> {
         let snapshot = self.snapshot().await?;
         let (view, catalog) = self.view(&snapshot)?;
         let options = BindOptions { source: &statement.parsed.source, parameters: types };
         let bound = bind::bind_statement(syntax, &catalog, &options)?;
-        bound.needs.check(&snapshot, view.role)?;
-        let descriptors = bound.relations.keys().map(|id| id.0).chain(bound.types.iter().map(|ty| ty.0));
-        let relations = descriptors.filter(|oid| *oid >= FIRST_USER_OID).collect();
-        let plan = Arc::new(optimize::optimize(bound.statement)?);
-        let planned = Planned { statement: plan, relations, mentions: bound.mentions, snapshot, view };
-        Ok((planned, bound.parameters, bound.columns))
+        Planned::new(bound, &snapshot, view)
+    }
+
+    /// Refuses names that lead to another database.
+    pub(super) fn check_databases(&self, parsed: &Parsed) -> Result<()> {
+        let here = &self.activity.database.name;
+        match parsed.placed.iter().find(|parts| parts.first() != Some(here)) {
+            Some(parts) => Err(utility::other_database(&parts.join("."))),
+            None => Ok(()),
+        }
     }
 
     /// The catalog for the next statement; begins the implicit transaction where none is open.
-    pub(super) async fn snapshot(&mut self) -> Result<Arc<crate::catalog::Snapshot>> {
+    pub(super) async fn snapshot(&mut self) -> Result<Arc<Snapshot>> {
         self.ensure_transaction();
-        let database = Arc::clone(&self.database);
+        let (database, home) = (Arc::clone(&self.database), Arc::clone(&self.activity.database));
         match self.transaction() {
-            Some(transaction) => transaction.snapshot(&database).await,
+            Some(transaction) => transaction.snapshot(&database, &home).await,
             None => Err(failed_block()),
         }
+    }
+}
+
+impl Planned {
+    /// Plans what is bound, if the role may run it; with its parameters and columns.
+    pub(super) fn new(
+        bound: bind::Bound,
+        snapshot: &Arc<Snapshot>,
+        view: Arc<SessionView>,
+    ) -> Result<(Planned, Vec<DataType>, Option<Vec<OutputColumn>>)> {
+        bound.needs.check(snapshot, view.role)?;
+        let relied_on = bound.relations.keys().map(|id| id.0).chain(bound.types.iter().map(|ty| ty.0));
+        let relied_on = relied_on.chain(bound.routines.iter().copied());
+        let relations = relied_on.filter(|oid| *oid >= FIRST_USER_OID).collect();
+        let statement = Arc::new(optimize::optimize(bound.statement)?);
+        let (snapshot, calls) = (Arc::clone(snapshot), !bound.routines.is_empty());
+        Ok((
+            Planned { statement, relations, mentions: bound.mentions, snapshot, view, calls },
+            bound.parameters,
+            bound.columns,
+        ))
     }
 }
 
@@ -196,8 +228,8 @@ impl Prepared {
         Arc::new(Prepared::bare(statement))
     }
 
-    fn matches(&self, parameters: &[DataType], columns: Option<&[crate::plan::OutputColumn]>) -> bool {
-        let types = |columns: &[crate::plan::OutputColumn]| -> Vec<(String, DataType)> {
+    fn matches(&self, parameters: &[DataType], columns: Option<&[OutputColumn]>) -> bool {
+        let types = |columns: &[OutputColumn]| -> Vec<(String, DataType)> {
             columns.iter().map(|column| (column.name.clone(), column.ty)).collect()
         };
         self.parameters == parameters && self.columns.as_deref().map(types) == columns.map(types)

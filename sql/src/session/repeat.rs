@@ -266,6 +266,7 @@ impl Session {
                 }
                 Ok(NOTHING)
             }
+            Request::Signal(signal) => self.signal(signal).map(|()| NOTHING),
             Request::Once(name) => Err(SqlError::internal(format!("{name} cannot be asked again"))),
         }
     }

@@ -3,24 +3,29 @@
 use std::{pin::pin, sync::Arc, time::Duration};
 
 use sqlparser::ast;
+use txn::Txn;
 
 use super::{
     Ending, Environment, Portal, Prepared, Session, Statement, Step,
+    cursor::Place,
     indexing::Later,
-    portal::{Run, Running},
+    portal::{Planned, Run, Running},
     prepare::failed_block,
+    program::Lent,
     state::{State, Transaction},
+    temporary::discards_temporary,
     transcript::{Extent, NOTHING, Pins, Request, Text},
     utility::{self, Class},
+    variables,
 };
 use crate::{
-    catalog::{functions::SessionFunctions, sequence::StatementSequences, system::SystemViews},
+    catalog::{functions::SessionFunctions, sequence::StatementSequences, size::Ranges, system::SystemViews},
     error::{Result, SqlError, SqlState},
-    exec,
+    exec::{self, routine::Routines},
     expr::EvalContext,
     parse::Body,
     settings::Characteristics,
-    types::{Row, Value, row_bytes},
+    types::{DataType, Row, Value, row_bytes},
 };
 
 /// 2000-01-01 UTC in microseconds since 1970: where SQL's timestamps count from.
@@ -44,9 +49,12 @@ impl Session {
         max_rows: usize,
         ending: Ending,
     ) -> Result<Step> {
-        match &portal.run {
+        match &mut portal.run {
             Run::Ready => {}
-            Run::Rows(_) => return self.run_transactional(portal, max_rows, ending).await,
+            Run::Rows(running) => {
+                let left = running.portion.left(max_rows);
+                return self.run_transactional(portal, left, ending).await;
+            }
             Run::CopyOut(_) => {
                 let advance = Box::pin(self.advance_copy_out(portal)).await?;
                 return self.conclude(advance, ending).await;
@@ -71,14 +79,29 @@ impl Session {
             _ if matches!(self.state, State::Failed(_)) => Err(failed_block()),
             (Class::Session, Body::Sql(syntax)) => {
                 portal.run = Run::Done;
+                if ending == Ending::More && variables::is_set_local(syntax) {
+                    // It lasts as long as the implicit transaction, to which more statements belong.
+                    self.ensure_transaction();
+                }
                 if let Some(tag) = Box::pin(self.identity_statement(syntax)).await? {
                     return self.conclude(Advance::Finished(Vec::new(), tag.to_owned()), ending).await;
+                }
+                if matches!(**syntax, ast::Statement::Discard { object_type } if discards_temporary(object_type))
+                    && self.is_idle()
+                {
+                    self.drop_temporary().await;
                 }
                 let (rows, tag) = self.session_statement(syntax)?;
                 Ok(Step::Complete(rows, tag))
             }
             (_, Body::Sql(syntax)) if matches!(**syntax, ast::Statement::CreateIndex(_)) => {
                 Box::pin(self.create_index(portal, syntax, max_rows, ending)).await
+            }
+            (_, Body::Own(own))
+                if own.stands_alone() && !(matches!(self.state, State::Idle) && ending == Ending::Commit) =>
+            {
+                let message = format!("{} cannot run inside a transaction block", own.tag());
+                Err(SqlError::new(SqlState::ACTIVE_SQL_TRANSACTION, message))
             }
             _ => self.run_transactional(portal, max_rows, ending).await,
         }
@@ -135,6 +158,7 @@ impl Session {
 
     /// Commits the implicit transaction. Not cancelled half way: its outcome would be unknown.
     pub(super) async fn commit_implicit(&mut self) -> Result<()> {
+        Box::pin(self.prepare_commit()).await?;
         match std::mem::replace(&mut self.state, State::Idle) {
             State::Implicit(transaction) => self.commit(transaction).await.map_err(|(error, transaction)| {
                 self.settings.return_to(transaction.settings);
@@ -153,15 +177,12 @@ impl Session {
         transaction: Box<Transaction>,
     ) -> std::result::Result<(), (SqlError, Box<Transaction>)> {
         let mut transaction = *transaction;
-        let wrote = !transaction.txn.is_read_only();
-        let changes = &transaction.changes;
-        if !changes.is_empty()
-            && let Err(error) = Box::pin(changes.announce(&mut transaction.txn)).await
-        {
+        if let Err(error) = Box::pin(transaction.announce(&self.activity)).await {
             let next = self.database.client.begin_with(transaction.characteristics.level.isolation());
             std::mem::replace(&mut transaction.txn, next).rollback().await;
             return Err((error, Box::new(transaction)));
         }
+        let wrote = !transaction.txn.is_read_only();
         match transaction.txn.commit().await {
             Ok(commit) => {
                 if wrote {
@@ -174,6 +195,9 @@ impl Session {
                     self.index = Later::Entered(index);
                 }
                 transaction.changes.after_commit(&self.database).await;
+                if transaction.signals.mark() > 0 {
+                    Box::pin(self.apply_signals(&transaction.signals)).await;
+                }
                 Ok(())
             }
             Err(error) => {
@@ -261,23 +285,28 @@ impl Session {
     async fn begin_portal(&mut self, portal: &mut Portal, max_rows: usize) -> Result<Advance> {
         let parsed = Arc::clone(&portal.prepared.statement.parsed);
         // A cursor goes on reading at the time of its declaration.
-        if !matches!(&parsed.body, Body::Sql(syntax) if matches!(**syntax, ast::Statement::Fetch { .. })) {
-            self.begin_statement(false)?;
+        if let Some(place) = Place::of(&parsed.body) {
+            return Box::pin(self.go_to(portal, place)).await;
         }
+        self.begin_statement(false)?;
         let syntax = match &parsed.body {
             Body::Sql(syntax) => &**syntax,
+            Body::Own(own) if own.is_do() => return Box::pin(self.do_statement(portal, own)).await,
             Body::SplitAt { .. } | Body::Own(_) | Body::Empty => return Box::pin(self.change_schema(portal)).await,
         };
         match syntax {
             ast::Statement::Lock(lock) => Box::pin(self.lock_tables(lock)).await,
+            ast::Statement::LISTEN { .. } | ast::Statement::UNLISTEN { .. } | ast::Statement::NOTIFY { .. } => {
+                Box::pin(self.signal_statement(syntax)).await
+            }
             ast::Statement::Copy { .. } => Box::pin(self.begin_copy(portal, syntax)).await,
             ast::Statement::Prepare { name, data_types, statement } => {
-                Box::pin(self.prepare_named(name, data_types, statement)).await
+                let text = Arc::clone(&portal.prepared.statement.text);
+                Box::pin(self.prepare_named(name, &text, data_types, statement)).await
             }
+            ast::Statement::Call(call) => Box::pin(self.call_procedure(portal, call)).await,
             ast::Statement::Execute { .. } => Box::pin(self.execute_named(portal, syntax, max_rows)).await,
-            ast::Statement::Declare { .. } | ast::Statement::Fetch { .. } => {
-                Box::pin(self.cursor_statement(portal, syntax)).await
-            }
+            ast::Statement::Declare { stmts } => Box::pin(self.declare_all(portal, stmts)).await,
             syntax if crate::bind::is_plannable(syntax) => {
                 let prepared = Arc::clone(&portal.prepared);
                 let parameters = Arc::clone(&portal.parameters);
@@ -317,18 +346,28 @@ impl Session {
         let canceller = self.activity.canceller.clone();
         let runtime = Arc::clone(&self.database.client.runtime);
         let timeout = self.statement_timeout();
-        let running = canceller.guard(&runtime, timeout, pin!(self.running(prepared, parameters, pins))).await?;
+        let running = async {
+            let planned = self.planned(prepared).await?;
+            if planned.statement.tells_times() {
+                self.ask(|| Request::Once("EXPLAIN ANALYZE"));
+            }
+            self.running(planned, parameters, &prepared.parameters, pins).await
+        };
+        let running = canceller.guard(&runtime, timeout, pin!(running)).await?;
         portal.run = Run::Rows(Box::new(running));
         Ok(())
     }
 
-    async fn running(&mut self, prepared: &Prepared, parameters: Arc<[Value]>, pins: Option<Pins>) -> Result<Running> {
-        let planned = self.planned(prepared).await?;
-        if planned.statement.tells_times() {
-            self.ask(|| Request::Once("EXPLAIN ANALYZE"));
-        }
+    /// `types`: of the parameters, as they came from the client; none: they are what they should be.
+    pub(super) async fn running(
+        &mut self,
+        planned: Arc<Planned>,
+        parameters: Arc<[Value]>,
+        types: &[DataType],
+        pins: Option<Pins>,
+    ) -> Result<Running> {
         let mut environment = self.environment().await?;
-        environment.parameters(parameters, &prepared.parameters)?;
+        environment.parameters(parameters, types)?;
         if let Some(pins) = &pins {
             environment.eval.statement_micros = pins.micros;
             environment.eval.draws = Some(Arc::clone(&pins.draws));
@@ -348,6 +387,7 @@ impl Session {
             pins,
             pending: Default::default(),
             memory: Vec::new(),
+            portion: Default::default(),
         })
     }
 
@@ -356,10 +396,11 @@ impl Session {
         let snapshot = self.snapshot().await?;
         let (view, catalog) = self.view(&snapshot)?;
         let now = self.now_micros();
-        let (transaction_micros, own) = match self.transaction() {
-            Some(transaction) => (transaction.micros, transaction.changes.own_sequences().clone()),
-            None => return Err(failed_block()),
-        };
+        let Some(transaction) = self.transaction() else { return Err(failed_block()) };
+        let (transaction_micros, own) = (transaction.micros, transaction.changes.own_sequences().clone());
+        let (deferral, signals) = (transaction.deferral.clone(), transaction.signals.clone());
+        deferral.account(&self.database.memory);
+        let listing = self.listing();
         let functions =
             SessionFunctions::new(Arc::clone(&self.database), catalog.clone(), Arc::clone(&self.pending_settings));
         Ok(Environment {
@@ -370,17 +411,21 @@ impl Session {
                 catalog: Some(Arc::new(functions)),
                 ..EvalContext::new(Arc::clone(&view))
             },
-            system: SystemViews::new(Arc::clone(&self.database), catalog.clone(), &self.settings),
+            system: SystemViews::new(Arc::clone(&self.database), catalog.clone(), &self.settings, listing),
             sequences: StatementSequences {
                 cache: Arc::clone(&self.database.sequences),
                 memory: Arc::clone(&self.sequences),
                 catalog,
                 own,
                 role: view.role,
+                locks: Arc::clone(&self.locks),
+                signals,
+                sizes: Ranges::default(),
             },
             memory: Arc::clone(&self.database.memory),
             memory_bytes_max: self.database.options.statement_memory_bytes_max,
             workspace: self.workspace(),
+            deferral,
         })
     }
 
@@ -404,8 +449,18 @@ impl Session {
         let limit = if max_rows == 0 { usize::MAX } else { max_rows };
         // At READ COMMITTED a cursor goes on reading at the time of its own statement.
         let current = transaction.txn.resume_statement(running.stamp);
-        let gather = gather(running, transaction, &canceller, limit);
-        let gathered = canceller.guard(&runtime, timeout, pin!(gather)).await;
+        let gathered = match running.planned.calls {
+            false => {
+                let gather = gather(running, &mut transaction.txn, None, &canceller, limit);
+                canceller.guard(&runtime, timeout, pin!(gather)).await
+            }
+            true => {
+                let mut lent = Lent::new(self)?;
+                let (txn, mut host) = lent.parts();
+                let gather = Box::pin(gather(running, txn, Some(&mut host), &canceller, limit));
+                canceller.guard(&runtime, timeout, pin!(gather)).await
+            }
+        };
         if let (Some(current), Some(transaction)) = (current, self.transaction()) {
             transaction.txn.resume_statement(current);
         }
@@ -414,7 +469,13 @@ impl Session {
         if let Some(transaction) = self.transaction() {
             transaction.account_writes(&database)?;
         }
-        let tag = ended.then(|| running.planned.statement.tag(running.cursor.affected()));
+        running.portion.rows += rows.len();
+        // Where there are rows, those count that this call has brought.
+        let counted = match portal.prepared.columns {
+            Some(_) => running.portion.rows as u64,
+            None => running.cursor.affected(),
+        };
+        let tag = ended.then(|| running.planned.statement.tag(counted));
         self.apply_pending_settings()?;
         if let Some(pins) = pins {
             self.answer_rows(&portal.prepared, &rows, tag.as_deref(), &pins)?;
@@ -424,7 +485,10 @@ impl Session {
                 portal.run = Run::Done;
                 Ok(Advance::Finished(rows, tag))
             }
-            None if rows.len() >= limit => Ok(Advance::Step(Step::Suspended(rows))),
+            None if rows.len() >= limit => {
+                running.portion.is_full = true;
+                Ok(Advance::Step(Step::Suspended(rows)))
+            }
             None => Ok(Advance::Step(Step::Rows(rows))),
         }
     }
@@ -443,7 +507,7 @@ impl Session {
     }
 
     /// Applies what `set_config` asked for.
-    fn apply_pending_settings(&mut self) -> Result<()> {
+    pub(super) fn apply_pending_settings(&mut self) -> Result<()> {
         let pending = std::mem::take(&mut *self.pending_settings.lock());
         for setting in pending {
             self.settings.set(&setting.name, setting.value.as_deref(), setting.local)?;
@@ -455,7 +519,8 @@ impl Session {
 /// Gathers rows up to `limit` or a full step; true when the plan has ended.
 async fn gather(
     running: &mut Running,
-    transaction: &mut Transaction,
+    txn: &mut Txn,
+    mut routines: Option<&mut dyn Routines>,
     canceller: &super::Canceller,
     limit: usize,
 ) -> Result<(Vec<Row>, bool)> {
@@ -471,7 +536,10 @@ async fn gather(
         if rows.len() >= limit || rows.len() >= STEP_ROWS || bytes >= STEP_BYTES {
             return Ok((rows, false));
         }
-        let mut context = running.environment.context(&mut transaction.txn, canceller.flag());
+        let mut context = running.environment.context(txn, canceller.flag());
+        if let Some(routines) = &mut routines {
+            context.routines = Some(&mut **routines);
+        }
         match running.cursor.next_batch(&mut context).await? {
             Some(batch) => {
                 running.pending.extend(batch);

@@ -6,15 +6,15 @@ use base::Monotonic;
 use txn::{Stamp, Txn};
 
 use super::{
-    Database,
+    Database, Signals,
     portal::{Portal, Running},
     transcript::Transcript,
 };
 use crate::{
-    catalog::{Snapshot, change::ChangeState, store::CATALOG_TABLE},
+    catalog::{DatabaseInfo, Snapshot, change::ChangeState, store::CATALOG_TABLE},
     encode::table_span,
     error::Result,
-    exec::{Reservation, Spooled},
+    exec::{Deferral, Reservation, Spooled, change::deferred::Modes},
     settings::{Characteristics, SettingsMark},
     types::Row,
 };
@@ -69,6 +69,10 @@ pub(super) struct Transaction {
     pub revived: BTreeMap<u64, Box<Running>>,
     pub phase: Phase,
     pub cursors: BTreeMap<String, NamedCursor>,
+    /// What its constraints have put off.
+    pub deferral: Deferral,
+    /// To be done with its commit.
+    pub signals: Signals,
     /// For the writes that it has buffered.
     buffered: Option<Reservation>,
 }
@@ -83,6 +87,10 @@ pub(super) enum Phase {
 
 pub(super) struct NamedCursor {
     pub portal: Portal,
+    /// Of its DECLARE.
+    pub text: Arc<str>,
+    /// Microseconds since 2000-01-01 UTC.
+    pub declared_at: i64,
     /// `WITH HOLD`: all its rows, so that nothing of the transaction is needed for them.
     pub held: Option<Spooled<Row>>,
     /// The number of savepoints at its declaration.
@@ -95,6 +103,8 @@ pub(super) struct SavepointMark {
     pub settings: SettingsMark,
     pub changes: ChangeState,
     pub characteristics: Characteristics,
+    pub constraints: Modes,
+    pub signals: usize,
 }
 
 impl Transaction {
@@ -122,6 +132,8 @@ impl Transaction {
             revived: BTreeMap::new(),
             phase: Phase::Between,
             cursors: BTreeMap::new(),
+            deferral: Deferral::default(),
+            signals: Signals::default(),
             buffered: None,
         }
     }
@@ -152,12 +164,14 @@ impl Transaction {
         self.phase = Phase::Between;
         self.savepoints.clear();
         self.revived.clear();
+        self.deferral.settle(None);
+        self.signals.return_to(0);
         self.behind = Some(until);
         std::mem::replace(&mut self.txn, txn)
     }
 
     /// The catalog for the next statement.
-    pub(super) async fn snapshot(&mut self, database: &Database) -> Result<Arc<Snapshot>> {
+    pub(super) async fn snapshot(&mut self, database: &Database, home: &DatabaseInfo) -> Result<Arc<Snapshot>> {
         let stamp = self.txn.stamp().await?;
         if let Some((seen, snapshot)) = &self.catalog
             && (*seen == stamp || (!stamp.fence_open && !seen.fence_open && seen.fence == stamp.fence))
@@ -168,7 +182,7 @@ impl Transaction {
         if self.past.is_none() {
             database.review_sessions(&snapshot);
         }
-        let snapshot = self.changes.overlay(snapshot);
+        let snapshot = self.changes.overlay(database.catalog.seen_from(&snapshot, home)?);
         let snapshot = match &self.past {
             Some(present) if !Arc::ptr_eq(present, &snapshot) => Arc::new(snapshot.with_rights_of(present)),
             _ => snapshot,
@@ -191,6 +205,8 @@ impl Transaction {
             settings,
             changes: self.changes.clone(),
             characteristics: self.characteristics,
+            constraints: self.deferral.modes(),
+            signals: self.signals.mark(),
         };
         self.savepoints.push(mark);
     }
@@ -219,6 +235,8 @@ impl Transaction {
             self.txn.forget_seen(&table_span(CATALOG_TABLE));
         }
         self.characteristics = savepoint.characteristics;
+        self.deferral.return_to(&savepoint.constraints);
+        self.signals.return_to(savepoint.signals);
         self.changes.return_to(&savepoint.changes);
         self.cursors.retain(|_, cursor| cursor.depth <= position);
         let settings = savepoint.settings.clone();

@@ -129,6 +129,7 @@ impl Session {
             took: runtime.now().since(started),
             rows: match outcome {
                 Ok(Step::Complete(_, tag)) => rows_of_tag(tag),
+                Ok(Step::Suspended(_)) => portal.brought() as u64,
                 _ => 0,
             },
             error: outcome.as_ref().err().map(SqlError::state),

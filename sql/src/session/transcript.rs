@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use ring::hmac;
 
-use super::{Statement, portal::Prepared};
+use super::{Statement, listen::Signal, portal::Prepared};
 use crate::{
     error::{Result, SqlError, SqlState},
     exec::{MemoryPool, Reservation},
@@ -67,6 +67,7 @@ pub(super) enum Request {
     Savepoint(String),
     Release(String),
     RollbackTo(String),
+    Signal(Signal),
     /// What cannot be asked again, by its name.
     Once(&'static str),
 }
@@ -215,6 +216,7 @@ impl Request {
                     text.text.len() + parameters.iter().map(Value::size_bytes).sum::<usize>() + size_of::<Draws>()
                 }
                 Request::Savepoint(name) | Request::Release(name) | Request::RollbackTo(name) => name.len(),
+                Request::Signal(signal) => signal.size_bytes(),
                 Request::Take { .. } | Request::Once(_) => 0,
             }
     }

@@ -31,8 +31,12 @@ pub(super) fn classify(body: &Body) -> Class {
                 | OwnStatement::AlterSequence(_)
                 | OwnStatement::AlterIdentity(_)
                 | OwnStatement::TransferLeader { .. }
+                | OwnStatement::Comment(_)
+                | OwnStatement::Move { .. }
                 | OwnStatement::Role(_)
-                | OwnStatement::Type(_) => Class::Transactional,
+                | OwnStatement::Type(_)
+                | OwnStatement::Database(_)
+                | OwnStatement::Routine(_) => Class::Transactional,
             };
         }
         Body::SplitAt { .. } | Body::Empty => return Class::Transactional,
@@ -48,10 +52,7 @@ pub(super) fn classify(body: &Body) -> Class {
         | Ast::ShowStatus { .. }
         | Ast::Discard { .. }
         | Ast::Deallocate { .. }
-        | Ast::Close { .. }
-        | Ast::LISTEN { .. }
-        | Ast::UNLISTEN { .. }
-        | Ast::NOTIFY { .. } => Class::Session,
+        | Ast::Close { .. } => Class::Session,
         _ => Class::Transactional,
     }
 }
@@ -96,10 +97,6 @@ impl Session {
             Ast::Discard { object_type } => return Ok((Vec::new(), self.discard(*object_type)?)),
             Ast::Deallocate { name, .. } => return Ok((Vec::new(), self.deallocate(name)?)),
             Ast::Close { cursor } => return Ok((Vec::new(), self.close_cursor(cursor)?)),
-            Ast::LISTEN { .. } => return Err(SqlError::unsupported("LISTEN")),
-            Ast::NOTIFY { .. } => return Err(SqlError::unsupported("NOTIFY")),
-            // Nothing is ever listened to.
-            Ast::UNLISTEN { .. } => "UNLISTEN",
             _ => return Err(SqlError::internal("not a statement of the session")),
         };
         Ok((Vec::new(), tag.to_owned()))
@@ -116,7 +113,9 @@ impl Session {
                 self.reset_identity();
                 self.settings.reset_all();
                 self.named.clear();
+                self.listed.lock().clear();
                 self.held.clear();
+                self.listener = None;
                 self.prepared.clear();
                 self.sequences.lock().clear();
                 Ok("DISCARD ALL".to_owned())
@@ -129,7 +128,10 @@ impl Session {
                 self.sequences.lock().clear();
                 Ok("DISCARD SEQUENCES".to_owned())
             }
-            // There are no temporary tables.
+            // Dropped before, outside of blocks.
+            ast::DiscardObject::TEMP if self.temporary.is_some() => {
+                Err(SqlError::unsupported("DISCARD TEMP in a transaction block"))
+            }
             ast::DiscardObject::TEMP => Ok("DISCARD TEMP".to_owned()),
         }
     }
@@ -151,14 +153,8 @@ pub(crate) fn object_name(name: &ast::ObjectName) -> Result<(Option<String>, Str
         }
     }
     match <[String; 3]>::try_from(parts) {
-        Ok([database, schema, name]) => {
-            if super::DATABASE_NAMES.contains(&&*database) {
-                Ok((Some(schema), name))
-            } else {
-                let message = format!("cross-database references are not implemented: \"{database}.{schema}.{name}\"");
-                Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message))
-            }
-        }
+        // The name of the session's own database was taken away before (`parse::databases`).
+        Ok(parts) => Err(other_database(&parts.join("."))),
         Err(mut parts) => match (parts.pop(), parts.pop(), parts.pop()) {
             (Some(name), schema, None) => Ok((schema, name)),
             _ => {
@@ -167,6 +163,12 @@ pub(crate) fn object_name(name: &ast::ObjectName) -> Result<(Option<String>, Str
             }
         },
     }
+}
+
+/// The refusal of a name that leads to another database.
+pub(super) fn other_database(name: &str) -> SqlError {
+    let message = format!("cross-database references are not implemented: \"{name}\"");
+    SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message)
 }
 
 /// The order of `client_min_messages`.

@@ -41,7 +41,8 @@ impl Session {
 
     /// Assigns one setting, those of the transaction included.
     fn assign(&mut self, name: &str, value: Option<&str>, local: bool) -> Result<()> {
-        let in_block = matches!(self.state, State::Open(_));
+        // Within a function there is a transaction, too, whoever has begun it.
+        let in_block = !matches!(self.state, State::Idle) || self.programs.is_running();
         if local && !in_block {
             let message = "SET LOCAL can only be used in transaction blocks";
             self.notice("WARNING", SqlState::NO_ACTIVE_SQL_TRANSACTION, message);
@@ -81,6 +82,17 @@ impl Session {
             vec![Value::text(name), Value::text(value), Value::text(description)]
         };
         self.settings.all().into_iter().map(row).collect()
+    }
+}
+
+/// `SET LOCAL …`.
+pub(super) fn is_set_local(statement: &ast::Statement) -> bool {
+    let ast::Statement::Set(set) = statement else { return false };
+    match set {
+        Set::SingleAssignment { scope, .. } => is_local(scope.as_ref()),
+        Set::MultipleAssignments { assignments } => assignments.iter().any(|one| is_local(one.scope.as_ref())),
+        Set::SetTimeZone { local, .. } => *local,
+        _ => false,
     }
 }
 

@@ -28,10 +28,11 @@ impl Session {
             role: identity.acting(),
             session_role: identity.session,
             search_path: self.settings.search_path(&user),
+            temporary_schema: self.temporary.as_ref().map(|temporary| temporary.schema.clone()),
             session_user: self.settings.get("session_authorization").to_owned(),
             user,
             client: self.activity.client.clone(),
-            database: self.activity.database.clone(),
+            database: self.activity.database.name.clone(),
             backend_pid: self.activity.pid,
             time_zone: self.settings.get("TimeZone").to_owned(),
             settings: settings.collect(),
@@ -63,6 +64,9 @@ impl Session {
                     })
             };
             view.search_path.retain(visible);
+            // What is temporary is found first.
+            let own = view.temporary_schema.iter().filter(|name| snapshot.schema(name).is_some());
+            view.search_path.splice(0..0, own.cloned());
             let snapshot = Arc::clone(snapshot);
             // Most changes of the catalog make no difference to it. Plans go by whether it is the same one.
             let is_same = |old: &View| old.generation == generation && *old.search_path == *view.search_path;

@@ -4,8 +4,8 @@ use bigdecimal::num_bigint::BigInt;
 use bytes::{Buf, BufMut, BytesMut};
 
 use super::{
-    Array, DataType, FormatOptions, Interval, Numeric, Value, array::DIMENSIONS_MAX, numeric::power_of_ten, registry,
-    text::check_utf8, to_text,
+    Array, DataType, Described, FormatOptions, Interval, Numeric, Record, Value, array::DIMENSIONS_MAX, decode_text,
+    numeric::power_of_ten, registry, text::check_utf8, to_text,
 };
 use crate::error::{Result, SqlError, SqlState};
 
@@ -33,22 +33,27 @@ pub fn encode_binary(value: &Value, ty: DataType, options: &FormatOptions, out: 
         Value::Oid(oid) => out.put_u32(*oid),
         Value::Char(byte) => out.put_u8(*byte),
         Value::Array(array) => encode_array(array, ty, options, out),
-        Value::Record(fields) => {
-            out.put_i32(fields.len() as i32);
-            let attributes = options.attributes(ty).unwrap_or_default();
-            for (position, field) in fields.iter().enumerate() {
-                let ty = attributes.get(position).map_or_else(|| type_of(field), |known| known.ty);
-                out.put_u32(ty.0);
-                encode_prefixed(field, ty, options, out);
+        Value::Record(record) => {
+            let fields = record.fields(ty, options);
+            out.put_i32(fields.0.len() as i32);
+            for (position, field) in fields.0.iter().enumerate() {
+                out.put_u32(field.ty.0);
+                encode_prefixed(record.get(position), field.ty, options, out);
             }
         }
         // Its label.
         Value::Enum(_) => out.put_slice(to_text(value, ty, options).as_bytes()),
+        // Both are sent as text behind the version of that.
+        Value::Jsonb(_) | Value::JsonPath(_) => {
+            out.put_u8(JSON_VERSION);
+            out.put_slice(to_text(value, ty, options).as_bytes());
+        }
+        Value::Described(value) => value.send(out),
     }
 }
 
 /// The length, then the value; -1 for NULL.
-fn encode_prefixed(value: &Value, ty: DataType, options: &FormatOptions, out: &mut BytesMut) {
+pub fn encode_prefixed(value: &Value, ty: DataType, options: &FormatOptions, out: &mut BytesMut) {
     if value.is_null() {
         return out.put_i32(-1);
     }
@@ -73,6 +78,8 @@ fn encode_array(array: &Array, ty: DataType, options: &FormatOptions, out: &mut 
         encode_prefixed(value, array.element, options, out);
     }
 }
+
+const JSON_VERSION: u8 = 1;
 
 const SIGN_NEGATIVE: u16 = 0x4000;
 const SIGN_NAN: u16 = 0xc000;
@@ -125,8 +132,15 @@ pub fn decode_binary(bytes: &[u8], ty: DataType, typmod: i32) -> Result<Value> {
     if typmod < 0 || ty.is_array() { Ok(value) } else { crate::expr::cast::apply_typmod(value, ty, typmod, false) }
 }
 
-fn malformed() -> SqlError {
+pub(super) fn malformed() -> SqlError {
     SqlError::new(SqlState::INVALID_BINARY_REPRESENTATION, "incorrect binary data format")
+}
+
+/// Takes so many bytes off a value that a client has sent.
+pub(super) fn take<'a>(input: &mut &'a [u8], count: usize) -> Result<&'a [u8]> {
+    let (head, tail) = input.split_at_checked(count).ok_or_else(malformed)?;
+    *input = tail;
+    Ok(head)
 }
 
 fn decode(input: &mut &[u8], ty: DataType) -> Result<Value> {
@@ -170,11 +184,21 @@ fn decode(input: &mut &[u8], ty: DataType) -> Result<Value> {
             *input = &[];
             label
         }
+        DataType::JSONB | DataType::JSONPATH => {
+            let (version, text) = input.split_first().ok_or_else(malformed)?;
+            if *version != JSON_VERSION {
+                let message = format!("unsupported {ty} version number {version}");
+                return Err(SqlError::new(SqlState::INVALID_BINARY_REPRESENTATION, message));
+            }
+            let value = decode_text(check_utf8(text)?, ty, -1, &FormatOptions::default())?;
+            *input = &[];
+            value
+        }
         ty if registry::is_oid_like(ty) => Value::Oid(input.get_u32()),
         ty if registry::is_text_like(ty) => {
             let text = check_utf8(input)?;
             let value = match ty {
-                DataType::JSON => super::decode_text(text, ty, -1, &super::FormatOptions::default())?,
+                DataType::JSON => decode_text(text, ty, -1, &FormatOptions::default())?,
                 _ => Value::text(text),
             };
             *input = &[];
@@ -185,9 +209,10 @@ fn decode(input: &mut &[u8], ty: DataType) -> Result<Value> {
             *input = &[];
             Value::Bytea(record)
         }
-        ty => match ty.element() {
-            Some(element) => decode_array(input, element)?,
-            None => return Err(SqlError::unsupported(format!("binary input of type {ty}"))),
+        ty => match (Described::receive(input, ty)?, ty.element()) {
+            (Some(value), _) => Value::Described(value),
+            (None, Some(element)) => decode_array(input, element)?,
+            (None, None) => return Err(SqlError::unsupported(format!("binary input of type {ty}"))),
         },
     })
 }
@@ -280,7 +305,7 @@ fn decode_dimension(input: &mut &[u8], element: DataType, lengths: &[usize]) -> 
     Ok(Array { element, values })
 }
 
-fn decode_prefixed(input: &mut &[u8], ty: DataType) -> Result<Value> {
+pub(super) fn decode_prefixed(input: &mut &[u8], ty: DataType) -> Result<Value> {
     if input.len() < 4 {
         return Err(malformed());
     }
@@ -289,15 +314,13 @@ fn decode_prefixed(input: &mut &[u8], ty: DataType) -> Result<Value> {
         return Ok(Value::Null);
     }
     let len = usize::try_from(len).map_err(|_| malformed())?;
-    let (head, tail) = input.split_at_checked(len).ok_or_else(malformed)?;
-    *input = tail;
-    decode_binary(head, ty, -1)
+    decode_binary(take(input, len)?, ty, -1)
 }
 
 /// Finishes a value that a client has sent, with the catalog at hand: labels and records, by themselves and in arrays.
 pub fn settle(value: &Value, ty: DataType, options: &FormatOptions) -> Result<Value> {
     match value {
-        Value::Text(text) if ty.user_kind().is_some() => super::decode_text(text, ty, -1, options),
+        Value::Text(text) if ty.user_kind().is_some() => decode_text(text, ty, -1, options),
         Value::Bytea(bytes) if ty.is_composite() => decode_record(bytes, ty, options),
         Value::Array(array) if ty.user_kind().is_some() => {
             let settled = array.map(array.element, &mut |item| settle(item, array.element, options))?;
@@ -331,10 +354,10 @@ fn decode_record(mut input: &[u8], ty: DataType, options: &FormatOptions) -> Res
         let field = decode_prefixed(&mut input, attribute.ty)?;
         fields.push(settle(&field, attribute.ty, options)?);
     }
-    if input.is_empty() { Ok(Value::Record(fields)) } else { Err(malformed()) }
+    if input.is_empty() { Ok(Value::Record(Record::of_type(fields))) } else { Err(malformed()) }
 }
 
-/// The natural type of a value, for records, which do not carry their types.
+/// The natural type of a value, for records that do not know the types of their fields.
 pub fn type_of(value: &Value) -> DataType {
     match value {
         Value::Null => DataType::UNKNOWN,
@@ -358,5 +381,8 @@ pub fn type_of(value: &Value) -> DataType {
         Value::Array(array) => array.element.array().unwrap_or(DataType::TEXT_ARRAY),
         Value::Record(_) => DataType::RECORD,
         Value::Enum(value) => value.ty,
+        Value::Jsonb(_) => DataType::JSONB,
+        Value::JsonPath(_) => DataType::JSONPATH,
+        Value::Described(value) => value.ty(),
     }
 }

@@ -73,7 +73,10 @@ impl Value {
             Value::Uuid(_) => 11,
             Value::Array(_) => 12,
             Value::Record(_) => 13,
-            Value::Enum(_) => 14,
+            Value::Jsonb(_) => 14,
+            Value::JsonPath(_) => 15,
+            Value::Enum(_) => 16,
+            Value::Described(_) => 17,
             Value::Null => u8::MAX,
         }
     }
@@ -99,8 +102,12 @@ impl Ord for Value {
                 let (a, b) = (a.dimensions(), b.dimensions());
                 a.len().cmp(&b.len()).then_with(|| a.cmp(&b))
             }),
-            (Value::Record(a), Value::Record(b)) => a.cmp(b),
+            (Value::Record(a), Value::Record(b)) => a.values.cmp(&b.values),
             (Value::Enum(a), Value::Enum(b)) => a.rank.cmp(&b.rank),
+            (Value::Jsonb(a), Value::Jsonb(b)) => a.cmp(b),
+            (Value::Described(a), Value::Described(b)) => a.cmp(b),
+            // No operator compares them; plans do, to find what is the same.
+            (Value::JsonPath(a), Value::JsonPath(b)) => a.to_string().cmp(&b.to_string()),
             (Value::Null, Value::Null) => Ordering::Equal,
             (a, b) => {
                 if let (Some(a), Some(b)) = (a.as_integer(), b.as_integer()) {
@@ -149,8 +156,11 @@ impl Hash for Value {
             Value::Interval(value) => interval::span(value).hash(state),
             Value::Uuid(value) => value.hash(state),
             Value::Array(array) => array.items().for_each(|item| item.hash(state)),
-            Value::Record(fields) => fields.hash(state),
+            Value::Record(record) => record.values.hash(state),
             Value::Enum(value) => value.rank.hash(state),
+            Value::Jsonb(value) => value.hash(state),
+            Value::JsonPath(path) => path.to_string().hash(state),
+            Value::Described(value) => value.hash(state),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Array, Interval, Numeric, Value};
+use super::{Array, Interval, Jsonb, Numeric, Value};
 use crate::error::{Result, SqlError};
 
 /// Reads an argument. A value of another type is a defect of resolution, never of the user.
@@ -44,7 +44,7 @@ pub struct TimestampTz(pub i64);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Oid(pub u32);
 
-fn wrong(value: &Value, wanted: &str) -> SqlError {
+pub(super) fn wrong(value: &Value, wanted: &str) -> SqlError {
     let kind = match value {
         Value::Null => "NULL",
         Value::Bool(_) => "bool",
@@ -67,6 +67,9 @@ fn wrong(value: &Value, wanted: &str) -> SqlError {
         Value::Array(_) => "array",
         Value::Record(_) => "record",
         Value::Enum(_) => "enum",
+        Value::Jsonb(_) => "jsonb",
+        Value::JsonPath(_) => "jsonpath",
+        Value::Described(value) => return SqlError::internal(format!("expected {wanted}, found {}", value.ty())),
     };
     SqlError::internal(format!("expected a value of type {wanted}, found {kind}"))
 }
@@ -147,6 +150,15 @@ impl<'a> FromValue<'a> for &'a Array {
     }
 }
 
+impl<'a> FromValue<'a> for &'a Jsonb {
+    fn from_value(value: &'a Value) -> Result<Self> {
+        match value {
+            Value::Jsonb(jsonb) => Ok(jsonb),
+            other => Err(wrong(other, "jsonb")),
+        }
+    }
+}
+
 impl<'a, T: FromValue<'a>> FromValue<'a> for Option<T> {
     fn from_value(value: &'a Value) -> Result<Self> {
         match value {
@@ -201,6 +213,12 @@ impl IntoValue for Vec<u8> {
 impl IntoValue for Array {
     fn into_value(self) -> Value {
         Value::Array(Box::new(self))
+    }
+}
+
+impl IntoValue for Jsonb {
+    fn into_value(self) -> Value {
+        Value::Jsonb(self)
     }
 }
 

@@ -17,7 +17,7 @@ pub(super) mod fields;
 #[path = "datetime_input.rs"]
 mod input;
 
-pub use input::{parse_date, parse_time, parse_timestamp, parse_timestamptz};
+pub use input::{parse_date, parse_time, parse_timestamp, parse_timestamptz, parse_timetz};
 
 pub const MICROS_PER_SECOND: i64 = 1_000_000;
 pub const MICROS_PER_DAY: i64 = 86_400 * MICROS_PER_SECOND;
@@ -190,6 +190,17 @@ pub fn from_local(micros: i64, zone: &jiff::tz::TimeZone) -> Result<i64> {
     Some(timezone::local_to_utc(zone, micros)).filter(|utc| timestamp_in_range(*utc)).ok_or_else(timestamp_out_of_range)
 }
 
+/// Seconds east of Greenwich of a zone at a local time.
+fn offset_at_local(micros: i64, zone: &jiff::tz::TimeZone) -> i32 {
+    ((micros - timezone::local_to_utc(zone, micros)) / MICROS_PER_SECOND) as i32
+}
+
+/// The same of the session's zone, at a time of today.
+pub fn offset_today(micros_of_day: i64, options: &FormatOptions) -> i32 {
+    let today = to_local(options.now_micros, options).div_euclid(MICROS_PER_DAY);
+    offset_at_local(today * MICROS_PER_DAY + micros_of_day, &options.time_zone)
+}
+
 /// Rounds to a number of fractional digits (a type modifier; negative: none).
 pub fn round_micros(micros: i64, digits: i32) -> i64 {
     if !(0..6).contains(&digits) || is_infinite(micros) {
@@ -256,7 +267,7 @@ pub fn write_date(days: i32, options: &FormatOptions, out: &mut String) {
     let shown = if year > 0 { year } else { 1 - year };
     let month_first = options.date_order != DateOrder::DayMonthYear;
     let _ = match options.date_style {
-        DateStyle::Iso => write!(out, "{shown:04}-{month:02}-{day:02}"),
+        DateStyle::Iso | DateStyle::Xsd => write!(out, "{shown:04}-{month:02}-{day:02}"),
         DateStyle::Sql if month_first => write!(out, "{month:02}/{day:02}/{shown:04}"),
         DateStyle::Sql => write!(out, "{day:02}/{month:02}/{shown:04}"),
         DateStyle::German => write!(out, "{day:02}.{month:02}.{shown:04}"),
@@ -322,15 +333,21 @@ fn write_moment(local: i64, zone: Option<(i32, i64)>, options: &FormatOptions, o
             DateStyle::Sql if month_first => write!(out, "{month:02}/{day:02}/{shown:04} "),
             DateStyle::Sql => write!(out, "{day:02}/{month:02}/{shown:04} "),
             DateStyle::German => write!(out, "{day:02}.{month:02}.{shown:04} "),
+            DateStyle::Xsd => write!(out, "{shown:04}-{month:02}-{day:02}T"),
             _ => write!(out, "{shown:04}-{month:02}-{day:02} "),
         };
         write_time(micros, out);
     }
     if let Some((offset, instant)) = zone {
-        if options.date_style == DateStyle::Iso {
-            write_offset(offset, out);
-        } else {
-            let _ = write!(out, " {}", timezone::abbreviation_at(&options.time_zone, instant));
+        match options.date_style {
+            DateStyle::Iso => write_offset(offset, out),
+            DateStyle::Xsd => {
+                write_offset(offset, out);
+                out.push_str(if offset % 3600 == 0 { ":00" } else { "" });
+            }
+            _ => {
+                let _ = write!(out, " {}", timezone::abbreviation_at(&options.time_zone, instant));
+            }
         }
     }
     if year <= 0 {

@@ -49,6 +49,21 @@ pub fn parse_time(text: &str, options: &FormatOptions) -> Result<i64> {
     }
 }
 
+/// Microseconds since midnight and seconds east of Greenwich. Where the text has no zone it is the session's, of its date or of today.
+pub fn parse_timetz(text: &str, options: &FormatOptions) -> Result<(i64, i32)> {
+    const TYPE: &str = "time with time zone";
+    let moment = read(text, options, true).map_err(|failure| error(failure, TYPE, text))?;
+    if moment.seen & TIME != TIME || moment.special.is_some() {
+        return Err(error(Failure::Syntax, TYPE, text));
+    }
+    let zone = moment.zone.as_ref().unwrap_or(&options.time_zone);
+    let east = match moment.days() {
+        Some(days) => super::offset_at_local(super::timestamp(days, moment.micros)?, zone),
+        None => super::offset_today(moment.micros, &FormatOptions { time_zone: zone.clone(), ..options.clone() }),
+    };
+    Ok((moment.micros, east))
+}
+
 pub fn parse_timestamp(text: &str, options: &FormatOptions) -> Result<i64> {
     const TYPE: &str = "timestamp";
     let moment = read(text, options, false).map_err(|failure| error(failure, TYPE, text))?;

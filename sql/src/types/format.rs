@@ -17,6 +17,8 @@ pub enum DateStyle {
     Sql,
     German,
     Postgres,
+    /// ISO 8601 as XML Schema has it, with a `T`: nobody can set it, it is how moments look in JSON.
+    Xsd,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

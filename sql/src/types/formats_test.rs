@@ -4,7 +4,10 @@ use bytes::BytesMut;
 use proptest::prelude::*;
 
 use super::{
-    Array, DataType, FormatOptions, Interval, Numeric, Value, decode_binary, decode_text, encode_binary, encode_text,
+    Array, DataType, FormatOptions, Interval, Numeric, Value, decode_binary, decode_text,
+    described::tests::{SAMPLED, samples},
+    encode_binary, encode_text,
+    json::tests::documents,
 };
 
 fn value() -> impl Strategy<Value = (DataType, Value)> {
@@ -35,6 +38,8 @@ fn value() -> impl Strategy<Value = (DataType, Value)> {
         interval.prop_map(|v| (DataType::INTERVAL, Value::Interval(v))),
         any::<[u8; 16]>().prop_map(|v| (DataType::UUID, Value::Uuid(v))),
         any::<u32>().prop_map(|v| (DataType::OID, Value::Oid(v))),
+        documents().prop_map(|v| (DataType::JSONB, v)),
+        prop::sample::select(SAMPLED).prop_flat_map(|ty| samples(ty).prop_map(move |v| (ty, v))),
         items.prop_map(|values| {
             (DataType::TEXT_ARRAY, Value::Array(Box::new(Array { element: DataType::TEXT, values })))
         }),

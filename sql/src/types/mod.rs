@@ -15,14 +15,16 @@ pub mod binary;
 pub mod compare;
 pub mod convert;
 pub mod datetime;
+pub mod described;
 pub mod enumeration;
 pub mod float;
 pub mod format;
 pub mod interval;
+pub mod json;
 pub mod name;
 pub mod numeric;
 pub mod numeric_math;
-mod record;
+pub mod record;
 pub mod registry;
 mod size;
 pub mod text;
@@ -30,10 +32,13 @@ pub mod timezone;
 pub mod user;
 
 pub use binary::{decode_binary, encode_binary};
+pub use described::Described;
 pub use enumeration::EnumValue;
 pub use format::FormatOptions;
+pub use json::Jsonb;
 pub use name::{format_type, parse_type_name};
 pub use numeric::Numeric;
+pub use record::{Record, RowType};
 pub(crate) use size::row_bytes;
 pub use text::{decode_text, encode_text, to_text};
 pub use user::{UserType, UserTypes};
@@ -57,9 +62,14 @@ impl DataType {
     pub const OID: DataType = DataType(26);
     pub const OIDVECTOR: DataType = DataType(30);
     pub const JSON: DataType = DataType(114);
+    pub const CIDR: DataType = DataType(650);
     pub const FLOAT4: DataType = DataType(700);
     pub const FLOAT8: DataType = DataType(701);
     pub const UNKNOWN: DataType = DataType(705);
+    pub const MACADDR8: DataType = DataType(774);
+    pub const MONEY: DataType = DataType(790);
+    pub const MACADDR: DataType = DataType(829);
+    pub const INET: DataType = DataType(869);
     pub const BPCHAR: DataType = DataType(1042);
     pub const VARCHAR: DataType = DataType(1043);
     pub const DATE: DataType = DataType(1082);
@@ -67,6 +77,9 @@ impl DataType {
     pub const TIMESTAMP: DataType = DataType(1114);
     pub const TIMESTAMPTZ: DataType = DataType(1184);
     pub const INTERVAL: DataType = DataType(1186);
+    pub const TIMETZ: DataType = DataType(1266);
+    pub const BIT: DataType = DataType(1560);
+    pub const VARBIT: DataType = DataType(1562);
     pub const NUMERIC: DataType = DataType(1700);
     pub const REGCLASS: DataType = DataType(2205);
     pub const REGTYPE: DataType = DataType(2206);
@@ -74,6 +87,23 @@ impl DataType {
     pub const RECORD: DataType = DataType(2249);
     pub const VOID: DataType = DataType(2278);
     pub const UUID: DataType = DataType(2950);
+    pub const JSONB: DataType = DataType(3802);
+    pub const TSVECTOR: DataType = DataType(3614);
+    pub const TSQUERY: DataType = DataType(3615);
+    pub const REGCONFIG: DataType = DataType(3734);
+    pub const INT4RANGE: DataType = DataType(3904);
+    pub const NUMRANGE: DataType = DataType(3906);
+    pub const TSRANGE: DataType = DataType(3908);
+    pub const TSTZRANGE: DataType = DataType(3910);
+    pub const DATERANGE: DataType = DataType(3912);
+    pub const INT8RANGE: DataType = DataType(3926);
+    pub const JSONPATH: DataType = DataType(4072);
+    pub const INT4MULTIRANGE: DataType = DataType(4451);
+    pub const NUMMULTIRANGE: DataType = DataType(4532);
+    pub const TSMULTIRANGE: DataType = DataType(4533);
+    pub const TSTZMULTIRANGE: DataType = DataType(4534);
+    pub const DATEMULTIRANGE: DataType = DataType(4535);
+    pub const INT8MULTIRANGE: DataType = DataType(4536);
 
     /// Pseudo-types of function signatures.
     pub const ANY: DataType = DataType(2276);
@@ -81,6 +111,8 @@ impl DataType {
     pub const ANYNONARRAY: DataType = DataType(2776);
     pub const ANYELEMENT: DataType = DataType(2283);
     pub const ANYENUM: DataType = DataType(3500);
+    pub const ANYRANGE: DataType = DataType(3831);
+    pub const ANYMULTIRANGE: DataType = DataType(4537);
     pub const ANYCOMPATIBLE: DataType = DataType(5077);
     pub const ANYCOMPATIBLEARRAY: DataType = DataType(5078);
 
@@ -99,6 +131,21 @@ impl DataType {
 impl DataType {
     pub fn is_array(self) -> bool {
         self.element().is_some()
+    }
+
+    /// Whether it stands for whatever type a call has.
+    pub fn is_polymorphic(self) -> bool {
+        matches!(
+            self,
+            DataType::ANY
+                | DataType::ANYELEMENT
+                | DataType::ANYARRAY
+                | DataType::ANYNONARRAY
+                | DataType::ANYRANGE
+                | DataType::ANYMULTIRANGE
+                | DataType::ANYCOMPATIBLE
+                | DataType::ANYCOMPATIBLEARRAY
+        )
     }
 
     /// The element type of an array type.
@@ -153,8 +200,12 @@ pub enum Value {
     Char(u8),
     Array(Box<Array>),
     /// Of a composite type, or made by ROW.
-    Record(Vec<Value>),
+    Record(Record),
     Enum(EnumValue),
+    Jsonb(Jsonb),
+    JsonPath(json::path::Path),
+    /// Of a type that describes itself: an address, a range and so on.
+    Described(Described),
 }
 
 /// Months, days and microseconds are kept apart, as PostgreSQL does.

@@ -1,6 +1,6 @@
 //! Names of types with their modifiers: reading (`character varying(20)[]`) and writing (`format_type`).
 
-use super::{DataType, registry, user};
+use super::{DataType, described::BITS_MAX, registry, user};
 use crate::error::{Result, SqlError, SqlState};
 
 /// As [`find_type`], of the types that are built in.
@@ -18,7 +18,7 @@ pub fn find_type(text: &str, find_user_type: FindUserType<'_>) -> Result<(DataTy
         SqlError::new(SqlState::UNDEFINED_OBJECT, format!("type \"{folded}\" does not exist"))
     };
     let mut rest = text.trim();
-    rest = rest.strip_prefix("pg_catalog.").unwrap_or(rest);
+    rest = ["pg_catalog.", "\"pg_catalog\"."].iter().find_map(|schema| rest.strip_prefix(schema)).unwrap_or(rest);
     let mut dimensions = 0;
     while let Some(inner) = rest.strip_suffix(']') {
         let open = inner.rfind('[').ok_or_else(unknown)?;
@@ -110,6 +110,10 @@ fn by_sql_name(name: &str) -> Option<(DataType, i32)> {
         // Without a length, CHAR is one character long.
         "character" | "char" | "nchar" | "national character" | "national char" => return Some((DataType::BPCHAR, 5)),
         "time" | "time without time zone" => DataType::TIME,
+        "timetz" | "time with time zone" => DataType::TIMETZ,
+        // Without a length, BIT is one bit long.
+        "bit" => return Some((DataType::BIT, 1)),
+        "bit varying" | "varbit" => DataType::VARBIT,
         "timestamp" | "timestamp without time zone" => DataType::TIMESTAMP,
         "timestamptz" | "timestamp with time zone" => DataType::TIMESTAMPTZ,
         "any" => DataType::ANY,
@@ -173,7 +177,17 @@ pub fn type_modifier(ty: DataType, arguments: &[i32]) -> Result<i32> {
         }
         (DataType::NUMERIC, [precision]) => numeric_modifier(*precision, 0),
         (DataType::NUMERIC, [precision, scale]) => numeric_modifier(*precision, *scale),
-        (DataType::TIME | DataType::TIMESTAMP | DataType::TIMESTAMPTZ, [precision]) => {
+        (DataType::BIT | DataType::VARBIT, [length]) => {
+            let name = if ty == DataType::BIT { "bit" } else { "varbit" };
+            if *length < 1 {
+                return invalid(format!("length for type {name} must be at least 1"));
+            }
+            if *length > BITS_MAX {
+                return invalid(format!("length for type {name} cannot exceed {BITS_MAX}"));
+            }
+            Ok(*length)
+        }
+        (DataType::TIME | DataType::TIMETZ | DataType::TIMESTAMP | DataType::TIMESTAMPTZ, [precision]) => {
             if *precision < 0 {
                 return invalid(format!("{ty}({precision}) precision must not be negative"));
             }
@@ -242,6 +256,8 @@ pub fn format_type(ty: DataType, typmod: i32) -> String {
             None => info.sql_name.to_owned(),
         },
         DataType::TIME => format!("time({typmod}) without time zone"),
+        DataType::TIMETZ => format!("time({typmod}) with time zone"),
+        DataType::BIT | DataType::VARBIT => format!("{}({typmod})", info.sql_name),
         DataType::TIMESTAMP => format!("timestamp({typmod}) without time zone"),
         DataType::TIMESTAMPTZ => format!("timestamp({typmod}) with time zone"),
         DataType::INTERVAL => format_interval_type(typmod),

@@ -1,19 +1,77 @@
-//! Composite values as text: `(1,"a b",)`. Values do not carry the types of their fields; the catalog has them.
+//! Rows as values, and how they look as text: `(1,"a b",)`.
 
-use super::{DataType, FormatOptions, Value, decode_text, text::write_text};
+use std::sync::{Arc, LazyLock};
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use super::{DataType, FormatOptions, Value, binary::type_of, decode_text, text::write_text, user::Attribute};
 use crate::error::{Result, SqlError, SqlState};
 
-/// Appends a record. Fields that its type has got since are NULL.
-pub(super) fn write(fields: &[Value], ty: DataType, options: &FormatOptions, out: &mut String) {
-    let attributes = options.attributes(ty).unwrap_or_default();
+/// A row as a value.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Record {
+    /// May be fewer than its type has fields: those that the type has got since are NULL.
+    pub values: Vec<Value>,
+    /// Its fields where no named type has them, as for `ROW(…)`; of a composite type: nothing, the catalog knows them.
+    #[serde(with = "shared")]
+    pub row_type: Arc<RowType>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RowType(pub Vec<Attribute>);
+
+impl RowType {
+    /// Of `ROW(…)`: the fields are `f1`, `f2` and so on.
+    pub fn unnamed(types: impl IntoIterator<Item = DataType>) -> RowType {
+        let field = |(index, ty)| Attribute { name: format!("f{}", index + 1), ty, typmod: -1 };
+        RowType(types.into_iter().enumerate().map(field).collect())
+    }
+
+    pub fn types(&self) -> Vec<DataType> {
+        self.0.iter().map(|field| field.ty).collect()
+    }
+
+    /// A record of NULLs.
+    pub fn nulls(self: &Arc<RowType>) -> Record {
+        Record { values: vec![Value::Null; self.0.len()], row_type: Arc::clone(self) }
+    }
+}
+
+impl Record {
+    /// A record of a type that is known wherever the record is.
+    pub fn of_type(values: Vec<Value>) -> Record {
+        static TOLD_ELSEWHERE: LazyLock<Arc<RowType>> = LazyLock::new(Arc::default);
+        Record { values, row_type: Arc::clone(&TOLD_ELSEWHERE) }
+    }
+
+    /// The value at a position.
+    pub fn get(&self, position: usize) -> &Value {
+        self.values.get(position).unwrap_or(&Value::Null)
+    }
+
+    /// The fields of this record, which is of type `ty`.
+    pub fn fields(&self, ty: DataType, options: &FormatOptions) -> Arc<RowType> {
+        match options.attributes(ty) {
+            Some(attributes) => Arc::new(RowType(attributes)),
+            None if self.row_type.0.len() == self.values.len() => Arc::clone(&self.row_type),
+            None => Arc::new(RowType::unnamed(self.values.iter().map(type_of))),
+        }
+    }
+}
+
+/// Appends a record.
+pub(super) fn write(record: &Record, ty: DataType, options: &FormatOptions, out: &mut String) {
     out.push('(');
-    for position in 0..fields.len().max(attributes.len()) {
+    for (position, field) in record.fields(ty, options).0.iter().enumerate() {
         if position > 0 {
             out.push(',');
         }
-        let Some(value) = fields.get(position).filter(|value| !value.is_null()) else { continue };
+        let value = record.get(position);
+        if value.is_null() {
+            continue;
+        }
         let mut text = String::new();
-        write_text(value, attributes.get(position).map_or(DataType::UNKNOWN, |known| known.ty), options, &mut text);
+        write_text(value, field.ty, options, &mut text);
         let special = |c: char| matches!(c, '(' | ')' | ',' | '"' | '\\') || c.is_ascii_whitespace();
         if text.is_empty() || text.contains(special) {
             out.push('"');
@@ -57,7 +115,7 @@ pub(super) fn parse(text: &str, ty: DataType, options: &FormatOptions) -> Result
     if chars.any(|c| !c.is_ascii_whitespace()) {
         return Err(malformed("Junk after right parenthesis."));
     }
-    Ok(Value::Record(fields))
+    Ok(Value::Record(Record::of_type(fields)))
 }
 
 /// What stands before the next comma or the closing parenthesis; `Some(None)`: nothing, which is NULL. `None`: neither comes.
@@ -83,5 +141,18 @@ fn take_field(chars: &mut std::iter::Peekable<std::str::Chars<'_>>) -> Option<Op
             }
             _ => field.extend(chars.next()),
         }
+    }
+}
+
+/// The type is shared in memory only.
+pub(crate) mod shared {
+    use super::*;
+
+    pub fn serialize<S: Serializer>(row_type: &Arc<RowType>, serializer: S) -> std::result::Result<S::Ok, S::Error> {
+        RowType::serialize(row_type, serializer)
+    }
+
+    pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> std::result::Result<Arc<RowType>, D::Error> {
+        RowType::deserialize(deserializer).map(Arc::new)
     }
 }

@@ -1,5 +1,4 @@
-//! What is known of each type: the table behind `pg_type`. A new type is a new row here, and its input and output in
-//! `text` and `binary`.
+//! What is known of each type: the table behind `pg_type`. A new type is a new row here, and a file in `described`.
 
 use std::{collections::BTreeMap, sync::LazyLock};
 
@@ -19,7 +18,7 @@ pub struct TypeInfo {
     pub len: i16,
     pub array: Option<DataType>,
     pub element: Option<DataType>,
-    /// `pg_type.typtype`: `b` base, `c` composite, `d` domain, `e` enumeration, `p` pseudo.
+    /// `pg_type.typtype`: `b` base, `c` composite, `d` domain, `e` enumeration, `m` multirange, `p` pseudo, `r` range.
     pub kind: char,
     pub delimiter: char,
 }
@@ -42,9 +41,14 @@ const BASE: &[Line] = &[
     (26,   "oid",         "oid",                         'N', true,   4, 1028),
     (30,   "oidvector",   "oidvector",                   'A', false, -1, 1013),
     (114,  "json",        "json",                        'U', false, -1, 199),
+    (650,  "cidr",        "cidr",                        'I', false, -1, 651),
     (700,  "float4",      "real",                        'N', false,  4, 1021),
     (701,  "float8",      "double precision",            'N', true,   8, 1022),
     (705,  "unknown",     "unknown",                     'X', false, -2, 0),
+    (774,  "macaddr8",    "macaddr8",                    'U', false,  8, 775),
+    (790,  "money",       "money",                      'N', false,  8, 791),
+    (829,  "macaddr",     "macaddr",                     'U', false,  6, 1040),
+    (869,  "inet",        "inet",                        'I', true,  -1, 1041),
     (1042, "bpchar",      "character",                   'S', false, -1, 1014),
     (1043, "varchar",     "character varying",           'S', false, -1, 1015),
     (1082, "date",        "date",                        'D', false,  4, 1182),
@@ -52,12 +56,32 @@ const BASE: &[Line] = &[
     (1114, "timestamp",   "timestamp without time zone", 'D', false,  8, 1115),
     (1184, "timestamptz", "timestamp with time zone",    'D', true,   8, 1185),
     (1186, "interval",    "interval",                    'T', true,  16, 1187),
+    (1266, "timetz",      "time with time zone",        'D', false, 12, 1270),
+    (1560, "bit",         "bit",                        'V', false, -1, 1561),
+    (1562, "varbit",      "bit varying",                'V', true,  -1, 1563),
     (1700, "numeric",     "numeric",                     'N', false, -1, 1231),
     (2205, "regclass",    "regclass",                    'N', false,  4, 2210),
     (2206, "regtype",     "regtype",                     'N', false,  4, 2211),
     (4089, "regnamespace","regnamespace",                'N', false,  4, 4090),
     (4096, "regrole",     "regrole",                     'N', false,  4, 4097),
     (2950, "uuid",        "uuid",                        'U', false, 16, 2951),
+    (3802, "jsonb",       "jsonb",                       'U', false, -1, 3807),
+    (4072, "jsonpath",    "jsonpath",                    'U', false, -1, 4073),
+    (3614, "tsvector",    "tsvector",                   'U', false, -1, 3643),
+    (3615, "tsquery",     "tsquery",                    'U', false, -1, 3645),
+    (3734, "regconfig",   "regconfig",                  'N', false,  4, 3735),
+    (3904, "int4range",   "int4range",                  'R', false, -1, 3905),
+    (3906, "numrange",    "numrange",                   'R', false, -1, 3907),
+    (3908, "tsrange",     "tsrange",                    'R', false, -1, 3909),
+    (3910, "tstzrange",   "tstzrange",                  'R', false, -1, 3911),
+    (3912, "daterange",   "daterange",                  'R', false, -1, 3913),
+    (3926, "int8range",   "int8range",                  'R', false, -1, 3927),
+    (4451, "int4multirange","int4multirange",             'R', false, -1, 6150),
+    (4532, "nummultirange","nummultirange",              'R', false, -1, 6151),
+    (4533, "tsmultirange","tsmultirange",               'R', false, -1, 6152),
+    (4534, "tstzmultirange","tstzmultirange",             'R', false, -1, 6153),
+    (4535, "datemultirange","datemultirange",             'R', false, -1, 6155),
+    (4536, "int8multirange","int8multirange",             'R', false, -1, 6157),
     // Pseudo-types.
     (2249, "record",      "record",                      'P', false, -1, 2287),
     (2278, "void",        "void",                        'P', false,  4, 0),
@@ -66,6 +90,8 @@ const BASE: &[Line] = &[
     (2776, "anynonarray", "anynonarray",                 'P', false,  4, 0),
     (2283, "anyelement",  "anyelement",                  'P', false,  4, 0),
     (3500, "anyenum",     "anyenum",                     'P', false,  4, 0),
+    (3831, "anyrange",    "anyrange",                    'P', false, -1, 0),
+    (4537, "anymultirange", "anymultirange",             'P', false, -1, 0),
     (5077, "anycompatible", "anycompatible",             'P', false,  4, 0),
     (5078, "anycompatiblearray", "anycompatiblearray",   'P', false, -1, 0),
     (2279, "trigger",     "trigger",                     'P', false,  4, 0),
@@ -82,7 +108,12 @@ static TYPES: LazyLock<BTreeMap<DataType, TypeInfo>> = LazyLock::new(|| {
             _ => None,
         };
         let array = (array != 0).then_some(DataType(array));
-        let kind = if category == 'P' { 'p' } else { 'b' };
+        let kind = match category {
+            'P' => 'p',
+            'R' if oid.is_multirange() => 'm',
+            'R' => 'r',
+            _ => 'b',
+        };
         let info = TypeInfo { oid, name, sql_name, category, preferred, len, array, element, kind, delimiter: ',' };
         types.insert(oid, info);
         if let Some(array) = array {
@@ -174,6 +205,7 @@ pub fn is_oid_like(ty: DataType) -> bool {
             | DataType::REGCLASS
             | DataType::REGTYPE
             | DataType::REGNAMESPACE
+            | DataType::REGCONFIG
             | DataType(4096)
     )
 }

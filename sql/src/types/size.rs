@@ -12,8 +12,11 @@ impl Value {
             Value::Bytea(bytes) => bytes.len() + 32,
             Value::Numeric(_) => 48,
             Value::Array(array) => array.values.iter().map(Value::size_bytes).sum::<usize>() + 48,
-            Value::Record(fields) => fields.iter().map(Value::size_bytes).sum::<usize>() + 24,
+            Value::Record(record) => record.values.iter().map(Value::size_bytes).sum::<usize>() + 32,
             Value::Enum(value) => value.rank.bytes().len() + 16,
+            Value::Jsonb(jsonb) => jsonb.as_bytes().len() + 32,
+            Value::JsonPath(path) => path.size_bytes(),
+            Value::Described(value) => value.size_bytes(),
             _ => 0,
         };
         size_of::<Value>() + heap

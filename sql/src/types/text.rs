@@ -5,12 +5,13 @@ use std::fmt::Write as _;
 use bytes::{BufMut, BytesMut};
 
 use super::{
-    DataType, FormatOptions, Numeric, Value, array, datetime, enumeration, float, format_type, interval,
-    parse_type_name, record, registry,
+    DataType, Described, FormatOptions, Numeric, Value, array, datetime, enumeration, float, format_type, interval,
+    json, parse_type_name, record, registry,
 };
 use crate::{
     error::{Result, SqlError, SqlState},
     expr::cast::apply_typmod,
+    search::{CONFIGS, Config},
 };
 
 /// Appends the text form of a value that is not NULL (of NULL: nothing).
@@ -123,12 +124,21 @@ pub fn write_text(value: &Value, ty: DataType, options: &FormatOptions, out: &mu
             array::write(array, ty, options, out);
             Ok(())
         }
-        Value::Record(fields) => {
-            record::write(fields, ty, options, out);
+        Value::Record(record) => {
+            record::write(record, ty, options, out);
             Ok(())
         }
         Value::Enum(value) => {
             enumeration::write(value, options, out);
+            Ok(())
+        }
+        Value::Jsonb(jsonb) => {
+            jsonb.root().write(out);
+            Ok(())
+        }
+        Value::JsonPath(path) => write!(out, "{path}"),
+        Value::Described(value) => {
+            value.write(options, out);
             Ok(())
         }
     };
@@ -160,6 +170,10 @@ fn write_oid(oid: u32, ty: DataType, options: &FormatOptions, out: &mut String) 
             (None, None) if oid == 0 => return out.push('-'),
             (None, None) => {}
         }
+    } else if ty == DataType::REGCONFIG {
+        if let Some((name, ..)) = CONFIGS.iter().find(|(_, known, _)| *known == oid) {
+            return out.push_str(name);
+        }
     } else if ty != DataType::OID && registry::is_oid_like(ty) {
         if oid == 0 {
             return out.push('-');
@@ -189,7 +203,9 @@ pub fn decode_text(text: &str, ty: DataType, typmod: i32, options: &FormatOption
         DataType::NUMERIC => Value::Numeric(Numeric::parse(text)?),
         DataType::TEXT | DataType::VARCHAR | DataType::BPCHAR | DataType::UNKNOWN => Value::text(text),
         DataType::NAME => Value::text(truncate_name(text)),
-        DataType::JSON => parse_json(text)?,
+        DataType::JSON => json::parse_json(text)?,
+        DataType::JSONB => Value::Jsonb(json::parse_jsonb(text)?),
+        DataType::JSONPATH => Value::JsonPath(json::path::Path::parse(text)?),
         DataType::INTERNAL_CHAR => Value::Char(text.as_bytes().first().copied().unwrap_or(0)),
         DataType::BYTEA => Value::Bytea(parse_bytea(text)?.into()),
         DataType::DATE => Value::Date(datetime::parse_date(text, options)?),
@@ -204,9 +220,10 @@ pub fn decode_text(text: &str, ty: DataType, typmod: i32, options: &FormatOption
         DataType::INT2VECTOR | DataType::OIDVECTOR => array::parse_vector(text, ty, options)?,
         ty if ty.is_enum() => enumeration::parse(text, ty, options)?,
         ty if ty.is_composite() => record::parse(text, ty, options)?,
-        ty => match ty.element() {
-            Some(element) => array::parse(text, element, typmod, options)?,
-            None => return Err(SqlError::unsupported(format!("input of type {ty}"))),
+        ty => match (Described::parse(text, ty, options)?, ty.element()) {
+            (Some(value), _) => Value::Described(value),
+            (None, Some(element)) => array::parse(text, element, typmod, options)?,
+            (None, None) => return Err(SqlError::unsupported(format!("input of type {ty}"))),
         },
     };
     if typmod < 0 || ty.is_array() { Ok(value) } else { apply_typmod(value, ty, typmod, false) }
@@ -255,14 +272,6 @@ pub(crate) fn truncate_name(text: &str) -> &str {
         end -= 1;
     }
     &text[..end]
-}
-
-fn parse_json(text: &str) -> Result<Value> {
-    match serde_json::from_str::<serde::de::IgnoredAny>(text) {
-        Ok(_) => Ok(Value::text(text)),
-        Err(error) => Err(SqlError::new(SqlState::INVALID_TEXT_REPRESENTATION, "invalid input syntax for type json")
-            .detail(error.to_string())),
-    }
 }
 
 pub(crate) fn parse_bytea(text: &str) -> Result<Vec<u8>> {
@@ -368,6 +377,12 @@ fn parse_object_id(text: &str, ty: DataType, options: &FormatOptions) -> Result<
     }
     if !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit()) {
         return parse_oid(text, "oid");
+    }
+    if ty == DataType::REGCONFIG {
+        return Config::oid_of(text).ok_or_else(|| {
+            let message = format!("text search configuration \"{text}\" does not exist");
+            SqlError::new(SqlState::UNDEFINED_OBJECT, message)
+        });
     }
     let session = options.session.clone().unwrap_or_default();
     if ty == DataType::REGTYPE {

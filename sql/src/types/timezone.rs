@@ -60,6 +60,17 @@ fn posix(name: &str) -> Option<TimeZone> {
     valid.then(|| sign * (hours * 3600 + minutes * 60 + seconds)).and_then(fixed)
 }
 
+/// How the setting names a zone that was given as a number: the offset to the east as the abbreviation, then that to the west.
+pub fn posix_name(seconds: i32) -> String {
+    let (hours, minutes, rest) = (seconds.abs() / 3600, seconds.abs() / 60 % 60, seconds.abs() % 60);
+    let offset = match (minutes, rest) {
+        (0, 0) => format!("{hours:02}"),
+        (_, 0) => format!("{hours:02}:{minutes:02}"),
+        _ => format!("{hours:02}:{minutes:02}:{rest:02}"),
+    };
+    if seconds < 0 { format!("<-{offset}>+{offset}") } else { format!("<+{offset}>-{offset}") }
+}
+
 pub fn fixed(seconds: i32) -> Option<TimeZone> {
     Offset::from_seconds(seconds).ok().map(TimeZone::fixed)
 }

@@ -68,6 +68,11 @@ impl DataType {
         matches!(self.user_kind(), Some(Kind::Composite | Kind::Row)) && self.0 & ARRAY == 0
     }
 
+    /// Whether its values are records.
+    pub fn is_record(self) -> bool {
+        self == DataType::RECORD || self.is_composite()
+    }
+
     /// The relation whose rows are of this type, or of which it is the array type.
     pub fn relation(self) -> Option<TableId> {
         (self.user_kind() == Some(Kind::Row)).then_some(TableId(self.0 & (ARRAY - 1)))
@@ -92,7 +97,6 @@ pub struct UserType {
     pub owner: String,
     /// Who may make columns of it; `None`: everybody.
     pub acl: Option<Acl>,
-    pub comment: Option<String>,
     pub definition: Definition,
 }
 
@@ -104,8 +108,8 @@ pub enum Definition {
     Composite(Vec<Attribute>),
 }
 
-/// A field of a composite type.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+/// A field of a composite type, or of any other row.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Attribute {
     pub name: String,
     pub ty: DataType,

@@ -106,6 +106,7 @@ impl Catalog {
             checks: Vec::new(),
             foreign_keys: Vec::new(),
             domains: Default::default(),
+            details: Default::default(),
         };
         let mut later = Vec::new();
         for (position, definition) in create.columns.iter().enumerate() {

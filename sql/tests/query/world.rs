@@ -84,6 +84,18 @@ impl exec::Sequences for Sequences {
         Ok(0)
     }
 
+    async fn advisory(&self, _: sql::plan::advisory::Advisory, _: &[Value], _: &mut Txn) -> sql::Result<Value> {
+        Err(SqlError::unsupported("advisory locks"))
+    }
+
+    fn notify(&self, _: &str, _: &str) -> sql::Result<()> {
+        Err(SqlError::unsupported("notifications"))
+    }
+
+    async fn size(&self, _: sql::plan::size::Size, _: &[Value], _: &mut Txn) -> sql::Result<Value> {
+        Err(SqlError::unsupported("sizes"))
+    }
+
     async fn row_ids(&self, count: u64) -> sql::Result<i64> {
         Ok(self.row_ids.fetch_add(count as i64, Ordering::Relaxed))
     }
@@ -169,6 +181,8 @@ impl World {
                 memory: &memory,
                 memory_bytes_max: limits.memory_bytes_max,
                 workspace: &limits.workspace,
+                routines: None,
+                deferral: &exec::Deferral::default(),
             };
             let error = loop {
                 match cursor.next_batch(&mut context).await {
@@ -249,6 +263,7 @@ impl World {
             let mut txn = client.begin_with(isolation);
             let cancel = AtomicBool::new(false);
             let memory = exec::MemoryPool::new(0);
+            let deferral = exec::Deferral::default();
             let (mut rows, mut affected) = (Vec::new(), 0);
             for statement in statements {
                 rows.clear();
@@ -263,6 +278,8 @@ impl World {
                     memory: &memory,
                     memory_bytes_max: limits.memory_bytes_max,
                     workspace: &limits.workspace,
+                    routines: None,
+                    deferral: &deferral,
                 };
                 loop {
                     match cursor.next_batch(&mut context).await {

@@ -3,9 +3,9 @@
 //!
 //! `a:> SQL` runs a text in session `a` as the simple protocol does (without a name: session `a`); sessions whose names begin
 //! with `g2` belong to a second gateway, which builds indexes beside writers, a few rows at a time. After COPY FROM STDIN, `a: data "…"` feeds (backslash escapes are the script's) and
-//! `a: done` or `a: fail` ends it. Tags: `[types]` prints the columns' types first, `[status]` the transaction status after,
+//! `a: done` or `a: fail` ends it. `b: connect shop` begins a session in another database. Tags: `[types]` prints the columns' types first, `[status]` the transaction status after,
 //! `[fetch=2]` runs with a row limit. `a: close` ends a session, `wait 60` lets seconds pass, `settings` prints what was
-//! reported, `garbage` runs the background job of gateway 1 once. A text that waits for another session prints `waits`; its own
+//! reported, `heard` what it was told by NOTIFY, `garbage` runs the background job of gateway 1 once. A text that waits for another session prints `waits`; its own
 //! output comes below the command that sets it free.
 
 mod guessing;
@@ -37,8 +37,10 @@ impl Runner for Script {
             "data" => self.world.data(&session, argument()),
             "done" => self.world.done(&session),
             "fail" => self.world.fail(&session, argument()),
+            "connect" => self.world.connect(&session, argument()),
             "close" => self.world.close(&session),
             "wait" => self.world.wait(argument().parse()?),
+            "heard" => self.world.heard(&session),
             "settings" => self.world.settings(&session),
             "garbage" => self.world.garbage(),
             sql => self.world.run(&session, sql.to_owned(), &context.tags),

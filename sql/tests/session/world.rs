@@ -10,7 +10,7 @@ use base::Runtime;
 use parking_lot::Mutex;
 use sql::{
     Database, Row, Session, SqlError, Value,
-    catalog::system::roles::BOOTSTRAP_OID,
+    catalog::{DatabaseInfo, system::roles::BOOTSTRAP_OID},
     plan::OutputColumn,
     pushdown::Compiler,
     session::{ClientInfo, Ending, Notice, Options, Portal, Startup, Step, TransactionStatus},
@@ -59,10 +59,28 @@ impl World {
             return session;
         }
         let gateway = usize::from(name.starts_with("g2"));
+        self.begin(gateway, Arc::default())
+    }
+
+    fn begin(&self, gateway: usize, database: Arc<DatabaseInfo>) -> Session {
         let client = ClientInfo { superuser: true, ..ClientInfo::default() };
-        let (user, database) = ("locus".to_owned(), "locus".to_owned());
-        let startup = Startup { role: BOOTSTRAP_OID, user, database, client, ..Startup::default() };
+        let (user, defaults) = ("locus".to_owned(), database.settings.clone());
+        let startup = Startup { role: BOOTSTRAP_OID, user, database, defaults, client, ..Startup::default() };
         Session::new(Arc::clone(&self.gateways[gateway]), startup).expect("session")
+    }
+
+    /// Begins a session in another database than the first.
+    pub fn connect(&mut self, name: &str, database: String) -> String {
+        let gateway = usize::from(name.starts_with("g2"));
+        let to = Arc::clone(&self.gateways[gateway]);
+        match self.inner.block_on(async move { to.enter(&database, BOOTSTRAP_OID).await }) {
+            Ok(database) => {
+                let session = self.begin(gateway, database);
+                self.sessions.insert(name.to_owned(), session);
+                String::new()
+            }
+            Err(error) => show_error(&error),
+        }
     }
 
     pub fn run(&mut self, name: &str, text: String, tags: &BTreeSet<String>) -> String {
@@ -209,6 +227,18 @@ impl World {
             session.take_parameter_changes().into_iter().map(|(name, value)| format!("{name} = {value}\n")).collect();
         self.sessions.insert(name.to_owned(), session);
         lines.concat()
+    }
+
+    /// What the session was told without asking.
+    pub fn heard(&mut self, name: &str) -> String {
+        self.inner.run_for(Duration::from_millis(200));
+        let mut session = self.take(name);
+        let heard = session.take_notifications();
+        self.sessions.insert(name.to_owned(), session);
+        match heard {
+            Ok(heard) => heard.into_iter().map(|one| format!("{}: {}\n", one.channel, one.payload)).collect(),
+            Err(error) => format!("{error}\n"),
+        }
     }
 
     /// Clears key spaces that are due; prints how many keys with data there are before and after.

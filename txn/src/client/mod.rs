@@ -40,7 +40,7 @@ use crate::{
         waiting::Waiting,
         write_buffer::{Buffered, WriteBuffer},
     },
-    command::{Key, LockMode, Page, SpanMode, WaitPolicy},
+    command::{Key, LockMode, SpanMode, WaitPolicy},
     error::{Error, Result},
 };
 
@@ -153,6 +153,8 @@ pub struct Txn {
     fixed: bool,
     /// Plain reads. They must stay true under SERIALIZABLE only.
     reads: ReadSet,
+    /// See [`Txn::read_in_passing`].
+    in_passing: bool,
     /// What must stay as it is at every level: cached descriptors. They need no look as long as the fence says that none has changed.
     depends: ReadSet,
     /// What must stay true below SERIALIZABLE: the answers that constraints rest on.
@@ -235,6 +237,7 @@ impl TxnClient {
             times: Times::new(isolation),
             fixed: false,
             reads: ReadSet::default(),
+            in_passing: false,
             depends: ReadSet::default(),
             premises: Premises::default(),
             constrained: false,
@@ -262,9 +265,7 @@ impl TxnClient {
         txn.times.move_to(Stamp { timestamp: read_ts, fence: 0, fence_open: true });
         txn
     }
-}
 
-impl TxnClient {
     /// A timestamp that has been handed out.
     fn newest_known(&self) -> Timestamp {
         Timestamp(self.shared.newest.load(Ordering::Relaxed))
@@ -321,6 +322,11 @@ impl Txn {
             return None;
         }
         self.times.read.replace(stamp)
+    }
+
+    /// Whether what plain reads find from now on may change before the commit: for who goes by what it sees under its locks alone.
+    pub fn read_in_passing(&mut self, on: bool) {
+        self.in_passing = on;
     }
 
     /// The stamp of the current read timestamp; fetches one if there is none yet. Its `fence` says whether a cached catalog
@@ -501,6 +507,7 @@ impl Txn {
     /// Undoes the buffered writes since the savepoint, which stays. Locks taken since are released, and locks that were made
     /// stronger since are as strong as before. What was read since counts as read.
     pub fn rollback_to(&mut self, savepoint: Savepoint) {
+        self.in_passing = false;
         self.go_back_to(savepoint);
     }
 
@@ -518,6 +525,7 @@ impl Txn {
     /// an error the transaction is over, rolled back unless the error is `Ambiguous`.
     pub async fn commit(mut self) -> Result<CommitInfo> {
         let result = self.commit_writes().await;
+        self.spans.ended_at(*result.as_ref().unwrap_or(&self.client.newest_known()));
         if matches!(result, Err(Error::Ambiguous(_))) {
             self.end_ambiguous();
         } else {
@@ -581,15 +589,4 @@ pub struct ScanPage {
     pub pushed: Vec<Bytes>,
     pub resume: Option<Span>,
     pub scanned: u64,
-}
-
-impl From<Page> for ScanPage {
-    fn from(page: Page) -> ScanPage {
-        ScanPage {
-            rows: page.rows,
-            pushed: page.pushed.into_iter().collect(),
-            resume: page.resume,
-            scanned: page.scanned,
-        }
-    }
 }

@@ -101,7 +101,7 @@ impl Txn {
         let mut values: Vec<Option<Bytes>> = vec![None; keys.len()];
         let mut left: Vec<usize> = (0..keys.len()).collect();
         while !left.is_empty() {
-            let txn = self.open.id;
+            let (txn, deadline) = (self.open.id, deadline.max(self.client.deadline()));
             let known = self.fates.known_at(read_ts);
             let missing: Vec<Key> = left.iter().map(|position| keys[*position].clone()).collect();
             let make = |items: &[usize]| {
@@ -159,7 +159,7 @@ impl Txn {
             _ if self.fixed => None,
             // Too much for `Premises`.
             At::Latest | At::ForGood if !self.times.serial => Some(&mut self.premises.unanswered),
-            _ if statements_only => None,
+            _ if statements_only || self.in_passing => None,
             At::Latest | At::ForGood | At::Snapshot => Some(&mut self.reads),
         }
     }
@@ -389,4 +389,15 @@ struct RangeOutcome {
     pages: Vec<(Span, Page)>,
     blockers: Vec<Blocker>,
     requests: u64,
+}
+
+impl From<Page> for ScanPage {
+    fn from(page: Page) -> ScanPage {
+        ScanPage {
+            rows: page.rows,
+            pushed: page.pushed.into_iter().collect(),
+            resume: page.resume,
+            scanned: page.scanned,
+        }
+    }
 }

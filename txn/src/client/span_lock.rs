@@ -35,6 +35,8 @@ struct State {
     /// There is a task that keeps them.
     kept: bool,
     lost: bool,
+    /// See [`LockSpans::committed`].
+    committed: Timestamp,
     over: bool,
     /// Releases under way: they must not overtake the next request.
     releasing: usize,
@@ -150,6 +152,13 @@ impl Txn {
 }
 
 impl SpanLocks {
+    /// The transaction has committed at this timestamp, or may have done so at the latest.
+    pub(crate) fn ended_at(&self, committed: Timestamp) {
+        if let Some(shared) = &self.0 {
+            shared.state.lock().committed = committed;
+        }
+    }
+
     /// How many there are, to go back to.
     pub(crate) fn mark(&self) -> usize {
         self.0.as_ref().map_or(0, |shared| shared.state.lock().held.len())
@@ -196,6 +205,7 @@ impl Shared {
         let mut wholes: Vec<Span> = spans.iter().map(|(span, _)| span.clone()).collect();
         wholes.sort();
         wholes.dedup();
+        let committed = self.state.lock().committed;
         let make = |pieces: &[Span]| {
             let reaches = |span: &Span| pieces.iter().any(|piece| span.contains(&piece.start));
             Command::LockSpans(LockSpans {
@@ -204,6 +214,7 @@ impl Shared {
                 at: pieces.first().map(|piece| piece.start.clone()).unwrap_or_default(),
                 spans: spans.iter().filter(|(span, _)| reaches(span)).cloned().collect(),
                 purpose,
+                committed,
             })
         };
         self.client.each_span(&wholes, make, self.client.deadline(), stats).await

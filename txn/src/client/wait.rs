@@ -34,6 +34,7 @@ pub(crate) struct Patience {
     wants: Option<LockMode>,
     pub(crate) pace: Pace,
     rounds: u32,
+    since: Option<Monotonic>,
     last_round: Monotonic,
     first_met: BTreeMap<TxnId, Monotonic>,
     /// Somebody may wait for this transaction while it waits for a lock.
@@ -51,6 +52,7 @@ impl Patience {
             wants: Some(wants),
             pace: Pace::default(),
             rounds: 0,
+            since: None,
             last_round: Monotonic(0),
             first_met: BTreeMap::new(),
             keeps_others_waiting: true,
@@ -64,7 +66,12 @@ impl Txn {
     pub(crate) async fn wait_out(&mut self, patience: &mut Patience, blockers: Vec<Blocker>) -> Result<()> {
         let now = self.client.runtime.now();
         let Some(first) = blockers.first().cloned() else { return Ok(()) };
-        if patience.deadline.is_some_and(|deadline| now >= deadline) {
+        let since = *patience.since.get_or_insert(now);
+        // LOCK TABLE keeps readers out for as long as its owner likes. Any other wait of a read is for a commit, which must end.
+        let is_locked_out = patience.wants.is_none() && blockers.iter().all(|blocker| blocker.primary.is_none());
+        if is_locked_out {
+            self.give_up_at(self.lock_timeout.map(|timeout| since + timeout), &blockers)?;
+        } else if patience.deadline.is_some_and(|deadline| now >= deadline) {
             let reason = format!("transaction {} did not get out of the way", first.txn);
             return Err(Error::Unavailable(reason));
         }

@@ -64,6 +64,9 @@ pub struct LockSpans {
     pub at: Key,
     pub spans: Vec<(Span, SpanMode)>,
     pub purpose: SpanPurpose,
+    /// `Release`: when the transaction has committed. Who writes in a redefined span afterwards does so above this, and finds that
+    /// the definition is another one.
+    pub committed: Timestamp,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -127,6 +127,11 @@ impl Evaluator {
                     place.txn == lock.txn && lock.spans.iter().any(named)
                 };
                 self.spans.places.retain(|place| !gone(place));
+                for (span, mode) in &lock.spans {
+                    if *mode == SpanMode::Redefinition {
+                        self.cache.record(span, lock.committed, lock.txn);
+                    }
+                }
                 self.waits.withdraw(lock.txn);
                 self.wake_from_spans();
                 answer(&SpanReply::Held)

@@ -9,13 +9,13 @@ use super::{
     Change,
     backfill::Rebuild,
     column::ColumnType,
-    constraint::{Constraint, constraint_names, install_key},
+    constraint::{Constraint, install_key},
     drop::{Dependent, still_needed},
     identity, no_column, no_relation, table_mut, table_of,
 };
 use crate::{
     bind,
-    catalog::{CatalogView, Column, ColumnId, IndexKind, Relation, RelationKind, deparse, snapshot::Named},
+    catalog::{CatalogView, Column, ColumnId, IndexKind, Relation, deparse, snapshot::Named},
     error::{Result, SqlError, SqlState},
     expr::Expr,
     parse::roles::RoleName,
@@ -65,6 +65,7 @@ impl Change<'_> {
             let message = format!("\"{}\" is not a table", relation.name);
             return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message));
         }
+        self.must_be_settled(&relation, "ALTER TABLE")?;
         match operation {
             Op::AddColumn { column_def, if_not_exists, .. } => {
                 self.add_column(relation, column_def, *if_not_exists).await
@@ -88,9 +89,14 @@ impl Change<'_> {
             Op::RenameConstraint { old_name, new_name } => {
                 self.rename_constraint(relation, &fold(old_name), &fold(new_name))
             }
-            // All constraints are valid, storage options mean nothing here, and every change is logged by key.
-            Op::ValidateConstraint { .. } | Op::SetOptionsParens { .. } | Op::ReplicaIdentity { .. } => Ok(()),
-            Op::SetLogged => Ok(()),
+            // All constraints are valid, and every change is logged by key.
+            Op::ValidateConstraint { .. } | Op::ReplicaIdentity { .. } => Ok(()),
+            // Nothing is lost of an unlogged table either.
+            Op::SetLogged | Op::SetUnlogged => Ok(()),
+            Op::EnableTrigger { .. }
+            | Op::EnableAlwaysTrigger { .. }
+            | Op::EnableReplicaTrigger { .. }
+            | Op::DisableTrigger { .. } => self.enable_triggers(&relation, operation),
             other => Err(SqlError::unsupported(format!("ALTER TABLE … {other}"))),
         }
     }
@@ -112,7 +118,8 @@ impl Change<'_> {
                     return self.rebuild(&old, new, Rebuild::default()).await;
                 }
                 let new = self.put(new)?;
-                self.fill_index(&new, &index).await
+                self.fill_index(&new, &index).await?;
+                self.verify_unique(&new, &index).await
             }
             Constraint::Check { name, text, column } => {
                 let mut relation = self.stored(id)?;
@@ -146,10 +153,15 @@ impl Change<'_> {
         let not_null = std::mem::take(&mut spec.column.not_null);
         table.columns.push(spec.column.clone());
         table.domains.extend(spec.domain.map(|domain| (column_id, domain)));
+        table.details.generated.extend(spec.generated.clone().map(|text| (column_id, text)));
+        self.check_generated(&Arc::new(new.clone()))?;
         if let Some(wanted) = &spec.sequence {
             self.add_column_sequence(&mut new, column_id, wanted).await?;
         }
-        let filler = self.filler(&new, column_id)?;
+        let filler = match spec.generated {
+            Some(_) => Some(Filler::EachRow),
+            None => self.filler(&new, column_id)?,
+        };
         match filler {
             Some(Filler::Constant(value)) => {
                 // Rows written before have this value without being touched.
@@ -197,6 +209,7 @@ impl Change<'_> {
                     } else {
                         let new = self.put(new)?;
                         self.fill_index(&new, &index).await?;
+                        self.verify_unique(&new, &index).await?;
                     }
                 }
             }
@@ -235,15 +248,27 @@ impl Change<'_> {
             return Err(SqlError::new(SqlState::UNDEFINED_COLUMN, message));
         };
         let what = format!("column {name} of table {}", relation.name);
-        let touches = |index: &crate::catalog::Index| {
-            index.columns.iter().any(|key| key.column == column.id) || index.include.contains(&column.id)
-        };
-        let mut dependents: Vec<Dependent> =
-            self.dependent_views(&[id]).into_iter().map(|view| Dependent::View { view, on: what.clone() }).collect();
-        if !dependents.is_empty() {
-            // Which columns a view uses is not known: all that it could be refused for is refused.
-            return Err(still_needed(&what, &dependents));
+        for generated in self.generated_from(&relation, column.id)? {
+            if !cascade {
+                let message = format!("cannot drop {what} because other objects depend on it");
+                return Err(SqlError::new(SqlState::DEPENDENT_OBJECTS_STILL_EXIST, message)
+                    .detail(format!("column {generated} of table {} depends on {what}", relation.name))
+                    .hint("Use DROP ... CASCADE to drop the dependent objects too."));
+            }
+            self.notice(SqlState("00000"), format!("drop cascades to column {generated} of table {}", relation.name));
+            Box::pin(self.drop_column(id, &generated, false, true)).await?;
         }
+        let relation = self.stored(id)?;
+        let table = table_of(&relation)?;
+        let computing = self.indexes_computing(&relation, column.id)?;
+        let touches = |index: &crate::catalog::Index| {
+            index.columns.iter().any(|key| key.column == column.id)
+                || index.include.contains(&column.id)
+                || computing.contains(&index.oid)
+        };
+        let views = self.views_reading(id, column.id);
+        let mut dependents: Vec<Dependent> =
+            views.iter().cloned().map(|view| Dependent::View { view, on: what.clone() }).collect();
         let affected: Vec<_> = table.indexes.iter().filter(|index| touches(index)).cloned().collect();
         for index in &affected {
             dependents.extend(self.users_of_index(id, index.oid, &what));
@@ -253,10 +278,12 @@ impl Change<'_> {
             return Err(still_needed(&what, &dependents));
         }
         for dependent in dependents {
+            self.notice(SqlState("00000"), format!("drop cascades to {}", dependent.describe().0));
             if let Dependent::ForeignKey { table, name, .. } = dependent {
                 self.remove_foreign_key(table.id, &name)?;
             }
         }
+        self.drop_all(views, true).await?;
         let keys: Vec<String> = table
             .foreign_keys
             .iter()
@@ -359,7 +386,7 @@ impl Change<'_> {
                 let mut relation = relation;
                 let table = table_mut(&mut relation)?;
                 let id = table.columns[position].id;
-                if !table.indexes[0].hidden_row_id && table.indexes[0].columns.iter().any(|key| key.column == id) {
+                if table.primary_key().is_some_and(|index| index.columns.iter().any(|key| key.column == id)) {
                     let message = format!("column \"{name}\" is in a primary key");
                     return Err(SqlError::new(SqlState::INVALID_TABLE_DEFINITION, message));
                 }
@@ -410,11 +437,10 @@ impl Change<'_> {
         if column.identity.is_some() {
             identity::check_type(ty)?;
         }
-        let view = self.dependent_views(&[old.id]).into_iter().next();
-        if let Some(view) = view {
+        if let Some(view) = self.views_reading(old.id, column.id).first() {
             let message = "cannot alter type of a column used by a view or rule";
             return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message)
-                .detail(format!("view {} depends on column \"{name}\"", view.name)));
+                .detail(format!("rule _RETURN on view {} depends on column \"{name}\"", view.name)));
         }
         if let Some(default) = &column.default
             && let Err(error) = bind::bind_expression(default, None, Some((ty, typmod)), &self.catalog)
@@ -444,6 +470,7 @@ impl Change<'_> {
         for index in &mut table.indexes {
             index.id = self.key_space().await?;
         }
+        self.retype_expressions(&mut new)?;
         let rebuild = Rebuild { convert: Some((position, bound)), ..Rebuild::default() };
         self.rebuild(&old, new, rebuild).await?;
         self.verify_domain_column(old.id, &name).await?;
@@ -451,84 +478,6 @@ impl Change<'_> {
             self.alter_identity_sequence(column, Vec::new(), None, Some(data_type.clone())).await?;
         }
         self.check_defaults(&self.stored(old.id)?)
-    }
-
-    pub(super) fn rename_relation(&mut self, mut relation: Relation, new_name: &str) -> Result<()> {
-        if self.catalog.snapshot.named(&relation.schema, new_name).is_some() {
-            let message = format!("relation \"{new_name}\" already exists");
-            return Err(SqlError::new(SqlState::DUPLICATE_TABLE, message));
-        }
-        if !matches!(relation.kind, RelationKind::Sequence(_)) {
-            self.is_no_type(&relation.schema, new_name)?;
-        }
-        relation.name = new_name.to_owned();
-        let relation = self.put(relation)?;
-        // Columns that draw from a sequence name it in their default.
-        if let RelationKind::Sequence(_) = relation.kind {
-            let users: Vec<TableId> = self
-                .catalog
-                .snapshot
-                .relations()
-                .filter(|table| table.columns().iter().any(|column| column.owned_sequence == Some(relation.id)))
-                .map(|table| table.id)
-                .collect();
-            for user in users {
-                let mut table = self.stored(user)?;
-                for column in &mut table_mut(&mut table)?.columns {
-                    if column.owned_sequence == Some(relation.id) {
-                        column.default = Some(Self::nextval_text(&relation.schema, &relation.name));
-                    }
-                }
-                self.put(table)?;
-            }
-        }
-        Ok(())
-    }
-
-    fn rename_column(&mut self, mut relation: Relation, old: &str, new: &str) -> Result<()> {
-        if relation.columns().iter().any(|column| column.name == new) {
-            let message = format!("column \"{new}\" of relation \"{}\" already exists", relation.name);
-            return Err(SqlError::new(SqlState::DUPLICATE_COLUMN, message));
-        }
-        let Some(id) = relation.columns().iter().find(|column| column.name == old).map(|column| column.id) else {
-            let message = format!("column \"{old}\" does not exist");
-            return Err(SqlError::new(SqlState::UNDEFINED_COLUMN, message));
-        };
-        let checks = self.checks_using(&relation, id)?;
-        let table = table_mut(&mut relation)?;
-        for column in &mut table.columns {
-            if column.id == id {
-                column.name = new.to_owned();
-            }
-        }
-        for check in table.checks.iter_mut().filter(|check| checks.contains(&check.oid)) {
-            check.expression = renamed(&check.expression, old, new)?;
-        }
-        self.put(relation).map(|_| ())
-    }
-
-    fn rename_constraint(&mut self, mut relation: Relation, old: &str, new: &str) -> Result<()> {
-        let table = table_of(&relation)?;
-        let names = constraint_names(table);
-        if !names.iter().any(|name| name == old) {
-            let message = format!("constraint \"{old}\" for table \"{}\" does not exist", relation.name);
-            return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, message));
-        }
-        if names.iter().any(|name| name == new) {
-            let message = format!("constraint \"{new}\" for relation \"{}\" already exists", relation.name);
-            return Err(SqlError::new(SqlState::DUPLICATE_OBJECT, message));
-        }
-        if let Some(index) = table.indexes.iter().find(|index| index.constraint && index.name == old) {
-            return self.rename_index(relation.id, index.oid, new);
-        }
-        let table = table_mut(&mut relation)?;
-        for check in table.checks.iter_mut().filter(|check| check.name == old) {
-            check.name = new.to_owned();
-        }
-        for key in table.foreign_keys.iter_mut().filter(|key| key.name == old) {
-            key.name = new.to_owned();
-        }
-        self.put(relation).map(|_| ())
     }
 
     fn change_owner(&mut self, relation: Relation, operation: &Op) -> Result<()> {
@@ -559,23 +508,4 @@ fn is_volatile(expr: &Expr) -> bool {
 fn new_table_name(name: &ast::RenameTableNameKind) -> Result<String> {
     let (ast::RenameTableNameKind::As(name) | ast::RenameTableNameKind::To(name)) = name;
     Ok(object_name(name)?.1)
-}
-
-/// The text of an expression with a column renamed.
-pub(super) fn renamed(text: &str, old: &str, new: &str) -> Result<String> {
-    let mut expr = crate::parse::parse_expression(text)?;
-    let rename = |ident: &mut ast::Ident| {
-        if fold(ident) == old {
-            *ident = ast::Ident::with_quote('"', new);
-        }
-    };
-    let _ = ast::visit_expressions_mut(&mut expr, |expr| {
-        match expr {
-            ast::Expr::Identifier(ident) => rename(ident),
-            ast::Expr::CompoundIdentifier(parts) => parts.iter_mut().for_each(rename),
-            _ => {}
-        }
-        std::ops::ControlFlow::<()>::Continue(())
-    });
-    Ok(deparse::expression(&expr))
 }

@@ -4,6 +4,8 @@
 //! transaction depends on: should the hold be lost with a leader, a writer that commits in between makes the schema change fail with
 //! 40001, and never an index with a hole.
 
+use std::sync::Arc;
+
 use base::{IndexId, Span, TableId};
 use bytes::Bytes;
 use txn::{LockMode, ScanRequest, Txn, WaitPolicy};
@@ -20,6 +22,7 @@ use crate::{
     error::{Result, SqlError, SqlState},
     exec::Sequences,
     expr::Expr,
+    plan::Target,
     session::Database,
     types::{FormatOptions, Row, Value},
 };
@@ -67,11 +70,13 @@ impl Change<'_> {
         let table = table_of(relation)?;
         let source = IndexLayout::new(relation.id, table, table.primary())?;
         let target = IndexLayout::new(relation.id, table, index)?;
+        let computing = bind::bind_target(&Arc::new(relation.clone()), &self.catalog)?;
         let mut rest = Some(source.span());
         while let Some(span) = rest {
             // Storage in this process answers at once: others would have no turn.
             self.database.client.runtime.yield_now().await;
-            let (rows, resume) = read_page(self.txn, &source, span, 0).await?;
+            let (mut rows, resume) = read_page(self.txn, &source, span, 0).await?;
+            self.complete(&computing, &mut rows)?;
             self.write_entries(table, index, &target, &rows).await?;
             rest = resume;
         }
@@ -101,6 +106,7 @@ impl Change<'_> {
             .map(|index| IndexLayout::new(new.id, table, index))
             .collect::<Result<Vec<IndexLayout>>>()?;
         let filler = self.default_of(&new, how.fill_default)?;
+        let computing = bind::bind_target(&new, &self.catalog)?;
         let mut rest = Some(source.span());
         while let Some(span) = rest {
             self.database.client.runtime.yield_now().await;
@@ -110,6 +116,8 @@ impl Change<'_> {
                 rows.push(self.convert_row(old_table, &new, row, &how, filler.as_ref()).await?);
             }
             self.add_row_ids(&source, &targets[0], &old_rows, &mut rows).await?;
+            rows.iter_mut().try_for_each(|row| computing.generate(row, &self.environment.eval))?;
+            self.complete(&computing, &mut rows)?;
             for (index, target) in table.indexes.iter().zip(&targets) {
                 self.write_entries(table, index, target, &rows).await?;
             }
@@ -204,6 +212,11 @@ impl Change<'_> {
         Ok(())
     }
 
+    /// Works out what indexes need of rows besides their columns.
+    fn complete(&self, target: &Target, rows: &mut [Row]) -> Result<()> {
+        rows.iter_mut().try_for_each(|row| target.complete(row, &self.environment.eval))
+    }
+
     async fn write_entries(&mut self, table: &Table, index: &Index, layout: &IndexLayout, rows: &[Row]) -> Result<()> {
         let written = write_entries(self.txn, layout, index.unique, rows).await;
         written.map_err(|failure| match failure {
@@ -249,7 +262,8 @@ pub async fn write_entries(
     unique: bool,
     rows: &[Row],
 ) -> std::result::Result<(), BulkFailure> {
-    let entries = rows.iter().map(|row| layout.encode(row)).collect::<Result<Vec<(Bytes, Bytes)>>>();
+    let entry = |row: &Row| if layout.has_entry(row)? { layout.encode(row).map(Some) } else { Ok(None) };
+    let entries = rows.iter().filter_map(|row| entry(row).transpose()).collect::<Result<Vec<(Bytes, Bytes)>>>();
     let entries = entries.map_err(BulkFailure::Other)?;
     if entries.is_empty() {
         return Ok(());
@@ -289,16 +303,14 @@ pub async fn read_page(
 
 /// `(a, b)=(1, x)`: the key columns of an index and their values in a row.
 pub fn key_text(table: &Table, index: &Index, row: &Row, format: &FormatOptions) -> String {
-    let (mut names, mut values) = (Vec::new(), Vec::new());
-    for key in &index.columns {
-        if let (Some(column), Some(slot)) = (table.column(key.column), table.slot(key.column)) {
-            names.push(column.name.clone());
-            values.push(match &row[slot] {
-                Value::Null => "null".to_owned(),
-                value => crate::types::to_text(value, column.ty, format),
-            });
-        }
-    }
+    let names = table.key_parts(index, str::to_owned);
+    // Any id will do: where a value stands depends on the columns alone.
+    let layout = IndexLayout::new(TableId(0), table, index);
+    let shown = |part: &crate::encode::KeyColumn| match &row[part.slot] {
+        Value::Null => "null".to_owned(),
+        value => crate::types::to_text(value, part.ty, format),
+    };
+    let values: Vec<String> = layout.iter().flat_map(|layout| layout.columns()).map(shown).collect();
     format!("({})=({})", names.join(", "), values.join(", "))
 }
 

@@ -19,6 +19,8 @@ pub struct ColumnSpec {
     pub column: Column,
     pub domain: Option<DataType>,
     pub sequence: Option<WantedSequence>,
+    /// The expression that it is computed by.
+    pub generated: Option<String>,
 }
 
 /// The type of a column as it was written.
@@ -64,6 +66,7 @@ impl Change<'_> {
             },
             domain,
             sequence: serial.then(|| WantedSequence { ty, name: None, options: Vec::new() }),
+            generated: None,
         };
         let mut null = false;
         for option in &definition.options {
@@ -71,6 +74,13 @@ impl Change<'_> {
                 ColumnOption::Null => null = true,
                 _ => spec.option(table, option, constraints)?,
             }
+        }
+        let has_default = spec.column.default.is_some() || spec.sequence.is_some();
+        if spec.generated.is_some() && has_default {
+            let what = if spec.column.identity.is_some() { "identity" } else { "default" };
+            let message =
+                format!("both {what} and generation expression specified for column \"{name}\" of table \"{table}\"");
+            return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
         }
         if null && spec.column.not_null {
             let message = format!("conflicting NULL/NOT NULL declarations for column \"{name}\" of table \"{table}\"");
@@ -118,10 +128,12 @@ impl ColumnSpec {
                 self.column.default = deparse::default_text(expr, self.column.ty);
             }
             ColumnOption::PrimaryKey(key) => {
-                constraints.push(Constraint::Key(KeySpec::new(named(&key.name), vec![name], true)));
+                let spec = KeySpec::new(named(&key.name), vec![name], true);
+                constraints.push(Constraint::Key(spec.timed(key.characteristics.as_ref())?));
             }
             ColumnOption::Unique(key) => {
-                constraints.push(Constraint::Key(KeySpec::new(named(&key.name), vec![name], false)));
+                let spec = KeySpec::new(named(&key.name), vec![name], false);
+                constraints.push(Constraint::Key(spec.timed(key.characteristics.as_ref())?));
             }
             ColumnOption::Check(check) => constraints.push(Constraint::Check {
                 name: named(&check.name),
@@ -141,7 +153,14 @@ impl ColumnSpec {
                 });
                 self.identity(sequence_options.clone().unwrap_or_default())?;
             }
-            ColumnOption::Generated { .. } => return Err(SqlError::unsupported("a generated column")),
+            ColumnOption::Generated {
+                generation_expr: Some(expr),
+                generation_expr_mode: Some(ast::GeneratedExpressionMode::Stored),
+                ..
+            } => self.generated = Some(deparse::expression(expr)),
+            ColumnOption::Generated { .. } => {
+                return Err(SqlError::unsupported("a generated column that is not STORED"));
+            }
             ColumnOption::Collation(collation) => {
                 let name = collation.to_string().to_lowercase();
                 let known = ["\"c\"", "\"posix\"", "\"default\"", "\"c.utf-8\"", "\"ucs_basic\""];

@@ -10,6 +10,7 @@ use crate::{
     bind,
     catalog::{CheckConstraint, ColumnId, Index, IndexColumn, IndexKind, Relation, Table, deparse},
     error::{Result, SqlError, SqlState},
+    parse,
     session::fold,
     types::DataType,
 };
@@ -31,6 +32,8 @@ pub struct KeySpec {
     pub columns: Vec<String>,
     pub include: Vec<String>,
     pub primary: bool,
+    /// Whether it is deferred from the beginning; `None`: it cannot be.
+    pub deferrable: Option<bool>,
 }
 
 pub struct ForeignSpec {
@@ -40,38 +43,48 @@ pub struct ForeignSpec {
     pub referenced: Vec<String>,
     pub on_delete: Option<ast::ReferentialAction>,
     pub on_update: Option<ast::ReferentialAction>,
+    /// As [`KeySpec::deferrable`].
+    pub deferrable: Option<bool>,
+    /// `MATCH FULL`
+    pub full_match: bool,
 }
 
 impl KeySpec {
     pub fn new(name: Option<String>, columns: Vec<String>, primary: bool) -> KeySpec {
-        KeySpec { name, columns, include: Vec::new(), primary }
+        KeySpec { name, columns, include: Vec::new(), primary, deferrable: None }
+    }
+
+    pub fn timed(self, characteristics: Option<&ast::ConstraintCharacteristics>) -> Result<KeySpec> {
+        Ok(KeySpec { deferrable: timing(characteristics)?, ..self })
     }
 }
 
 impl ForeignSpec {
     pub fn new(key: &ast::ForeignKeyConstraint) -> Result<ForeignSpec> {
-        if matches!(
-            key.match_kind,
-            Some(ast::ConstraintReferenceMatchKind::Full | ast::ConstraintReferenceMatchKind::Partial)
-        ) {
-            return Err(SqlError::unsupported("MATCH FULL and MATCH PARTIAL"));
+        if key.match_kind == Some(ast::ConstraintReferenceMatchKind::Partial) {
+            return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "MATCH PARTIAL not yet implemented"));
         }
-        refuse_deferred(key.characteristics.as_ref())?;
         Ok(ForeignSpec {
+            deferrable: timing(key.characteristics.as_ref())?,
             name: key.name.as_ref().map(fold),
             columns: key.columns.iter().map(fold).collect(),
             table: key.foreign_table.clone(),
             referenced: key.referred_columns.iter().map(fold).collect(),
             on_delete: key.on_delete,
             on_update: key.on_update,
+            full_match: key.match_kind == Some(ast::ConstraintReferenceMatchKind::Full),
         })
     }
 }
 
-fn refuse_deferred(characteristics: Option<&ast::ConstraintCharacteristics>) -> Result<()> {
+fn timing(characteristics: Option<&ast::ConstraintCharacteristics>) -> Result<Option<bool>> {
     match characteristics {
-        Some(given) if given.deferrable == Some(true) => Err(SqlError::unsupported("a deferrable constraint")),
-        _ => Ok(()),
+        Some(given) if given.enforced == Some(false) => Err(SqlError::unsupported("a constraint that is not enforced")),
+        Some(given) if given.deferrable == Some(false) && given.initially == Some(ast::DeferrableInitial::Deferred) => {
+            let message = "constraint declared INITIALLY DEFERRED must be DEFERRABLE";
+            Err(SqlError::new(SqlState::SYNTAX_ERROR, message))
+        }
+        given => Ok(parse::table::deferrable(given)),
     }
 }
 
@@ -79,15 +92,15 @@ impl Constraint {
     pub fn of_table(constraint: &TableConstraint) -> Result<Constraint> {
         Ok(match constraint {
             TableConstraint::PrimaryKey(key) => {
-                refuse_deferred(key.characteristics.as_ref())?;
-                Constraint::Key(KeySpec::new(key.name.as_ref().map(fold), key_columns(&key.columns)?, true))
+                let spec = KeySpec::new(key.name.as_ref().map(fold), key_columns(&key.columns)?, true);
+                Constraint::Key(spec.timed(key.characteristics.as_ref())?)
             }
             TableConstraint::Unique(key) => {
-                refuse_deferred(key.characteristics.as_ref())?;
                 if key.nulls_distinct == ast::NullsDistinctOption::NotDistinct {
                     return Err(SqlError::unsupported("UNIQUE NULLS NOT DISTINCT"));
                 }
-                Constraint::Key(KeySpec::new(key.name.as_ref().map(fold), key_columns(&key.columns)?, false))
+                let spec = KeySpec::new(key.name.as_ref().map(fold), key_columns(&key.columns)?, false);
+                Constraint::Key(spec.timed(key.characteristics.as_ref())?)
             }
             TableConstraint::Check(check) => Constraint::Check {
                 name: check.name.as_ref().map(fold),
@@ -125,7 +138,7 @@ impl Change<'_> {
     /// The index of a new key, in a new key space. For a primary key, makes its columns NOT NULL.
     pub(super) async fn key_index(&mut self, relation: &mut Relation, spec: &KeySpec) -> Result<Index> {
         let (schema, table_name) = (relation.schema.clone(), relation.name.clone());
-        if spec.primary && !table_of(relation)?.primary().hidden_row_id {
+        if spec.primary && table_of(relation)?.primary_key().is_some() {
             let message = format!("multiple primary keys for table \"{table_name}\" are not allowed");
             return Err(SqlError::new(SqlState::INVALID_TABLE_DEFINITION, message));
         }
@@ -166,12 +179,18 @@ impl Change<'_> {
             None => self.free_name(&schema, &table_name, Some(&spec.columns.join("_")), "key", &taken),
         };
         let id = self.key_space().await?;
+        if let Some(deferred) = spec.deferrable {
+            let details = &mut table_mut(relation)?.details;
+            details.deferrable.insert(id.0, deferred);
+            details.primary_key = details.primary_key.or(spec.primary.then_some(id.0));
+        }
+        let immediate = spec.deferrable.is_none();
         Ok(Index {
             id,
             oid: id.0,
             name,
-            kind: if spec.primary { IndexKind::Primary } else { IndexKind::Secondary },
-            unique: true,
+            kind: if spec.primary && immediate { IndexKind::Primary } else { IndexKind::Secondary },
+            unique: immediate,
             constraint: true,
             columns,
             include,
@@ -240,6 +259,37 @@ impl Change<'_> {
     }
 }
 
+impl Change<'_> {
+    /// Fails when rows share a key that a deferrable constraint is to keep unique: building its index does not tell.
+    pub(super) async fn verify_unique(&mut self, relation: &Relation, index: &Index) -> Result<()> {
+        if !index.is_deferrable_key() {
+            return Ok(());
+        }
+        let table = table_of(relation)?;
+        let names: Vec<String> = index
+            .columns
+            .iter()
+            .filter_map(|key| table.column(key.column))
+            .map(|column| super::quote_ident(&column.name))
+            .collect();
+        let present: Vec<String> = names.iter().map(|name| format!("{name} IS NOT NULL")).collect();
+        let text = format!(
+            "SELECT 1 FROM {} WHERE {} GROUP BY {} HAVING count(*) > 1 LIMIT 1",
+            qualified(relation),
+            present.join(" AND "),
+            names.join(", ")
+        );
+        if self.query(&text).await?.0.is_empty() {
+            return Ok(());
+        }
+        let message = format!("could not create unique index \"{}\"", index.name);
+        Err(SqlError::new(SqlState::UNIQUE_VIOLATION, message)
+            .detail("Rows have the same key.")
+            .table(&relation.schema, &relation.name)
+            .constraint(&index.name))
+    }
+}
+
 /// Puts the index of a key where it belongs; the hidden primary index that it replaces.
 pub fn install_key(table: &mut Table, index: Index) -> Option<Index> {
     if index.kind == IndexKind::Primary {
@@ -258,6 +308,9 @@ pub fn include_columns(table: &Table, names: &[String]) -> Result<Vec<ColumnId>>
 }
 
 pub fn refuse_unordered(ty: DataType) -> Result<()> {
+    if ty == DataType::TSQUERY {
+        return Err(SqlError::unsupported(format!("an index on a column of type {ty}")));
+    }
     if ty != DataType::JSON {
         return Ok(());
     }

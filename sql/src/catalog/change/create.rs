@@ -8,9 +8,9 @@ use sqlparser::ast;
 use super::{Change, column::ColumnSpec, constraint::Constraint, qualified, quote_ident, table_mut};
 use crate::{
     bind::{self, BindOptions},
-    catalog::{Column, ColumnId, Index, IndexKind, Relation, RelationKind, Schema, Table},
+    catalog::{Column, ColumnId, Index, IndexKind, Relation, RelationKind, Schema, Table, TableDetails},
     error::{Result, SqlError, SqlState},
-    parse::Body,
+    parse::{Body, Like},
     session::object_name,
     types::DataType,
 };
@@ -22,19 +22,19 @@ impl Change<'_> {
     pub(super) async fn create_table(&mut self, create: &ast::CreateTable) -> Result<()> {
         refuse_unsupported(create)?;
         let (schema, name) = object_name(&create.name)?;
-        let schema = self.target_schema(schema.as_deref(), &name)?;
+        let schema = self.schema_for(create.temporary, schema.as_deref(), &name).await?;
         if self.is_taken(&schema, &name, create.if_not_exists)? {
             return Ok(());
         }
         let mut constraints = Vec::new();
         let mut specs = Vec::new();
-        if let Some(ast::CreateTableLikeKind::Plain(like) | ast::CreateTableLikeKind::Parenthesized(like)) =
-            &create.like
-        {
-            let defaults = matches!(like.defaults, Some(ast::CreateTableLikeDefaults::Including));
-            specs.extend(self.columns_like(&like.name, defaults)?);
-        }
+        let mut models = Vec::new();
         for definition in &create.columns {
+            if let Some(like) = Like::of_column(&definition.name) {
+                specs.extend(self.columns_like(&like, specs.len(), &mut constraints)?);
+                models.push(like);
+                continue;
+            }
             let id = ColumnId(specs.len() as u16 + 1);
             specs.push(self.column_spec(&name, definition, id, &mut constraints)?);
         }
@@ -42,7 +42,11 @@ impl Change<'_> {
             constraints.push(Constraint::of_table(constraint)?);
         }
         let relation = self.new_table(&schema, &name, specs.iter().map(|spec| spec.column.clone()).collect()).await?;
-        self.finish_table(relation, specs, constraints).await
+        self.finish_table(relation, specs, constraints).await?;
+        for like in &models {
+            self.complete_like(like, &create.name).await?;
+        }
+        Ok(())
     }
 
     /// Whether the name is in use: an error, or with `IF NOT EXISTS` a notice.
@@ -88,6 +92,7 @@ impl Change<'_> {
             checks: Vec::new(),
             foreign_keys: Vec::new(),
             domains: Default::default(),
+            details: TableDetails::default(),
         };
         Ok(self.relation(id, schema, name, RelationKind::Table(table)))
     }
@@ -118,6 +123,9 @@ impl Change<'_> {
             if let Some(domain) = spec.domain {
                 table_mut(&mut relation)?.domains.insert(spec.column.id, domain);
             }
+            if let Some(text) = &spec.generated {
+                table_mut(&mut relation)?.details.generated.insert(spec.column.id, text.clone());
+            }
             if let Some(wanted) = &spec.sequence {
                 self.add_column_sequence(&mut relation, spec.column.id, wanted).await?;
             }
@@ -130,6 +138,7 @@ impl Change<'_> {
         let id = relation.id;
         let relation = self.put(relation)?;
         self.check_defaults(&relation)?;
+        self.check_generated(&relation)?;
         for constraint in foreign {
             self.add_foreign_key(id, constraint, false).await?;
         }
@@ -149,28 +158,11 @@ impl Change<'_> {
         }
     }
 
-    fn columns_like(&self, name: &ast::ObjectName, defaults: bool) -> Result<Vec<ColumnSpec>> {
-        let model = self.find(name)?;
-        let spec = |(position, column): (usize, &Column)| ColumnSpec {
-            column: Column {
-                id: ColumnId(position as u16 + 1),
-                default: column.default.clone().filter(|_| defaults),
-                owned_sequence: None,
-                missing: None,
-                identity: None,
-                ..column.clone()
-            },
-            domain: model.table().and_then(|table| table.domains.get(&column.id).copied()),
-            sequence: None,
-        };
-        Ok(model.columns().iter().enumerate().map(spec).collect())
-    }
-
     pub(super) async fn create_table_as(&mut self, create: &ast::CreateTable) -> Result<String> {
         refuse_unsupported(create)?;
         let Some(query) = &create.query else { return Err(SqlError::internal("CREATE TABLE AS without a query")) };
         let (schema, name) = object_name(&create.name)?;
-        let schema = self.target_schema(schema.as_deref(), &name)?;
+        let schema = self.schema_for(create.temporary, schema.as_deref(), &name).await?;
         if self.is_taken(&schema, &name, create.if_not_exists)? {
             return Ok("CREATE TABLE AS".to_owned());
         }
@@ -222,7 +214,7 @@ impl Change<'_> {
         wanted: &super::column::WantedSequence,
     ) -> Result<()> {
         let (schema, table_name, id) = (relation.schema.clone(), relation.name.clone(), relation.id);
-        let schema_oid = relation.schema_oid;
+        let (schema_oid, role) = (relation.schema_oid, relation.owner.clone());
         let table = table_mut(relation)?;
         let Some(column) = table.columns.iter_mut().find(|other| other.id == column) else {
             return Err(SqlError::internal("a sequence for a column that is not there"));
@@ -232,6 +224,11 @@ impl Change<'_> {
         let owner = Some((id, column.id));
         let sequence = self.sequence_of(&name, Some(wanted.ty), &wanted.options, owner)?;
         let sequence = self.store_sequence(schema_oid, &schema, &name, sequence).await?;
+        let mut stored = self.stored(sequence)?;
+        if stored.owner != role {
+            stored.owner = role;
+            self.put(stored)?;
+        }
         column.owned_sequence = Some(TableId(sequence.0));
         // For an identity column too, though there it is not shown as a default.
         column.default = Some(Self::nextval_text(&schema, &name));
@@ -240,13 +237,15 @@ impl Change<'_> {
 }
 
 fn refuse_unsupported(create: &ast::CreateTable) -> Result<()> {
-    let what = if create.temporary {
-        "CREATE TEMPORARY TABLE"
-    } else if create.inherits.is_some() {
+    if create.on_commit.is_some() && !create.temporary {
+        let message = "ON COMMIT can only be used on temporary tables";
+        return Err(SqlError::new(SqlState::INVALID_TABLE_DEFINITION, message));
+    }
+    let what = if create.inherits.is_some() {
         "table inheritance"
     } else if create.partition_by.is_some() || create.partition_of.is_some() {
         "table partitioning"
-    } else if create.clone.is_some() || create.external {
+    } else if create.clone.is_some() || create.like.is_some() || create.external {
         "this form of CREATE TABLE"
     } else {
         return Ok(());

@@ -6,7 +6,7 @@ use base::TableId;
 use sqlparser::ast;
 use txn::SpanMode;
 
-use super::{Change, alter::renamed, names::free_among, qualified};
+use super::{Change, names::free_among, qualified, rename::renamed};
 use crate::{
     bind,
     catalog::{Column, Relation, deparse, types::data_type},

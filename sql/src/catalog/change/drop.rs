@@ -8,13 +8,13 @@ use sqlparser::ast::{self, ObjectType, Statement as Ast};
 use super::{Change, no_relation, no_schema, table_mut, table_of};
 use crate::{
     catalog::{
-        CatalogView, Column, Index, Relation, RelationKind, Schema,
+        CatalogView, Column, Index, Relation, RelationKind, Routine, Schema,
         snapshot::Named,
         store::{self, Garbage},
         system,
     },
     error::{Result, SqlError, SqlState},
-    session::{Notice, object_name},
+    session::object_name,
     types::UserType,
 };
 
@@ -26,10 +26,11 @@ pub(super) enum Dependent {
     Column { table: Arc<Relation>, column: String, on: String },
     Check { table: Arc<Relation>, name: String, on: String },
     Type { ty: Arc<UserType>, on: String },
+    Routine { routine: Arc<Routine>, on: String },
 }
 
 impl Dependent {
-    fn describe(&self) -> (String, &str) {
+    pub(super) fn describe(&self) -> (String, &str) {
         match self {
             Dependent::ForeignKey { table, name, on } => (format!("constraint {name} on table {}", table.name), on),
             Dependent::View { view, on } => (format!("view {}", view.name), on),
@@ -38,6 +39,7 @@ impl Dependent {
             }
             Dependent::Column { table, column, on } => (format!("column {column} of table {}", table.name), on),
             Dependent::Type { ty, on } => (format!("type {}", ty.name), on),
+            Dependent::Routine { routine, on } => (format!("{} {}", routine.kind(), routine.signature()), on),
             Dependent::Check { table, name, on } => (format!("constraint {name} on table {}", table.name), on),
         }
     }
@@ -108,6 +110,7 @@ impl Change<'_> {
                 Some(relation) => {
                     self.may_drop(&relation)?;
                     self.is_no_identity(&relation)?;
+                    self.must_be_settled(&relation, "DROP TABLE")?;
                     targets.push(relation);
                 }
             }
@@ -125,7 +128,7 @@ impl Change<'_> {
     }
 
     /// Drops relations together with all that depends on them, or says what does.
-    async fn drop_all(&mut self, mut targets: Vec<Arc<Relation>>, cascade: bool) -> Result<()> {
+    pub(super) async fn drop_all(&mut self, mut targets: Vec<Arc<Relation>>, cascade: bool) -> Result<()> {
         let mut ids: BTreeSet<TableId> = targets.iter().map(|relation| relation.id).collect();
         let mut position = 0;
         while position < targets.len() {
@@ -164,24 +167,16 @@ impl Change<'_> {
                 table_mut(&mut relation)?.checks.retain(|check| check.name != name);
                 self.put(relation).map(|_| ())
             }
-            Dependent::View { .. } | Dependent::Column { .. } | Dependent::Type { .. } => {
+            Dependent::View { .. } | Dependent::Column { .. } | Dependent::Type { .. } | Dependent::Routine { .. } => {
                 Err(SqlError::internal("not a part of a table"))
             }
         }
     }
 
-    /// Drops what depends on something that goes, and says so as PostgreSQL does: one by name, several in a list.
+    /// Drops what depends on something that goes, and says so (`join_cascades`).
     pub(super) async fn drop_dependents(&mut self, mut dependents: Vec<Dependent>) -> Result<()> {
-        let lines: Vec<String> =
-            dependents.iter().map(|dependent| format!("drop cascades to {}", dependent.describe().0)).collect();
-        match &lines[..] {
-            [] => return Ok(()),
-            [line] => self.notice(SqlState("00000"), line.as_str()),
-            lines => {
-                let message = format!("drop cascades to {} other objects", lines.len());
-                let error = SqlError::new(SqlState("00000"), message).detail(lines.join("\n"));
-                self.notices.push(Notice { severity: "NOTICE", error });
-            }
+        for dependent in &dependents {
+            self.notice(SqlState("00000"), format!("drop cascades to {}", dependent.describe().0));
         }
         // A view would keep the columns that it reads.
         dependents.sort_by_key(|dependent| !matches!(dependent, Dependent::View { .. }));
@@ -191,6 +186,7 @@ impl Change<'_> {
                 Dependent::View { view, .. } => self.drop_all(vec![view], true).await?,
                 Dependent::Column { table, column, .. } => self.drop_column(table.id, &column, true, true).await?,
                 Dependent::Type { ty, .. } => Box::pin(self.drop_type(&ty, true)).await?,
+                Dependent::Routine { routine, .. } => self.remove_routine(&routine, true).await?,
                 other => self.remove_dependent(other)?,
             }
         }
@@ -229,10 +225,11 @@ impl Change<'_> {
     }
 
     /// Drops one relation, what it owns and its key spaces.
-    async fn drop_relation(&mut self, id: TableId) -> Result<()> {
+    pub(super) async fn drop_relation(&mut self, id: TableId) -> Result<()> {
         let Some(relation) = self.catalog.snapshot.get(id).cloned() else { return Ok(()) };
         match &relation.kind {
             RelationKind::Table(table) => {
+                self.remove_triggers_of(id)?;
                 for index in &table.indexes {
                     self.discard(id, index.id).await?;
                 }
@@ -360,28 +357,54 @@ impl Change<'_> {
             self.catalog.snapshot.relations().filter(|relation| relation.schema_oid == schema.oid).cloned().collect();
         let types: Vec<Arc<UserType>> =
             self.catalog.snapshot.types().filter(|ty| ty.schema_oid == schema.oid).cloned().collect();
-        if !cascade && !(inside.is_empty() && types.is_empty()) {
-            return Err(schema_in_use(&schema, &inside, &types));
-        }
-        for relation in &inside {
-            self.notice(SqlState("00000"), format!("drop cascades to {} {}", kind_word(relation), relation.name));
+        let routines = self.catalog.snapshot.routines.all();
+        let routines: Vec<Arc<Routine>> =
+            routines.filter(|routine| routine.schema_oid == schema.oid).cloned().collect();
+        if !cascade && !(inside.is_empty() && types.is_empty() && routines.is_empty()) {
+            return Err(schema_in_use(&schema, &inside, &types, &routines));
         }
         let free_standing = inside.into_iter().filter(|relation| match &relation.kind {
             RelationKind::Sequence(sequence) => sequence.owned_by.is_none(),
             _ => true,
         });
-        self.drop_all(free_standing.collect(), true).await?;
-        for ty in types {
+        let free_standing: Vec<_> = free_standing.collect();
+        // PostgreSQL tells of the oldest first. Types have numbers of their own; most often they are older than what uses them.
+        for ty in &types {
             self.notice(SqlState("00000"), format!("drop cascades to type {}", ty.name));
+        }
+        let mut told: Vec<(u32, String)> = free_standing
+            .iter()
+            .map(|relation| (relation.id.0, format!("{} {}", kind_word(relation), self.shown_name(relation))))
+            .chain(routines.iter().map(|routine| (routine.oid, format!("{} {}", routine.kind(), routine.signature()))))
+            .collect();
+        told.sort();
+        for (_, what) in told {
+            self.notice(SqlState("00000"), format!("drop cascades to {what}"));
+        }
+        self.drop_all(free_standing, true).await?;
+        for routine in &routines {
+            self.remove_routine(routine, true).await?;
+        }
+        for ty in types {
             self.drop_type(&ty, true).await?;
+        }
+        let defaults = self.catalog.snapshot.default_acls().filter(|default| default.schema == schema.oid);
+        for oid in defaults.map(|default| default.oid).collect::<Vec<u32>>() {
+            self.remove(oid)?;
         }
         self.remove(schema.oid)
     }
 }
 
-fn schema_in_use(schema: &Schema, inside: &[Arc<Relation>], types: &[Arc<UserType>]) -> SqlError {
-    let relations = inside.iter().map(|relation| (kind_word(relation), &relation.name));
-    let all = relations.chain(types.iter().map(|ty| ("type", &ty.name)));
+fn schema_in_use(
+    schema: &Schema,
+    inside: &[Arc<Relation>],
+    types: &[Arc<UserType>],
+    routines: &[Arc<Routine>],
+) -> SqlError {
+    let relations = inside.iter().map(|relation| (kind_word(relation), relation.name.clone()));
+    let types = types.iter().map(|ty| ("type", ty.name.clone()));
+    let all = relations.chain(types).chain(routines.iter().map(|routine| (routine.kind(), routine.signature())));
     let lines: Vec<String> =
         all.map(|(kind, name)| format!("{kind} {name} depends on schema {}", schema.name)).collect();
     let message = format!("cannot drop schema {} because other objects depend on it", schema.name);

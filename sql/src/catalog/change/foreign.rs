@@ -9,6 +9,7 @@ use super::{
     Change,
     constraint::{Constraint, ForeignSpec, constraint_names},
     names, qualified, quote_ident, table_mut, table_of,
+    temporary::check_reference,
 };
 use crate::{
     catalog::{ColumnId, ForeignKey, ForeignKeyAction, Relation, Table},
@@ -26,8 +27,14 @@ impl Change<'_> {
         let mut relation = self.stored(id)?;
         let referenced = self.find_table(&spec.table)?;
         self.may(&referenced, Privileges::REFERENCES)?;
+        check_reference(&relation, &referenced)?;
         let key = self.foreign_key(&relation, &referenced, &spec).await?;
-        table_mut(&mut relation)?.foreign_keys.push(key.clone());
+        let table = table_mut(&mut relation)?;
+        table.foreign_keys.push(key.clone());
+        table.details.deferrable.extend(spec.deferrable.map(|deferred| (key.oid, deferred)));
+        if spec.full_match {
+            table.details.full_matches.insert(key.oid);
+        }
         let relation = self.put(relation)?;
         if referenced.id != id {
             // Whoever deletes from the referenced table must learn of the key.
@@ -52,6 +59,9 @@ impl Change<'_> {
         let columns = named_columns(table, &spec.columns)?;
         let referenced_columns = if spec.referenced.is_empty() {
             let primary = parent.primary();
+            if parent.details.primary_key.is_some() {
+                return Err(deferrable_reference("primary key", referenced));
+            }
             if primary.hidden_row_id {
                 let message = format!("there is no primary key for referenced table \"{}\"", referenced.name);
                 return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, message));
@@ -68,10 +78,19 @@ impl Change<'_> {
             index.unique
                 && index.is_whole()
                 && !index.hidden_row_id
+                && !parent.is_computed(index)
                 && index.columns.len() == referenced_columns.len()
                 && referenced_columns.iter().all(|id| index.columns.iter().any(|column| column.column == *id))
         };
         let Some(index) = parent.indexes.iter().find(same_columns) else {
+            let is_key = |index: &&crate::catalog::Index| {
+                index.is_deferrable_key()
+                    && index.columns.len() == referenced_columns.len()
+                    && index.columns.iter().all(|key| referenced_columns.contains(&key.column))
+            };
+            if parent.indexes.iter().any(|index| is_key(&index)) {
+                return Err(deferrable_reference("unique constraint", referenced));
+            }
             let message = format!(
                 "there is no unique constraint matching given keys for referenced table \"{}\"",
                 referenced.name
@@ -111,6 +130,15 @@ impl Change<'_> {
         let selected = join(columns.iter().map(|name| format!("c.{}", quote_ident(name))).collect(), ", ");
         let present =
             join(columns.iter().map(|name| format!("c.{} IS NOT NULL", quote_ident(name))).collect(), " AND ");
+        if table_of(relation)?.details.full_matches.contains(&key.oid) {
+            let absent = columns.iter().map(|name| format!("c.{} IS NULL", quote_ident(name))).collect();
+            let absent = join(absent, " AND ");
+            let text =
+                format!("SELECT 1 FROM {} c WHERE NOT ({present}) AND NOT ({absent}) LIMIT 1", qualified(relation));
+            if !self.query_for_good(&text).await?.is_empty() {
+                return Err(partly_null(relation, key));
+            }
+        }
         let pairs = columns.iter().zip(&parents);
         let equal = join(
             pairs.map(|(column, parent)| format!("p.{} = c.{}", quote_ident(parent), quote_ident(column))).collect(),
@@ -149,6 +177,21 @@ impl Change<'_> {
             .table(&relation.schema, &relation.name)
             .constraint(&key.name))
     }
+}
+
+/// 23503 for a key of which some columns are NULL, where `MATCH FULL` wants all or none.
+pub(crate) fn partly_null(relation: &Relation, key: &ForeignKey) -> SqlError {
+    let message =
+        format!("insert or update on table \"{}\" violates foreign key constraint \"{}\"", relation.name, key.name);
+    SqlError::new(SqlState::FOREIGN_KEY_VIOLATION, message)
+        .detail("MATCH FULL does not allow mixing of null and nonnull key values.")
+        .table(&relation.schema, &relation.name)
+        .constraint(&key.name)
+}
+
+fn deferrable_reference(what: &str, referenced: &Relation) -> SqlError {
+    let message = format!("cannot use a deferrable {what} for referenced table \"{}\"", referenced.name);
+    SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message)
 }
 
 fn named_columns(table: &Table, names: &[String]) -> Result<Vec<ColumnId>> {

@@ -1,16 +1,17 @@
 //! GRANT and REVOKE of privileges, and those that new objects begin with.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 use auth::privilege::{self, Acl, Object, PUBLIC, Privileges, RoleId};
 use sqlparser::ast;
 
 use super::{Change, no_schema, role::DENIED};
 use crate::{
-    catalog::{ColumnId, DatabaseAccess, DefaultAcl, Relation, Schema, store::Stored},
+    catalog::{ColumnId, DefaultAcl, Relation, Routine, Schema, store::Stored},
     error::{Result, SqlError, SqlState},
+    expr::function,
     parse::roles::{Objects, PrivilegeStatement, RoleName},
-    session::{BOOTSTRAP_ROLE, DATABASE_NAMES},
+    session::object_name,
 };
 
 const INVALID_GRANT: SqlState = SqlState("0LP01");
@@ -46,6 +47,12 @@ impl Change<'_> {
                     let of_kind = |relation: &Relation| {
                         relation.schema_oid == found.oid && relation.privilege_object() == *object
                     };
+                    let routines = self.catalog.snapshot.routines.all().cloned().collect::<Vec<_>>();
+                    let inside =
+                        |routine: &&Arc<Routine>| routine.schema_oid == found.oid && *object == Object::Routine;
+                    for routine in routines.iter().filter(inside) {
+                        self.change_routine_privileges(Routine::clone(routine), statement)?;
+                    }
                     let all: Vec<Relation> = self
                         .catalog
                         .snapshot
@@ -58,6 +65,20 @@ impl Change<'_> {
                     }
                 }
                 schemas.clone()
+            }
+            Objects::Routines(kind, routines) => {
+                let mut changed = Vec::new();
+                for named in routines {
+                    let routine = match self.find_routine(*kind, named) {
+                        Ok(routine) => routine,
+                        // What is built in is open to everybody.
+                        Err(_) if function::exists(&object_name(&named.name)?.1) => continue,
+                        Err(error) => return Err(error),
+                    };
+                    changed.push(routine.name.clone());
+                    self.change_routine_privileges(Routine::clone(&routine), statement)?;
+                }
+                changed
             }
             Objects::Schemas(names) => {
                 for name in names {
@@ -72,12 +93,11 @@ impl Change<'_> {
             }
             Objects::Databases(names) => {
                 for name in names {
-                    known_database(name)?;
-                    let mut database = self.catalog.snapshot.database().clone();
-                    let owner = self.database_owner_oid(&database);
+                    let mut database = self.find_database(name)?;
+                    let owner = self.catalog.snapshot.roles.oid(&database.owner);
                     let subject = Subject { object: Object::Database, name, owner };
                     database.acl = Some(self.changed_acl(&subject, database.acl.as_ref(), statement, None)?);
-                    self.put_database(database)?;
+                    self.store(Stored::Database(database))?;
                 }
                 names.clone()
             }
@@ -96,6 +116,14 @@ impl Change<'_> {
         let verb = if statement.revoke { "revoked" } else { "granted" };
         self.audit("privilege", &changed.join(", "), format!("{} {verb}", shown(statement)));
         Ok(())
+    }
+
+    fn change_routine_privileges(&mut self, mut routine: Routine, statement: &PrivilegeStatement) -> Result<()> {
+        let owner = self.catalog.snapshot.roles.oid(&routine.owner);
+        let name = routine.name.clone();
+        let subject = Subject { object: Object::Routine, name: &name, owner };
+        routine.acl = Some(self.changed_acl(&subject, routine.acl.as_ref(), statement, None)?);
+        self.put_routine(routine)
     }
 
     fn change_relation_privileges(&mut self, mut relation: Relation, statement: &PrivilegeStatement) -> Result<()> {
@@ -299,21 +327,6 @@ impl Change<'_> {
     pub(super) fn put_schema(&mut self, schema: Schema) -> Result<()> {
         self.store(Stored::Schema(schema))
     }
-
-    pub(super) fn put_database(&mut self, database: DatabaseAccess) -> Result<()> {
-        self.store(Stored::Database(database))
-    }
-
-    pub(super) fn database_owner_oid(&self, database: &DatabaseAccess) -> RoleId {
-        self.catalog.snapshot.roles.oid(database.owner.as_deref().unwrap_or(BOOTSTRAP_ROLE))
-    }
-}
-
-pub(super) fn known_database(name: &str) -> Result<()> {
-    if DATABASE_NAMES.contains(&name) {
-        return Ok(());
-    }
-    Err(SqlError::new(SqlState::INVALID_CATALOG_NAME, format!("database \"{name}\" does not exist")))
 }
 
 pub(super) fn denied(object: Object, name: &str) -> SqlError {

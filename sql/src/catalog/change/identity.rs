@@ -17,6 +17,7 @@ impl Change<'_> {
         for operation in &alter.operations {
             match operation {
                 TableOperation::Other(operation) => self.alter(id, operation).await?,
+                TableOperation::Own(change) => self.change_table(id, change).await?,
                 TableOperation::Identity { column, change } => {
                     self.change_identity(self.stored(id)?, &fold(column), change).await?;
                 }

@@ -6,7 +6,7 @@ use txn::{ScanRequest, SpanMode};
 use super::{Change, constraint, no_relation, table_mut, table_of};
 use crate::{
     catalog::{
-        Index, IndexColumn, IndexKind, Relation, Table,
+        Index, IndexKind, Relation,
         build::{Build, BuildId},
         snapshot::Named,
         store,
@@ -23,7 +23,7 @@ impl Change<'_> {
         self.must_own_relation(&relation)?;
         self.hold(relation.id, SpanMode::Share).await?;
         let table = table_of(&relation)?;
-        let columns = index_columns(table, &create.columns)?;
+        let key = self.index_key(&relation, create)?;
         let include: Vec<String> = create.include.iter().map(fold).collect();
         let include = constraint::include_columns(table, &include)?;
         let name = match &create.name {
@@ -40,14 +40,7 @@ impl Change<'_> {
                 }
                 name
             }
-            None => {
-                let names: Vec<&str> = columns
-                    .iter()
-                    .filter_map(|column| table.column(column.column))
-                    .map(|column| column.name.as_str())
-                    .collect();
-                self.free_name(&relation.schema, &relation.name, Some(&names.join("_")), "idx", &[])
-            }
+            None => self.free_name(&relation.schema, &relation.name, Some(&key.names.join("_")), "idx", &[]),
         };
         let id = self.key_space().await?;
         let later = self.state.fills_later && self.has_many_rows(&relation).await?;
@@ -58,12 +51,14 @@ impl Change<'_> {
             kind: if later { IndexKind::Building } else { IndexKind::Secondary },
             unique: create.unique,
             constraint: false,
-            columns,
+            columns: key.columns.clone(),
             include,
             hidden_row_id: false,
         };
         let mut changed = self.stored(relation.id)?;
-        table_mut(&mut changed)?.indexes.push(index.clone());
+        let table = table_mut(&mut changed)?;
+        key.describe(index.oid, &mut table.details);
+        table.indexes.push(index.clone());
         let changed = self.put(changed)?;
         if later {
             let build = Build { since_micros: self.database.client.runtime.wall_micros(), rows: 0, next: None };
@@ -112,33 +107,12 @@ impl Change<'_> {
     }
 }
 
-fn index_columns(table: &Table, columns: &[ast::IndexColumn]) -> Result<Vec<IndexColumn>> {
-    let one = |column: &ast::IndexColumn| {
-        let ast::Expr::Identifier(ident) = &column.column.expr else {
-            return Err(SqlError::unsupported("an index on an expression"));
-        };
-        let name = fold(ident);
-        let Some(found) = table.columns.iter().find(|column| column.name == name) else {
-            let message = format!("column \"{name}\" does not exist");
-            return Err(SqlError::new(SqlState::UNDEFINED_COLUMN, message));
-        };
-        constraint::refuse_unordered(found.ty)?;
-        let descending = matches!(column.column.options.sort, Some(ast::OrderBySort::Desc));
-        let nulls_first = column.column.options.nulls_first.unwrap_or(descending);
-        Ok(IndexColumn { column: found.id, descending, nulls_first })
-    };
-    columns.iter().map(one).collect()
-}
-
 fn refuse_unsupported(create: &ast::CreateIndex) -> Result<()> {
     match &create.using {
         None | Some(ast::IndexType::BTree) => {}
         Some(other) => {
             return Err(SqlError::unsupported(format!("access method \"{}\"", other.to_string().to_lowercase())));
         }
-    }
-    if create.predicate.is_some() {
-        return Err(SqlError::unsupported("a partial index"));
     }
     if create.nulls_distinct == Some(false) {
         return Err(SqlError::unsupported("NULLS NOT DISTINCT"));

@@ -20,14 +20,18 @@ impl Change<'_> {
     pub(super) fn settle_literals(&self, relation: &mut Relation) -> Result<()> {
         let RelationKind::Table(table) = &mut relation.kind else { return Ok(()) };
         let defaults = table.columns.iter_mut().filter_map(|column| column.default.as_mut());
+        let routines = &self.catalog.snapshot.routines;
         for text in defaults.chain(table.checks.iter_mut().map(|check| &mut check.expression)) {
             let lower = text.to_lowercase();
+            let calls = routines.all().any(|routine| text.contains(&routine.name));
             if lower.contains("::")
                 || lower.contains("regclass")
+                || calls
                 || SEQUENCE_FUNCTIONS.iter().any(|name| lower.contains(name))
             {
                 let written = parse::parse_expression(text)?;
                 let mut syntax = written.clone();
+                self.qualify_routines(&mut syntax);
                 if let ControlFlow::Break(error) =
                     ast::visit_expressions_mut(&mut syntax, |part| self.settle_literal(part))
                 {

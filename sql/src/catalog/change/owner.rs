@@ -1,21 +1,16 @@
 //! Owners: what only they may do, how an owner changes, and what keeps a role from being dropped.
 
+use std::sync::Arc;
+
 use auth::privilege::{self, Acl, Object, Privileges};
 use sqlparser::ast;
 
-use super::{
-    Change,
-    drop::kind_word,
-    grant::{denied, known_database},
-    no_schema,
-    role::DENIED,
-};
+use super::{Change, drop::kind_word, grant::denied, no_schema, role::DENIED};
 use crate::{
     access,
-    catalog::{Relation, RelationKind, Role, Schema},
+    catalog::{DatabaseInfo, Relation, RelationKind, Role, Routine, Schema, Snapshot, store::Stored},
     error::{Result, SqlError, SqlState},
     parse::roles::RoleName,
-    session::{BOOTSTRAP_ROLE, DATABASE_NAMES},
     types::UserType,
 };
 
@@ -57,11 +52,8 @@ impl Change<'_> {
 
     pub(super) fn may_create_schemas(&self) -> Result<()> {
         let database = self.catalog.snapshot.database();
-        let owner = self.database_owner_oid(database);
-        let facts = self.catalog.snapshot.roles.facts();
-        let held = privilege::held(facts, self.acting(), Object::Database, owner, database.acl.as_ref());
-        let name = &self.environment.eval.session.database;
-        if held.contains(Privileges::CREATE) { Ok(()) } else { Err(denied(Object::Database, name)) }
+        let held = access::database_held(&self.catalog.snapshot, self.acting(), database);
+        if held.contains(Privileges::CREATE) { Ok(()) } else { Err(denied(Object::Database, &database.name)) }
     }
 
     /// The role that is to own something from now on: the acting role must be able to become it.
@@ -131,7 +123,7 @@ impl Change<'_> {
         Ok(())
     }
 
-    fn give_schema(&mut self, mut schema: Schema, to: &str) -> Result<()> {
+    pub(super) fn give_schema(&mut self, mut schema: Schema, to: &str) -> Result<()> {
         let roles = &self.catalog.snapshot.roles;
         let (old, new) = (roles.oid(&schema.owner), roles.oid(to));
         if let Some(acl) = schema.acl.as_mut() {
@@ -144,18 +136,49 @@ impl Change<'_> {
     pub(super) async fn database_owner(&mut self, names: &[String], to: &RoleName) -> Result<()> {
         let to = self.new_owner(to)?;
         for name in names {
-            known_database(name)?;
-            let mut database = self.catalog.snapshot.database().clone();
-            self.must_own(database.owner.as_deref().unwrap_or(BOOTSTRAP_ROLE), "database", name)?;
-            let (old, new) = (self.database_owner_oid(&database), self.catalog.snapshot.roles.oid(&to));
-            if let Some(acl) = database.acl.as_mut() {
-                acl.change_owner(old, new);
+            let database = self.find_database(name)?;
+            self.must_own(&database.owner, "database", name)?;
+            if !self.may_create_databases() {
+                return Err(SqlError::new(DENIED, "permission denied to change owner of database"));
             }
-            database.owner = Some(to.clone());
-            self.put_database(database)?;
+            // The schema `public` belongs to whoever owns the database.
+            let home = self.turn_to(database.oid)?;
+            let public = self.catalog.snapshot.schema("public").filter(|schema| schema.owner == database.owner);
+            if let Some(public) = public.map(|schema| Schema::clone(schema)) {
+                self.give_schema(public, &to)?;
+            }
+            self.settle().await?;
+            self.turn_to(home)?;
+            self.give_database(database, &to, true)?;
             self.audit("privilege", name, format!("owner is now {to}"));
         }
         Ok(())
+    }
+
+    fn give_database(&mut self, mut database: DatabaseInfo, to: &str, granted: bool) -> Result<()> {
+        let roles = &self.catalog.snapshot.roles;
+        if let Some(acl) = database.acl.as_mut().filter(|_| granted) {
+            acl.change_owner(roles.oid(&database.owner), roles.oid(to));
+        }
+        to.clone_into(&mut database.owner);
+        self.store(Stored::Database(database))
+    }
+
+    /// A role is to have another name: what it owns, in whatever database, is known by that.
+    pub(super) async fn rename_owner(&mut self, old: &str, new: &str) -> Result<()> {
+        self.replace_owner(old, new, false)?;
+        for database in self.other_databases() {
+            let home = self.turn_to(database.oid)?;
+            self.replace_owner(old, new, false)?;
+            self.settle().await?;
+            self.turn_to(home)?;
+        }
+        Ok(())
+    }
+
+    fn other_databases(&self) -> Vec<Arc<DatabaseInfo>> {
+        let snapshot = &self.catalog.snapshot;
+        snapshot.databases.iter().filter(|database| database.oid != snapshot.database().oid).cloned().collect()
     }
 
     /// Puts another name in the place of an owner; with `granted` its grants go along.
@@ -200,14 +223,19 @@ impl Change<'_> {
                 self.put_type(ty)?;
             }
         }
-        if self.catalog.snapshot.database().owner.as_deref() == Some(old) {
-            let mut database = self.catalog.snapshot.database().clone();
+        let routines = self.catalog.snapshot.routines.all().filter(|routine| routine.owner == old);
+        let routines: Vec<Routine> = routines.map(|routine| Routine::clone(routine)).collect();
+        for mut routine in routines {
             let roles = &self.catalog.snapshot.roles;
-            if let Some(acl) = database.acl.as_mut().filter(|_| granted) {
+            if let Some(acl) = routine.acl.as_mut().filter(|_| granted) {
                 acl.change_owner(roles.oid(old), roles.oid(new));
             }
-            database.owner = Some(new.to_owned());
-            self.put_database(database)?;
+            routine.owner = new.to_owned();
+            self.put_routine(routine)?;
+        }
+        let databases = self.catalog.snapshot.databases.iter().filter(|database| database.owner == old);
+        for database in databases.cloned().collect::<Vec<_>>() {
+            self.give_database(DatabaseInfo::clone(&database), new, granted)?;
         }
         Ok(())
     }
@@ -270,10 +298,21 @@ impl Change<'_> {
                 self.put_type(ty)?;
             }
         }
-        let mut database = self.catalog.snapshot.database().clone();
-        if database.acl.as_ref().is_some_and(|acl| acl.names(role.oid)) {
-            database.acl.iter_mut().for_each(clear);
-            self.put_database(database)?;
+        let routines: Vec<_> = self.catalog.snapshot.routines.all().cloned().collect();
+        for routine in routines {
+            if routine.acl.as_ref().is_some_and(|acl| acl.names(role.oid)) {
+                let mut routine = Routine::clone(&routine);
+                routine.acl.iter_mut().for_each(clear);
+                self.put_routine(routine)?;
+            }
+        }
+        let databases: Vec<_> = self.catalog.snapshot.databases.iter().cloned().collect();
+        for database in databases {
+            if database.acl.as_ref().is_some_and(|acl| acl.names(role.oid)) {
+                let mut database = DatabaseInfo::clone(&database);
+                database.acl.iter_mut().for_each(clear);
+                self.store(Stored::Database(database))?;
+            }
         }
         let defaults: Vec<u32> = self
             .catalog
@@ -289,17 +328,9 @@ impl Change<'_> {
     }
 
     fn owned(&self, role: &Role) -> Vec<String> {
-        let snapshot = &self.catalog.snapshot;
-        let mut owned = Vec::new();
-        if snapshot.database().owner.as_ref() == Some(&role.name) {
-            owned.push(format!("owner of database {}", DATABASE_NAMES[0]));
-        }
-        let schemas = snapshot.schemas().filter(|schema| schema.owner == role.name);
-        owned.extend(schemas.map(|schema| format!("owner of schema {}", schema.name)));
-        let relations = snapshot.relations().filter(|relation| relation.owner == role.name);
-        owned.extend(relations.map(|relation| format!("owner of {} {}", kind_word(relation), relation.name)));
-        let types = snapshot.types().filter(|ty| ty.owner == role.name);
-        owned.extend(types.map(|ty| format!("owner of type {}", ty.name)));
+        let databases = self.catalog.snapshot.databases.iter().filter(|database| database.owner == role.name);
+        let mut owned: Vec<String> = databases.map(|database| format!("owner of database {}", database.name)).collect();
+        owned.extend(owned_in(&self.catalog.snapshot, role));
         owned
     }
 
@@ -307,27 +338,63 @@ impl Change<'_> {
     pub(super) fn role_dependents(&self, role: &Role) -> Vec<String> {
         let snapshot = &self.catalog.snapshot;
         let mut dependents = self.owned(role);
-        for relation in snapshot.relations().filter(|relation| relation.owner != role.name) {
-            if relation.acl.iter().chain(relation.column_acls.values()).any(|acl| acl.names(role.oid)) {
-                dependents.push(format!("privileges for {} {}", kind_word(relation), relation.name));
+        dependents.extend(privileges_in(snapshot, role));
+        for database in snapshot.databases.iter().filter(|database| database.owner != role.name) {
+            if database.acl.as_ref().is_some_and(|acl| acl.names(role.oid)) {
+                dependents.push(format!("privileges for database {}", database.name));
             }
         }
-        for schema in snapshot.schemas().filter(|schema| schema.owner != role.name) {
-            if schema.acl.as_ref().is_some_and(|acl| acl.names(role.oid)) {
-                dependents.push(format!("privileges for schema {}", schema.name));
+        for database in self.other_databases() {
+            let Some(there) = snapshot.seen_from(database.oid) else { continue };
+            match owned_in(&there, role).len() + privileges_in(&there, role).len() {
+                0 => {}
+                1 => dependents.push(format!("1 object in database {}", database.name)),
+                count => dependents.push(format!("{count} objects in database {}", database.name)),
             }
-        }
-        for ty in snapshot.types().filter(|ty| ty.owner != role.name) {
-            if ty.acl.as_ref().is_some_and(|acl| acl.names(role.oid)) {
-                dependents.push(format!("privileges for type {}", ty.name));
-            }
-        }
-        if snapshot.database().acl.as_ref().is_some_and(|acl| acl.names(role.oid)) {
-            dependents.push(format!("privileges for database {}", DATABASE_NAMES[0]));
-        }
-        if snapshot.default_acls().any(|default| default.role == role.oid || default.acl.names(role.oid)) {
-            dependents.push(format!("privileges for default privileges of role {}", role.name));
         }
         dependents
     }
+}
+
+/// What a role owns within a database.
+fn owned_in(snapshot: &Snapshot, role: &Role) -> Vec<String> {
+    let mut owned = Vec::new();
+    let schemas = snapshot.schemas().filter(|schema| schema.owner == role.name);
+    owned.extend(schemas.map(|schema| format!("owner of schema {}", schema.name)));
+    let relations = snapshot.relations().filter(|relation| relation.owner == role.name);
+    owned.extend(relations.map(|relation| format!("owner of {} {}", kind_word(relation), relation.name)));
+    let types = snapshot.types().filter(|ty| ty.owner == role.name);
+    owned.extend(types.map(|ty| format!("owner of type {}", ty.name)));
+    let routines = snapshot.routines.all().filter(|routine| routine.owner == role.name);
+    owned.extend(routines.map(|routine| format!("owner of {} {}", routine.kind(), routine.signature())));
+    owned
+}
+
+/// What a role may do there with what others own.
+fn privileges_in(snapshot: &Snapshot, role: &Role) -> Vec<String> {
+    let mut dependents = Vec::new();
+    for relation in snapshot.relations().filter(|relation| relation.owner != role.name) {
+        if relation.acl.iter().chain(relation.column_acls.values()).any(|acl| acl.names(role.oid)) {
+            dependents.push(format!("privileges for {} {}", kind_word(relation), relation.name));
+        }
+    }
+    for schema in snapshot.schemas().filter(|schema| schema.owner != role.name) {
+        if schema.acl.as_ref().is_some_and(|acl| acl.names(role.oid)) {
+            dependents.push(format!("privileges for schema {}", schema.name));
+        }
+    }
+    for ty in snapshot.types().filter(|ty| ty.owner != role.name) {
+        if ty.acl.as_ref().is_some_and(|acl| acl.names(role.oid)) {
+            dependents.push(format!("privileges for type {}", ty.name));
+        }
+    }
+    for routine in snapshot.routines.all().filter(|routine| routine.owner != role.name) {
+        if routine.acl.as_ref().is_some_and(|acl| acl.names(role.oid)) {
+            dependents.push(format!("privileges for {} {}", routine.kind(), routine.signature()));
+        }
+    }
+    if snapshot.default_acls().any(|default| default.role == role.oid || default.acl.names(role.oid)) {
+        dependents.push(format!("privileges for default privileges of role {}", role.name));
+    }
+    dependents
 }

@@ -21,7 +21,7 @@ pub(super) const DENIED: SqlState = SqlState("42501");
 const RESERVED_NAME: SqlState = SqlState("42939");
 const NAME_BYTES_MAX: usize = 63;
 const INVALID_GRANT: SqlState = SqlState("0LP01");
-const OBJECT_IN_USE: SqlState = SqlState("55006");
+pub(super) const OBJECT_IN_USE: SqlState = SqlState("55006");
 
 impl Change<'_> {
     /// Runs the statement; the rows it returns.
@@ -299,7 +299,7 @@ impl Change<'_> {
         self.new_role_name(to)?;
         let old = std::mem::replace(&mut role.name, to.to_owned());
         // Owners are known by name.
-        self.replace_owner(&old, to, false)?;
+        self.rename_owner(&old, to).await?;
         self.put_role(role)?;
         self.audit("role", to, format!("renamed from {old}"));
         Ok(())

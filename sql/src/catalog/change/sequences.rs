@@ -21,11 +21,8 @@ impl Change<'_> {
         else {
             return Err(SqlError::internal("not CREATE SEQUENCE"));
         };
-        if *temporary {
-            return Err(SqlError::unsupported("CREATE TEMPORARY SEQUENCE"));
-        }
         let (schema, name) = object_name(name)?;
-        let schema: std::sync::Arc<Schema> = self.target_schema(schema.as_deref(), &name)?;
+        let schema: std::sync::Arc<Schema> = self.schema_for(*temporary, schema.as_deref(), &name).await?;
         if self.is_taken(&schema, &name, *if_not_exists)? {
             return Ok(());
         }
@@ -89,15 +86,24 @@ impl Change<'_> {
             Some(Some(value)) => Some(number(value)?),
         };
         let (min, max) = (sequence.min, sequence.max);
-        if let Some(value) = restart.filter(|value| !(min..=max).contains(value)) {
+        let within = |value: i64| {
+            if (min..=max).contains(&value) {
+                return Ok(value);
+            }
             let (which, limit) = if value < min { ("less than MINVALUE", min) } else { ("greater than MAXVALUE", max) };
-            return Err(invalid(&format!("RESTART value ({value}) cannot be {which} ({limit})")));
-        }
+            Err(invalid(&format!("RESTART value ({value}) cannot be {which} ({limit})")))
+        };
+        let state = self.locked_sequence(relation.id).await?;
+        let sequences = &self.database.sequences;
+        // A refusal costs no numbers.
+        within(restart.unwrap_or(sequences.handed_out(relation.id, state, old.increment).last))?;
+        let state = sequences.take_back(relation.id, state, old.increment);
+        let value = within(restart.unwrap_or(state.last))?;
         changed.kind = RelationKind::Sequence(sequence);
         self.put(changed)?;
         // Numbers reserved under the old rules are void.
-        self.write_sequence(relation.id, |state| SequenceState {
-            last: restart.unwrap_or(state.last),
+        self.write_sequence(relation.id, |_| SequenceState {
+            last: value,
             called: state.called && restart.is_none(),
             generation: state.generation + 1,
         })

@@ -13,7 +13,10 @@
 //! and begins anew on the catalog of then, with its locks (`Session::change_schema`). So locks make statements wait and not fail. No
 //! rule rests on them: should they be lost with a leader, the commit finds what is not as it was seen.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use base::{Span, TableId};
 use bytes::Bytes;
@@ -22,7 +25,7 @@ use txn::{LockMode, RetryReason, SpanMode, WaitPolicy};
 use super::Change;
 use crate::{
     catalog::{
-        cache,
+        Routine, cache,
         footprint::{Footprint, Scope},
         store::{self, FIRST_USER_OID, Stored},
     },
@@ -55,7 +58,7 @@ impl Change<'_> {
     /// Stores an object, new or changed.
     pub(super) fn store(&mut self, object: Stored) -> Result<()> {
         let oid = object.oid();
-        let value = store::encode(&object)?;
+        let value = store::encode(&object.clone().within(self.catalog.snapshot.database().oid))?;
         let before = self.before(oid)?;
         self.snapshot_mut().put(object);
         if before.footprint.is_none() && oid >= FIRST_USER_OID {
@@ -104,7 +107,11 @@ impl Change<'_> {
     fn definition(&self, oid: u32) -> Result<Option<Bytes>> {
         let catalog = &self.catalog.snapshot;
         let relation = catalog.get(TableId(oid)).map(|relation| store::encode(&relation.kind));
-        relation.or_else(|| Some(store::encode(&catalog.user_type(DataType(oid))?.definition))).transpose()
+        let ty = || Some(store::encode(&catalog.user_type(DataType(oid))?.definition));
+        // Whoever may call it is asked at each call.
+        let callable = |routine: &Arc<Routine>| Routine { acl: None, version: 0, ..Routine::clone(routine) };
+        let routine = || Some(store::encode(&callable(catalog.routines.get(oid)?)));
+        relation.or_else(ty).or_else(routine).transpose()
     }
 
     /// The keys of a table's rows; `None`: it is none, or nobody else knows where they are.

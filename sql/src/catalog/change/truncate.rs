@@ -22,6 +22,7 @@ impl Change<'_> {
         for target in &truncate.table_names {
             let relation = self.find_table(&target.name)?;
             self.may(&relation, Privileges::TRUNCATE)?;
+            self.must_be_settled(&relation, "TRUNCATE")?;
             targets.insert(relation.id, relation);
         }
         let mut pending: Vec<TableId> = targets.keys().copied().collect();
@@ -87,14 +88,19 @@ impl Change<'_> {
         id: TableId,
         change: impl FnOnce(SequenceState) -> SequenceState,
     ) -> Result<()> {
-        let key = store::sequence_key(id);
-        let rows = self.txn.lock(slice::from_ref(&key), txn::LockMode::Update, txn::WaitPolicy::Wait).await?;
-        let state = match rows.into_iter().next().and_then(|row| row.value) {
-            Some(value) => store::decode(&value)?,
-            None => SequenceState { last: 0, called: false, generation: 0 },
-        };
-        self.txn.put(key, store::encode(&change(state))?)?;
+        let state = self.locked_sequence(id).await?;
+        self.txn.put(store::sequence_key(id), store::encode(&change(state))?)?;
         self.state.own_sequences.insert(id);
         Ok(())
+    }
+
+    /// The state of a sequence, which nobody else changes from now on.
+    pub(super) async fn locked_sequence(&mut self, id: TableId) -> Result<SequenceState> {
+        let key = store::sequence_key(id);
+        let rows = self.txn.lock(slice::from_ref(&key), txn::LockMode::Update, txn::WaitPolicy::Wait).await?;
+        match rows.into_iter().next().and_then(|row| row.value) {
+            Some(value) => store::decode(&value),
+            None => Ok(SequenceState { last: 0, called: false, generation: 0 }),
+        }
     }
 }

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     catalog::{
-        Relation,
+        Relation, Routine,
         store::{self, Stored},
         system,
         types::{data_type, is_type_name_free},
@@ -71,7 +71,6 @@ impl Change<'_> {
             name,
             owner: self.environment.eval.session.user.clone(),
             acl: self.initial_acl(Object::Type, schema.oid),
-            comment: None,
             definition,
         })
     }
@@ -131,11 +130,6 @@ impl Change<'_> {
         let owner = roles.oid(&found.owner);
         let held = privilege::held(roles.facts(), self.acting(), Object::Type, owner, found.acl.as_ref());
         if held.contains(Privileges::USAGE) { Ok(()) } else { Err(denied(Object::Type, &found.name)) }
-    }
-
-    pub(super) fn comment_on_type(&mut self, name: &ast::ObjectName, comment: Option<String>) -> Result<()> {
-        let ty = self.own_type(name)?;
-        self.put_type(UserType { comment: comment.filter(|text| !text.is_empty()), ..ty })
     }
 
     async fn alter_type(&mut self, name: &ast::ObjectName, change: &TypeChange) -> Result<()> {
@@ -302,6 +296,11 @@ impl Change<'_> {
             .filter(over)
             .map(|other| Dependent::Type { ty: Arc::clone(other), on: on.clone() })
             .collect();
+        let takes = |routine: &&Arc<Routine>| {
+            uses(routine.returns) || routine.parameters.iter().any(|parameter| uses(parameter.ty))
+        };
+        let routines = self.catalog.snapshot.routines.all().filter(takes).cloned();
+        dependents.extend(routines.map(|routine| Dependent::Routine { routine, on: on.clone() }));
         for relation in self.catalog.snapshot.relations() {
             if let Some(view) = relation.view() {
                 if mentions(&view.query) || view.columns.iter().any(|column| uses(column.ty)) {

@@ -5,16 +5,18 @@ use std::{collections::BTreeSet, sync::Arc};
 use base::TableId;
 use sqlparser::ast;
 
-use super::Change;
+use super::{Change, qualified};
 use crate::{
+    access::Needs,
     bind::{self, BindOptions},
     catalog::{
         Column, ColumnId, Relation, RelationKind, View,
         descriptor::{Meanings, NamedObject},
-        snapshot::Named,
+        snapshot::{Named, is_temporary},
     },
     error::{Result, SqlError, SqlState},
     expr::Expr,
+    parse::Body,
     session::{fold, object_name},
     types::{DataType, Value, user::Kind},
 };
@@ -24,13 +26,14 @@ impl Change<'_> {
         if create.materialized {
             return Err(SqlError::unsupported("CREATE MATERIALIZED VIEW"));
         }
-        if create.temporary {
-            return Err(SqlError::unsupported("CREATE TEMPORARY VIEW"));
-        }
         let (schema, name) = object_name(&create.name)?;
-        let schema = self.target_schema(schema.as_deref(), &name)?;
         let names: Vec<String> = create.columns.iter().map(|column| fold(&column.name)).collect();
         let view = self.bind_view(&create.query, &names)?;
+        let rests_on_temporary = schema.is_none() && self.reads_temporary(&view);
+        if rests_on_temporary && !create.temporary {
+            self.notice(SqlState("00000"), format!("view \"{name}\" will be a temporary view"));
+        }
+        let schema = self.schema_for(create.temporary || rests_on_temporary, schema.as_deref(), &name).await?;
         let existing = match self.catalog.snapshot.named(&schema.name, &name) {
             None => None,
             Some(Named::Relation(id)) if create.or_replace => Some(self.stored(id)?),
@@ -57,6 +60,11 @@ impl Change<'_> {
             }
         };
         self.put(relation).map(|_| ())
+    }
+
+    fn reads_temporary(&self, view: &View) -> bool {
+        let mut read = view.meanings.relations.iter().filter_map(|named| self.catalog.snapshot.get(named.id));
+        read.any(|relation| is_temporary(&relation.schema))
     }
 
     fn bind_view(&self, query: &ast::Query, names: &[String]) -> Result<View> {
@@ -91,6 +99,7 @@ impl Change<'_> {
         }
         let mut kept = query.clone();
         self.settle_types(&mut kept);
+        self.qualify_routines(&mut kept);
         Ok(View { columns, query: kept.to_string(), meanings })
     }
 
@@ -105,6 +114,26 @@ impl Change<'_> {
             }
         };
         literals.into_iter().map(look_up).collect()
+    }
+
+    /// The views whose own texts read a column of a table.
+    pub(super) fn views_reading(&self, table: TableId, column: ColumnId) -> Vec<Arc<Relation>> {
+        let mut views = self.dependent_views(&[table]);
+        views.retain(|view| {
+            let needs = self.needs_of(&format!("SELECT FROM {}", qualified(view)));
+            // What cannot be read any more may use anything.
+            needs.map_or(true, |needs| needs.view_reads(view.id, table, column))
+        });
+        views
+    }
+
+    fn needs_of(&self, query: &str) -> Result<Needs> {
+        let parsed = crate::parse::parse(query)?;
+        let Some(Body::Sql(syntax)) = parsed.first().map(|parsed| &parsed.body) else {
+            return Err(SqlError::internal("an internal query is not a statement"));
+        };
+        let options = BindOptions { source: query, parameters: &[] };
+        Ok(bind::bind_statement(syntax, &self.catalog, &options)?.needs)
     }
 
     /// The views that rest on one of these relations, directly or through other views.

@@ -1,38 +1,35 @@
 //! Databases, roles, settings, sessions, and the cluster as it reports itself.
 
+use auth::privilege;
+use base::TableId;
+
 use super::{LOCUS, Output, SystemViews, array, flag, int4, int8, letter, observe::instant, oid, text};
 use crate::{
     encode,
     error::Result,
-    session::{BOOTSTRAP_ROLE, DATABASE_NAMES},
+    session::BOOTSTRAP_ROLE,
     settings::{self, Kind},
-    types::{DataType, Value},
+    types::{DataType, Value, convert::IntoValue, described::Inet},
 };
-
-pub(super) fn database_oid(name: &str) -> u32 {
-    DATABASE_NAMES.iter().position(|known| *known == name).map_or(0, |position| 16000 - position as u32)
-}
 
 impl SystemViews {
     pub(super) fn pg_database(&self, output: &mut Output<'_>) {
-        let access = self.catalog.snapshot.database();
-        let owner = access.owner.as_deref().unwrap_or(BOOTSTRAP_ROLE);
-        for name in DATABASE_NAMES {
+        for database in self.catalog.snapshot.databases.iter() {
             output.row([
-                ("oid", oid(database_oid(name))),
-                ("datname", text(*name)),
-                ("datdba", self.role_oid(owner)),
+                ("oid", oid(database.oid)),
+                ("datname", text(database.name.as_str())),
+                ("datdba", self.role_oid(&database.owner)),
                 ("encoding", int4(6)),
                 ("datlocprovider", letter('c')),
-                ("datistemplate", flag(false)),
-                ("datallowconn", flag(true)),
-                ("datconnlimit", int4(-1)),
+                ("datistemplate", flag(database.is_template)),
+                ("datallowconn", flag(database.allows_connections)),
+                ("datconnlimit", int4(i64::from(database.connection_limit))),
                 ("datfrozenxid", oid(0)),
                 ("datminmxid", oid(0)),
                 ("dattablespace", oid(1663)),
-                ("datcollate", text("C.UTF-8")),
-                ("datctype", text("C.UTF-8")),
-                ("datacl", self.acl(access.acl.as_ref())),
+                ("datcollate", text(database.collate.as_str())),
+                ("datctype", text(database.ctype.as_str())),
+                ("datacl", self.acl(database.acl.as_ref())),
             ]);
         }
     }
@@ -91,8 +88,8 @@ impl SystemViews {
             };
             let own = |value| reader.of_session(&activity, value);
             output.row([
-                ("datid", oid(database_oid(&activity.database))),
-                ("datname", text(activity.database.as_str())),
+                ("datid", oid(activity.database.oid)),
+                ("datname", text(activity.database.name.as_str())),
                 ("pid", int4(i64::from(activity.pid))),
                 ("usesysid", oid(activity.role)),
                 ("usename", self.role_name(activity.role)),
@@ -103,7 +100,10 @@ impl SystemViews {
                 ("state_change", own(instant(now.state_change))),
                 ("state", own(text(now.state))),
                 ("query", reader.statement(activity.role, &now.query)),
-                ("client_addr", own(activity.client.address.map_or(Value::Null, |address| text(address.to_string())))),
+                (
+                    "client_addr",
+                    own(activity.client.address.map_or(Value::Null, |address| Inet::host(address).into_value())),
+                ),
                 ("backend_type", text("client backend")),
                 ("wait_event_type", own(waits.map_or(Value::Null, |(kind, _)| text(kind)))),
                 ("wait_event", own(waits.map_or(Value::Null, |(_, event)| text(event)))),
@@ -160,13 +160,24 @@ impl SystemViews {
         Ok(())
     }
 
+    /// The name of a table of another database, for whoever looks after the cluster.
+    fn name_elsewhere(&self, id: TableId) -> Option<String> {
+        let snapshot = &self.catalog.snapshot;
+        if !privilege::is_superuser(snapshot.roles.facts(), self.settings.identity().acting()) {
+            return None;
+        }
+        let database = snapshot.databases.get(snapshot.home_of(id.0)?)?;
+        let relation = snapshot.relations_everywhere().find(|relation| relation.id == id)?;
+        Some(format!("{}.{}.{}", database.name, relation.schema, relation.name))
+    }
+
     /// Table and index whose keys a range begins with.
     pub(super) fn names_at(&self, key: &[u8]) -> (Option<String>, Option<String>) {
         let Some((id, space)) = encode::locate(key) else { return (None, None) };
         if id == crate::catalog::store::CATALOG_TABLE {
             return (Some(format!("{LOCUS}.catalog")), None);
         }
-        let Some(relation) = self.catalog.snapshot.get(id) else { return (None, None) };
+        let Some(relation) = self.catalog.snapshot.get(id) else { return (self.name_elsewhere(id), None) };
         let index = relation.table().and_then(|table| table.indexes.iter().find(|index| index.id == space));
         let table = format!("{}.{}", relation.schema, relation.name);
         (Some(table), index.map(|index| index.name.clone()).filter(|name| !name.is_empty()))

@@ -5,16 +5,11 @@ use std::sync::Arc;
 use super::{Output, PG_CATALOG, SystemViews, int4, objects::shown_indexes, text, yes_no};
 use crate::{
     catalog::{
-        CatalogView, Column, ColumnId, ForeignKeyAction, IndexKind, Relation, RelationKind, Table,
-        definition::view_definition, descriptor::Identity, functions::shown_default,
+        CatalogView, Column, ColumnId, ForeignKeyAction, Relation, RelationKind, Table, definition::view_definition,
+        descriptor::Identity, functions::shown_default, snapshot::is_temporary,
     },
-    session::DATABASE_NAMES,
     types::{DataType, Value, format_type, registry, user::with_names},
 };
-
-fn catalog() -> Value {
-    text(DATABASE_NAMES[0])
-}
 
 fn number(value: i64) -> Value {
     text(value.to_string())
@@ -23,11 +18,11 @@ fn number(value: i64) -> Value {
 impl SystemViews {
     pub(super) fn information_schema(&self, name: &str, output: &mut Output<'_>) {
         match name {
-            "information_schema_catalog_name" => output.row([("catalog_name", catalog())]),
+            "information_schema_catalog_name" => output.row([("catalog_name", output.catalog())]),
             "schemata" => {
                 for schema in self.catalog.schemas() {
                     output.row([
-                        ("catalog_name", catalog()),
+                        ("catalog_name", output.catalog()),
                         ("schema_name", text(schema.name.as_str())),
                         ("schema_owner", text(schema.owner.as_str())),
                     ]);
@@ -44,6 +39,8 @@ impl SystemViews {
             "check_constraints" => self.check_constraints(output),
             "domains" => self.domains(output),
             "domain_constraints" => self.domain_constraints(output),
+            "routines" => self.information_routines(output),
+            "triggers" => self.information_triggers(output),
             _ => {}
         }
     }
@@ -51,13 +48,14 @@ impl SystemViews {
     fn information_tables(&self, output: &mut Output<'_>) {
         for relation in self.catalog.relations() {
             let kind = match relation.kind {
+                RelationKind::Table(_) if is_temporary(&relation.schema) => "LOCAL TEMPORARY",
                 RelationKind::Table(_) => "BASE TABLE",
                 RelationKind::System { .. } if relation.id.0 < 12000 => "BASE TABLE",
                 RelationKind::View(_) | RelationKind::System { .. } => "VIEW",
                 RelationKind::Sequence(_) => continue,
             };
             output.row([
-                ("table_catalog", catalog()),
+                ("table_catalog", output.catalog()),
                 ("table_schema", text(relation.schema.as_str())),
                 ("table_name", text(relation.name.as_str())),
                 ("table_type", text(kind)),
@@ -70,14 +68,14 @@ impl SystemViews {
     fn information_columns(&self, output: &mut Output<'_>) {
         for relation in self.catalog.relations() {
             for (position, column) in relation.columns().iter().enumerate() {
-                let mut row = column_row(&relation, position, column);
+                let mut row = column_row(output.catalog(), &relation, position, column);
                 if let Some(default) = shown_default(&self.catalog, column) {
                     row.push(("column_default", self.of_owner(&relation, || default)));
                 }
                 row.extend(self.type_columns(column));
                 let domain = relation.table().and_then(|table| table.domains.get(&column.id));
                 if let Some(domain) = domain.and_then(|domain| self.catalog.snapshot.user_type(*domain)) {
-                    row.push(("domain_catalog", catalog()));
+                    row.push(("domain_catalog", output.catalog()));
                     row.push(("domain_schema", text(domain.schema.as_str())));
                     row.push(("domain_name", text(domain.name.as_str())));
                 }
@@ -111,7 +109,7 @@ impl SystemViews {
         for relation in self.catalog.snapshot.relations() {
             if let RelationKind::View(view) = &relation.kind {
                 output.row([
-                    ("table_catalog", catalog()),
+                    ("table_catalog", output.catalog()),
                     ("table_schema", text(relation.schema.as_str())),
                     ("table_name", text(relation.name.as_str())),
                     (
@@ -135,7 +133,7 @@ impl SystemViews {
                 _ => 64,
             };
             output.row([
-                ("sequence_catalog", catalog()),
+                ("sequence_catalog", output.catalog()),
                 ("sequence_schema", text(relation.schema.as_str())),
                 ("sequence_name", text(relation.name.as_str())),
                 ("data_type", text(format_type(sequence.ty, -1))),
@@ -158,22 +156,23 @@ impl SystemViews {
     fn table_constraints(&self, output: &mut Output<'_>) {
         for (relation, table) in self.each_table() {
             let keys = shown_indexes(table).filter(|index| index.constraint).map(|index| {
-                let kind = if index.kind == IndexKind::Primary { "PRIMARY KEY" } else { "UNIQUE" };
+                let kind = if table.is_primary_key(index) { "PRIMARY KEY" } else { "UNIQUE" };
                 (index.name.as_str(), kind)
             });
             let checks = table.checks.iter().map(|check| (check.name.as_str(), "CHECK"));
             let foreign = table.foreign_keys.iter().map(|key| (key.name.as_str(), "FOREIGN KEY"));
             for (name, kind) in keys.chain(checks).chain(foreign) {
+                let deferrable = table.constraint_oid(name).and_then(|oid| table.details.deferrable.get(&oid));
                 output.row([
-                    ("constraint_catalog", catalog()),
+                    ("constraint_catalog", output.catalog()),
                     ("constraint_schema", text(relation.schema.as_str())),
                     ("constraint_name", text(name)),
-                    ("table_catalog", catalog()),
+                    ("table_catalog", output.catalog()),
                     ("table_schema", text(relation.schema.as_str())),
                     ("table_name", text(relation.name.as_str())),
                     ("constraint_type", text(kind)),
-                    ("is_deferrable", yes_no(false)),
-                    ("initially_deferred", yes_no(false)),
+                    ("is_deferrable", yes_no(deferrable.is_some())),
+                    ("initially_deferred", yes_no(deferrable == Some(&true))),
                     ("enforced", yes_no(true)),
                 ]);
             }
@@ -184,10 +183,10 @@ impl SystemViews {
         for (relation, table) in self.each_table() {
             let mut usage = |name: &str, position: usize, column: &Column, referenced: Option<usize>| {
                 output.row([
-                    ("constraint_catalog", catalog()),
+                    ("constraint_catalog", output.catalog()),
                     ("constraint_schema", text(relation.schema.as_str())),
                     ("constraint_name", text(name)),
-                    ("table_catalog", catalog()),
+                    ("table_catalog", output.catalog()),
                     ("table_schema", text(relation.schema.as_str())),
                     ("table_name", text(relation.name.as_str())),
                     ("column_name", text(column.name.as_str())),
@@ -216,11 +215,11 @@ impl SystemViews {
         for (relation, table) in self.each_table() {
             let mut usage = |owner: &Relation, column: &Column, name: &str| {
                 output.row([
-                    ("table_catalog", catalog()),
+                    ("table_catalog", output.catalog()),
                     ("table_schema", text(owner.schema.as_str())),
                     ("table_name", text(owner.name.as_str())),
                     ("column_name", text(column.name.as_str())),
-                    ("constraint_catalog", catalog()),
+                    ("constraint_catalog", output.catalog()),
                     ("constraint_schema", text(relation.schema.as_str())),
                     ("constraint_name", text(name)),
                 ]);
@@ -248,10 +247,10 @@ impl SystemViews {
                     (text(parent.schema.as_str()), text(index.name.as_str()))
                 });
                 output.row([
-                    ("constraint_catalog", catalog()),
+                    ("constraint_catalog", output.catalog()),
                     ("constraint_schema", text(relation.schema.as_str())),
                     ("constraint_name", text(key.name.as_str())),
-                    ("unique_constraint_catalog", catalog()),
+                    ("unique_constraint_catalog", output.catalog()),
                     ("unique_constraint_schema", schema),
                     ("unique_constraint_name", name),
                     ("match_option", text("NONE")),
@@ -269,11 +268,11 @@ impl SystemViews {
             let length = type_figures(&column).into_iter().filter(|_| domain.over.is_none());
             let default = domain.default.as_ref().map(|default| with_names(default, &self.catalog).into_owned());
             let own = [
-                ("domain_catalog", catalog()),
+                ("domain_catalog", output.catalog()),
                 ("domain_schema", text(ty.schema.as_str())),
                 ("domain_name", text(ty.name.as_str())),
                 ("domain_default", default.map_or(Value::Null, text)),
-                ("udt_catalog", catalog()),
+                ("udt_catalog", output.catalog()),
                 ("dtd_identifier", number(1)),
             ];
             output.row(own.into_iter().chain(length).chain(self.type_columns(&column)));
@@ -284,10 +283,10 @@ impl SystemViews {
         for ty in self.catalog.snapshot.types() {
             for check in ty.domain().into_iter().flat_map(|domain| &domain.checks) {
                 output.row([
-                    ("constraint_catalog", catalog()),
+                    ("constraint_catalog", output.catalog()),
                     ("constraint_schema", text(ty.schema.as_str())),
                     ("constraint_name", text(check.name.as_str())),
-                    ("domain_catalog", catalog()),
+                    ("domain_catalog", output.catalog()),
                     ("domain_schema", text(ty.schema.as_str())),
                     ("domain_name", text(ty.name.as_str())),
                     ("is_deferrable", yes_no(false)),
@@ -301,7 +300,7 @@ impl SystemViews {
         for (relation, table) in self.each_table() {
             for check in &table.checks {
                 output.row([
-                    ("constraint_catalog", catalog()),
+                    ("constraint_catalog", output.catalog()),
                     ("constraint_schema", text(relation.schema.as_str())),
                     ("constraint_name", text(check.name.as_str())),
                     (
@@ -358,15 +357,16 @@ fn type_figures(column: &Column) -> [(&'static str, Value); 5] {
     ]
 }
 
-fn column_row(relation: &Relation, position: usize, column: &Column) -> Vec<(&'static str, Value)> {
+fn column_row(catalog: Value, relation: &Relation, position: usize, column: &Column) -> Vec<(&'static str, Value)> {
+    let generated = relation.table().and_then(|table| table.details.generated.get(&column.id));
     let mut row = vec![
-        ("table_catalog", catalog()),
+        ("table_catalog", catalog.clone()),
         ("table_schema", text(relation.schema.as_str())),
         ("table_name", text(relation.name.as_str())),
         ("column_name", text(column.name.as_str())),
         ("ordinal_position", int4(position as i64 + 1)),
         ("is_nullable", yes_no(!column.not_null)),
-        ("udt_catalog", catalog()),
+        ("udt_catalog", catalog),
         ("dtd_identifier", number(i64::from(column.id.0))),
         ("is_self_referencing", yes_no(false)),
         ("is_identity", yes_no(column.identity.is_some())),
@@ -378,7 +378,8 @@ fn column_row(relation: &Relation, position: usize, column: &Column) -> Vec<(&'s
                 Some(Identity::ByDefault) => text("BY DEFAULT"),
             },
         ),
-        ("is_generated", text("NEVER")),
+        ("is_generated", text(if generated.is_some() { "ALWAYS" } else { "NEVER" })),
+        ("generation_expression", generated.map_or(Value::Null, |expression| text(expression.as_str()))),
         ("is_updatable", yes_no(relation.table().is_some())),
     ];
     row.extend(type_figures(column));

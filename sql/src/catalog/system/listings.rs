@@ -1,11 +1,12 @@
 //! The readable listings: tables, indexes, views and sequences in `pg_catalog`, work that goes on for long in `locus`.
 
+use base::TableId;
 use txn::Txn;
 
 use super::{Output, SystemViews, flag, int8, objects::shown_indexes, observe::instant, oid, text};
 use crate::{
     catalog::{
-        CatalogView, RelationKind, build,
+        CatalogView, Relation, RelationKind, Sequence, build,
         definition::view_definition,
         functions::index_definition,
         store::{self, SequenceState},
@@ -85,11 +86,41 @@ impl SystemViews {
         }
     }
 
+    pub(super) fn pg_stat_indexes(&self, output: &mut Output<'_>) {
+        for relation in self.catalog.snapshot.relations() {
+            for index in relation.table().into_iter().flat_map(shown_indexes) {
+                output.row([
+                    ("relid", oid(relation.id.0)),
+                    ("indexrelid", oid(index.oid)),
+                    ("schemaname", text(relation.schema.as_str())),
+                    ("relname", text(relation.name.as_str())),
+                    ("indexrelname", text(index.name.as_str())),
+                ]);
+            }
+        }
+    }
+
+    /// Where a sequence stands, as far as this gateway knows.
+    async fn sequence_state(&self, id: TableId, sequence: &Sequence, txn: &mut Txn) -> Result<Option<SequenceState>> {
+        let state = txn.get(&[store::sequence_key(id)]).await?.into_iter().flatten().next();
+        let state = state.map(|state| store::decode::<SequenceState>(&state)).transpose()?;
+        Ok(state.map(|state| self.database.sequences.handed_out(id, state, sequence.increment)))
+    }
+
+    /// The one row of a sequence that is read like a table.
+    pub(super) async fn sequence(&self, relation: &Relation, output: &mut Output<'_>, txn: &mut Txn) -> Result<()> {
+        let stored = self.catalog.snapshot.get(relation.id);
+        let Some(RelationKind::Sequence(sequence)) = stored.map(|stored| &stored.kind) else { return Ok(()) };
+        if let Some(state) = self.sequence_state(relation.id, sequence, txn).await? {
+            output.row([("last_value", int8(state.last)), ("log_cnt", int8(0)), ("is_called", flag(state.called))]);
+        }
+        Ok(())
+    }
+
     pub(super) async fn pg_sequences(&self, output: &mut Output<'_>, txn: &mut Txn) -> Result<()> {
         for relation in self.catalog.snapshot.relations() {
             let RelationKind::Sequence(sequence) = &relation.kind else { continue };
-            let state = txn.get(&[store::sequence_key(relation.id)]).await?.into_iter().flatten().next();
-            let state = state.map(|state| store::decode::<SequenceState>(&state)).transpose()?;
+            let state = self.sequence_state(relation.id, sequence, txn).await?;
             let last = state.filter(|state| state.called).map_or(Value::Null, |state| int8(state.last));
             output.row([
                 ("schemaname", text(relation.schema.as_str())),

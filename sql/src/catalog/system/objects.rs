@@ -1,15 +1,15 @@
 //! Relations, columns, indexes, constraints: what `\d` is made of.
 
-use super::{Output, SystemViews, array, flag, int2, int4, int8, letter, oid, text};
+use super::{Output, SystemViews, array, classes::class_of, flag, int2, int4, int8, letter, oid, text};
 use crate::{
     catalog::{
-        CatalogView, Column, ColumnId, ForeignKeyAction, Index, IndexKind, Relation, RelationKind, Table,
-        descriptor::Identity, types::row_type,
+        CatalogView, Column, ColumnId, ForeignKeyAction, Index, Relation, RelationKind, Table, comment::class,
+        descriptor::Identity, extension, snapshot::is_temporary, types::row_type,
     },
     types::{Array, DataType, Value, registry},
 };
 
-const BTREE_OID: u32 = 403;
+pub(super) const BTREE_OID: u32 = 403;
 const HEAP_OID: u32 = 2;
 pub(super) const CLASS_OID: u32 = 1259;
 const TYPE_OID: u32 = 1247;
@@ -68,6 +68,7 @@ impl SystemViews {
                 oid: relation.id.0,
                 name: &relation.name,
                 schema: relation.schema_oid,
+                temporary: is_temporary(&relation.schema),
                 owner: self.catalog.snapshot.roles.oid(&relation.owner),
                 am,
                 kind,
@@ -75,16 +76,22 @@ impl SystemViews {
                 checks: table.map_or(0, |table| table.checks.len() as i64),
                 has_index: table.is_some_and(|table| shown_indexes(table).next().is_some()),
                 has_rules: kind == 'v',
-                has_triggers: referenced || keys,
+                has_triggers: referenced || keys || !self.catalog.snapshot.routines.triggers_of(relation.id).is_empty(),
             });
             row.push(("relacl", self.acl(relation.acl.as_ref())));
             row.extend(row_type(&relation).map(|ty| ("reltype", oid(ty.0))));
+            let options = table.map(|table| &table.details.options).filter(|options| !options.is_empty());
+            if let Some(options) = options {
+                let shown = options.iter().map(|(name, value)| text(format!("{name}={value}")));
+                row.push(("reloptions", array(DataType::TEXT, shown.collect())));
+            }
             output.row(row);
             for index in table.into_iter().flat_map(shown_indexes) {
                 output.row(class_row(ClassRow {
                     oid: index.oid,
                     name: &index.name,
                     schema: relation.schema_oid,
+                    temporary: is_temporary(&relation.schema),
                     owner: self.catalog.snapshot.roles.oid(&relation.owner),
                     am: BTREE_OID,
                     kind: 'i',
@@ -106,6 +113,7 @@ impl SystemViews {
                 oid: ty.oid.0,
                 name: &ty.name,
                 schema: ty.schema_oid,
+                temporary: false,
                 owner: self.catalog.snapshot.roles.oid(&ty.owner),
                 am: 0,
                 kind: 'c',
@@ -130,25 +138,45 @@ impl SystemViews {
         for relation in self.catalog.relations() {
             for column in relation.columns() {
                 let mut row = attribute(relation.id.0, column, column.id.0);
+                self.describe_column(&relation, column, &mut row);
                 row.push(("attacl", self.acl(relation.column_acls.get(&column.id))));
                 if let Some(domain) = relation.table().and_then(|table| table.domains.get(&column.id)) {
                     row.extend([("atttypid", oid(domain.0)), ("atttypmod", int4(-1))]);
                 }
                 output.row(row);
             }
-            for index in relation.table().into_iter().flat_map(shown_indexes) {
-                for (position, id) in index_columns(index).into_iter().enumerate() {
-                    if let Some(column) = relation.columns().iter().find(|column| column.id.0 == id) {
-                        let plain = Column { not_null: false, default: None, identity: None, ..column.clone() };
-                        output.row(attribute(index.oid, &plain, position as u16 + 1));
-                    }
+            let Some(table) = relation.table() else { continue };
+            for index in shown_indexes(table) {
+                for (position, column) in table.index_columns(index).into_iter().enumerate() {
+                    let plain = Column { not_null: false, default: None, identity: None, ..column };
+                    output.row(attribute(index.oid, &plain, position as u16 + 1));
                 }
             }
         }
     }
 
+    /// What only some columns have.
+    fn describe_column(&self, relation: &Relation, column: &Column, row: &mut Vec<(&'static str, Value)>) {
+        let Some(details) = relation.table().map(|table| &table.details) else { return };
+        if details.generated.contains_key(&column.id) {
+            row.extend([("attgenerated", letter('s')), ("atthasdef", flag(true))]);
+        }
+        let Some(own) = details.columns.get(&column.id) else { return };
+        row.extend(own.statistics.map(|target| ("attstattarget", int4(i64::from(target)))));
+        row.extend(own.storage.map(|storage| ("attstorage", letter(storage))));
+    }
+
     pub(super) fn pg_attrdef(&self, output: &mut Output<'_>) {
         for relation in self.catalog.snapshot.relations() {
+            let generated = relation.table().into_iter().flat_map(|table| &table.details.generated);
+            for (id, expression) in generated {
+                output.row([
+                    ("oid", oid(0x4000_0000 | (relation.id.0 << 8) ^ u32::from(id.0))),
+                    ("adrelid", oid(relation.id.0)),
+                    ("adnum", int2(i64::from(id.0))),
+                    ("adbin", text(expression.as_str())),
+                ]);
+            }
             for column in relation.columns().iter().filter(|column| column.identity.is_none()) {
                 if let Some(default) = &column.default {
                     output.row([
@@ -164,13 +192,16 @@ impl SystemViews {
 
     pub(super) fn pg_index(&self, output: &mut Output<'_>) {
         for relation in self.catalog.snapshot.relations() {
-            for index in relation.table().into_iter().flat_map(shown_indexes) {
+            let Some(table) = relation.table() else { continue };
+            for index in shown_indexes(table) {
                 let columns = index_columns(index);
-                let types: Vec<DataType> = columns
-                    .iter()
-                    .filter_map(|id| relation.columns().iter().find(|column| column.id.0 == *id))
-                    .map(|column| column.ty)
-                    .collect();
+                let types: Vec<DataType> = table.index_columns(index).iter().map(|column| column.ty).collect();
+                let expressions = table
+                    .details
+                    .expressions
+                    .get(&index.oid)
+                    .map(|own| text(own.iter().map(|own| own.text.clone()).collect::<Vec<String>>().join(", ")));
+                let predicate = table.details.predicates.get(&index.oid).map(|own| text(own.as_str()));
                 let options = index
                     .columns
                     .iter()
@@ -180,12 +211,12 @@ impl SystemViews {
                     ("indrelid", oid(relation.id.0)),
                     ("indnatts", int2(columns.len() as i64)),
                     ("indnkeyatts", int2(index.columns.len() as i64)),
-                    ("indisunique", flag(index.unique)),
+                    ("indisunique", flag(index.unique || index.constraint)),
                     ("indnullsnotdistinct", flag(false)),
-                    ("indisprimary", flag(index.kind == IndexKind::Primary)),
+                    ("indisprimary", flag(table.is_primary_key(index))),
                     ("indisexclusion", flag(false)),
-                    ("indimmediate", flag(true)),
-                    ("indisclustered", flag(false)),
+                    ("indimmediate", flag(!index.is_deferrable_key())),
+                    ("indisclustered", flag(table.details.clustered == Some(index.oid))),
                     ("indisvalid", flag(index.is_whole())),
                     ("indcheckxmin", flag(false)),
                     ("indisready", flag(true)),
@@ -193,8 +224,10 @@ impl SystemViews {
                     ("indisreplident", flag(false)),
                     ("indkey", int2vector(columns.iter().map(|id| i64::from(*id)))),
                     ("indcollation", oidvector(types.iter().map(|ty| collation(*ty)))),
-                    ("indclass", oidvector(types.iter().map(|_| 0))),
+                    ("indclass", oidvector(types.iter().map(|ty| class_of(*ty)))),
                     ("indoption", int2vector(options)),
+                    ("indexprs", expressions.unwrap_or(Value::Null)),
+                    ("indpred", predicate.unwrap_or(Value::Null)),
                 ]);
             }
         }
@@ -213,10 +246,11 @@ impl SystemViews {
             let Some(table) = relation.table() else { continue };
             let of = (relation.id.0, relation.schema_oid);
             for index in shown_indexes(table).filter(|index| index.constraint) {
-                let kind = if index.kind == IndexKind::Primary { 'p' } else { 'u' };
+                let kind = if table.is_primary_key(index) { 'p' } else { 'u' };
                 // The OID of the index serves as that of its constraint, in a table of its own.
                 let mut row = constraint_row(of, index.oid, &index.name, kind);
                 row.push(("conindid", oid(index.oid)));
+                row.extend(deferral(table, index.oid));
                 row.push(("conkey", attnums(index.columns.iter().map(|column| column.column.0))));
                 output.row(row);
             }
@@ -228,11 +262,13 @@ impl SystemViews {
             for key in &table.foreign_keys {
                 let mut row = constraint_row(of, key.oid, &key.name, 'f');
                 row.retain(|(name, _)| !matches!(*name, "confrelid" | "confupdtype" | "confdeltype" | "confmatchtype"));
+                row.extend(deferral(table, key.oid));
                 row.push(("conindid", oid(key.referenced_index)));
                 row.push(("confrelid", oid(key.referenced_table.0)));
                 row.push(("confupdtype", letter(action_letter(key.on_update))));
                 row.push(("confdeltype", letter(action_letter(key.on_delete))));
-                row.push(("confmatchtype", letter('s')));
+                let is_full = table.details.full_matches.contains(&key.oid);
+                row.push(("confmatchtype", letter(if is_full { 'f' } else { 's' })));
                 row.push(("conkey", attnums(key.columns.iter().map(|id| id.0))));
                 row.push(("confkey", attnums(key.referenced_columns.iter().map(|id| id.0))));
                 output.row(row);
@@ -267,9 +303,22 @@ impl SystemViews {
         }
     }
 
-    /// Types of columns, sequences that belong to columns, and the defaults that draw from them.
+    /// Types of columns, sequences that belong to columns, and the defaults that draw from them; what views read; what Locus brings
+    /// with it.
     pub(super) fn pg_depend(&self, output: &mut Output<'_>) {
+        let own = super::relations().filter(|relation| relation.schema == super::LOCUS);
+        let own = own.map(|relation| (CLASS_OID, relation.id.0, 0));
+        for object in own.chain([(class::SCHEMA, super::LOCUS_OID, 0)]) {
+            output.row(depend(object, (extension::CLASS, extension::LOCUS_OID, 0), 'e'));
+        }
         for relation in self.catalog.snapshot.relations() {
+            if let RelationKind::View(view) = &relation.kind {
+                let rule = (REWRITE_OID, relation.id.0 ^ REWRITE_OID, 0);
+                output.row(depend(rule, (CLASS_OID, relation.id.0, 0), 'i'));
+                for read in &view.meanings.relations {
+                    output.row(depend(rule, (CLASS_OID, read.id.0, 0), 'n'));
+                }
+            }
             for column in relation.columns() {
                 if column.ty.user_kind().is_some() {
                     output.row(depend((CLASS_OID, relation.id.0, column.id.0), (TYPE_OID, column.ty.0, 0), 'n'));
@@ -305,6 +354,7 @@ struct ClassRow<'a> {
     oid: u32,
     name: &'a str,
     schema: u32,
+    temporary: bool,
     owner: u32,
     am: u32,
     kind: char,
@@ -332,7 +382,7 @@ fn class_row(row: ClassRow<'_>) -> Vec<(&'static str, Value)> {
         ("reltoastrelid", oid(0)),
         ("relhasindex", flag(row.has_index)),
         ("relisshared", flag(false)),
-        ("relpersistence", letter('p')),
+        ("relpersistence", letter(if row.temporary { 't' } else { 'p' })),
         ("relkind", letter(row.kind)),
         ("relnatts", int2(row.columns)),
         ("relchecks", int2(row.checks)),
@@ -385,7 +435,7 @@ fn attribute(relation: u32, column: &Column, number: u16) -> Vec<(&'static str, 
 }
 
 /// `pg_attribute.attstorage`, as PostgreSQL chooses it by type.
-fn storage_letter(ty: DataType) -> char {
+pub(super) fn storage_letter(ty: DataType) -> char {
     match ty {
         DataType::NUMERIC => 'm',
         _ if registry::get(ty).is_some_and(|info| info.len == -1) => 'x',
@@ -396,6 +446,12 @@ fn storage_letter(ty: DataType) -> char {
 /// Defaults have no OIDs of their own: made from the table's and the column's.
 fn default_oid(relation: &Relation, column: &Column) -> u32 {
     0x4000_0000 | (relation.id.0 << 8) ^ u32::from(column.id.0)
+}
+
+/// Whether the check of a constraint may be put off, and is.
+fn deferral(table: &Table, constraint: u32) -> [(&'static str, Value); 2] {
+    let deferrable = table.details.deferrable.get(&constraint).copied();
+    [("condeferrable", flag(deferrable.is_some())), ("condeferred", flag(deferrable == Some(true)))]
 }
 
 /// `table`: its OID and that of its schema.

@@ -275,7 +275,7 @@ impl SystemViews {
             output.row([
                 ("pid", int4(i64::from(activity.pid))),
                 ("user_name", self.role_name(activity.role)),
-                ("database", text(activity.database.as_str())),
+                ("database", text(activity.database.name.as_str())),
                 ("application_name", text(now.application_name)),
                 ("state", own(text(now.state))),
                 ("query", reader.statement(activity.role, &now.query)),
@@ -338,10 +338,12 @@ impl SystemViews {
         let sessions = self.database.activities();
         for wait in self.waits() {
             let relation = encode::locate(&wait.key).map(|(table, _)| table.0);
+            let snapshot = &self.catalog.snapshot;
+            let database = relation.and_then(|oid| snapshot.home_of(oid)).unwrap_or(snapshot.database().oid);
             for (txn, granted, since) in [(wait.waiter, false, Some(wait.since)), (wait.holder, true, None)] {
                 output.row([
                     ("locktype", text("tuple")),
-                    ("database", oid(super::cluster::database_oid(crate::session::DATABASE_NAMES[0]))),
+                    ("database", oid(database)),
                     ("relation", or_null(relation, oid)),
                     ("pid", or_null(pid_of(&sessions, txn), int4)),
                     ("virtualtransaction", text(name(txn))),

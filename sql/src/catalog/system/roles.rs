@@ -87,6 +87,10 @@ impl SystemViews {
         for role in self.catalog.snapshot.roles.iter().filter(|role| !role.settings.is_empty()) {
             output.row([("setdatabase", oid(0)), ("setrole", oid(role.oid)), ("setconfig", settings(&role.settings))]);
         }
+        for database in self.catalog.snapshot.databases.iter().filter(|database| !database.settings.is_empty()) {
+            let config = settings(&database.settings);
+            output.row([("setdatabase", oid(database.oid)), ("setrole", oid(0)), ("setconfig", config)]);
+        }
     }
 
     pub(super) fn pg_default_acl(&self, output: &mut Output<'_>) {
@@ -94,6 +98,7 @@ impl SystemViews {
             let object = match default.object {
                 Object::Sequence => 'S',
                 Object::Schema => 'n',
+                Object::Routine => 'f',
                 _ => 'r',
             };
             output.row([

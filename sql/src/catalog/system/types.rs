@@ -4,8 +4,11 @@ use super::{Output, PG_CATALOG_OID, SystemViews, flag, int2, int4, letter, objec
 use crate::{
     catalog::types::row_type,
     expr::function::{self, Volatility},
+    search::CONFIGS,
     types::{
-        Array, DataType, Value, registry,
+        Array, DataType, Value,
+        described::range,
+        registry,
         user::{Domain, with_names},
     },
 };
@@ -138,6 +141,32 @@ impl SystemViews {
         }
     }
 
+    pub(super) fn pg_range(&self, output: &mut Output<'_>) {
+        for (range, multirange, values) in range::types() {
+            output.row([
+                ("rngtypid", oid(range.0)),
+                ("rngsubtype", oid(values.0)),
+                ("rngmultitypid", oid(multirange.0)),
+                ("rngcollation", oid(0)),
+                ("rngsubopc", oid(0)),
+                ("rngcanonical", oid(0)),
+                ("rngsubdiff", oid(0)),
+            ]);
+        }
+    }
+
+    pub(super) fn pg_ts_config(&self, output: &mut Output<'_>) {
+        for (name, id, _) in CONFIGS {
+            output.row([
+                ("oid", oid(id)),
+                ("cfgname", text(name)),
+                ("cfgnamespace", oid(PG_CATALOG_OID)),
+                ("cfgowner", oid(BOOTSTRAP_OID)),
+                ("cfgparser", oid(3722)),
+            ]);
+        }
+    }
+
     pub(super) fn pg_proc(&self, output: &mut Output<'_>) {
         for (id, function) in function::all().filter(|(_, function)| !function.operator) {
             let args = function.args.iter().map(|ty| oid(ty.0)).collect();
@@ -198,13 +227,13 @@ impl SystemViews {
     }
 
     pub(super) fn pg_language(&self, output: &mut Output<'_>) {
-        for (id, name) in [(12, "internal"), (14, "sql")] {
+        for (id, name) in [(12, "internal"), (14, "sql"), (super::routines::PLPGSQL_OID, "plpgsql")] {
             output.row([
                 ("oid", oid(id)),
                 ("lanname", text(name)),
                 ("lanowner", oid(BOOTSTRAP_OID)),
-                ("lanispl", flag(false)),
-                ("lanpltrusted", flag(name == "sql")),
+                ("lanispl", flag(name == "plpgsql")),
+                ("lanpltrusted", flag(name != "internal")),
                 ("lanplcallfoid", oid(0)),
                 ("laninline", oid(0)),
                 ("lanvalidator", oid(0)),

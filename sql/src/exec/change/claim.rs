@@ -17,6 +17,7 @@ use base::Timestamp;
 use bytes::Bytes;
 use txn::{Isolation, LockMode, LockedRow, WaitPolicy};
 
+use super::write::entry_key;
 use crate::{
     error::{Result, SqlError},
     exec::{Run, rows},
@@ -130,7 +131,7 @@ impl Claimed {
         if !looked_at.is_empty() {
             let keys: Vec<Key> = looked_at.iter().map(|(row, ..)| row.clone()).collect();
             for ((row, entry, index), found) in looked_at.into_iter().zip(run.txn.look(&keys).await?) {
-                if !has_entry(target, (&row, &found), (index, entry))? {
+                if !has_entry(target, (&row, &found), (index, entry), run)? {
                     given_up.push(entry.clone());
                 } else if if_taken != IfTaken::Fail {
                     must_be_visible(&row, &found, run)?;
@@ -141,7 +142,7 @@ impl Claimed {
             let keys: Vec<Key> = locked.iter().map(|(row, ..)| row.clone()).collect();
             let found = run.txn.lock(&keys, LockMode::NoKeyUpdate, WaitPolicy::Wait).await?;
             for ((row, entry, index), found) in locked.into_iter().zip(found) {
-                if !has_entry(target, (&row, &found), (index, entry))? {
+                if !has_entry(target, (&row, &found), (index, entry), run)? {
                     given_up.push(entry.clone());
                 } else if let Some(value) = found.value {
                     self.rows.insert(row, value);
@@ -207,7 +208,14 @@ fn must_be_visible(key: &Key, found: &LockedRow, run: &Run<'_>) -> Result<()> {
 }
 
 /// Whether a row has this entry in an index.
-fn has_entry(target: &Target, (key, found): (&Key, &LockedRow), (index, entry): (usize, &Key)) -> Result<bool> {
+fn has_entry(
+    target: &Target,
+    (key, found): (&Key, &LockedRow),
+    (index, entry): (usize, &Key),
+    run: &Run<'_>,
+) -> Result<bool> {
     let Some(value) = &found.value else { return Ok(false) };
-    Ok(target.layouts[index].encode_key(&rows::storage_row(&target.layouts, key, value)?)? == *entry)
+    let mut row = rows::storage_row(&target.layouts, key, value)?;
+    target.complete(&mut row, run.eval)?;
+    Ok(entry_key(&target.layouts[index], &row)?.as_ref() == Some(entry))
 }

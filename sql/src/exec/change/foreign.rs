@@ -12,12 +12,15 @@ use serde::{Deserialize, Serialize};
 use txn::{LockMode, LockedRow, WaitPolicy};
 
 use super::{
-    row::key_text,
+    deferred::Doubt,
+    row::{key_text, validate},
+    trigger::{self, Assigned, Happened},
+    unique::Written,
     update::apply,
     write::{ChangedRow, remove, values_at},
 };
 use crate::{
-    catalog::{ForeignKeyAction, Relation},
+    catalog::{ColumnId, ForeignKeyAction, Relation, change::partly_null, routine::Event},
     error::{Result, SqlError, SqlState},
     exec::{
         Run,
@@ -32,7 +35,7 @@ use crate::{
         cast::{self, CastContext},
         function,
     },
-    plan::{IncomingKey, OutgoingKey, Target, Targets},
+    plan::{IncomingKey, OutgoingKey, Target, Targets, table_of},
     types::{DataType, Row, Value, registry, row_bytes},
 };
 
@@ -46,6 +49,12 @@ type Which = (TableId, usize);
 pub(super) struct Pending {
     needed: Needed,
     gone: Spool<Gone>,
+    /// Keys that may be there twice.
+    unique: Written,
+    /// What triggers are to be told when all is written.
+    happened: Spool<Happened>,
+    /// What the statement assigns.
+    pub assigned: Assigned,
 }
 
 /// Values that must be found in a referenced table.
@@ -130,25 +139,44 @@ impl Needed {
 
 async fn check_all(values: BTreeSet<Row>, (table, number): Which, targets: &Targets, run: &mut Run<'_>) -> Result<()> {
     let target = find(targets, table)?;
+    let (relation, outgoing) = (&target.relation, &target.outgoing[number]);
+    if run.deferral.defers(relation, outgoing.key.oid) {
+        return run.deferral.note((outgoing.key.oid, table), table, Doubt::NoParent, values);
+    }
     let values: Vec<Row> = values.into_iter().collect();
     for values in values.chunks(PORTION_ROWS) {
-        check_parents(&target.relation, &target.outgoing[number], values, run).await?;
+        if let Some(values) = without_parent(relation, outgoing, values, run).await?.first() {
+            return Err(no_parent(relation, outgoing, values, run));
+        }
     }
     Ok(())
 }
 
 impl Pending {
-    pub fn new(run: &Run<'_>) -> Pending {
+    /// Of a statement that assigns something.
+    pub fn new(assigned: Assigned, run: &Run<'_>) -> Pending {
         let needed = Needed { values: BTreeMap::new(), memory: run.reservation(), tape: None };
-        Pending { needed, gone: Spool::new(run.reservation()) }
+        let (gone, happened) = (Spool::new(run.reservation()), Spool::new(run.reservation()));
+        Pending { needed, gone, unique: Written::new(run), happened, assigned }
     }
 
     /// A row was inserted (`old` is `None`) or changed.
     pub async fn written(&mut self, target: &Target, old: Option<&Row>, new: &Row) -> Result<()> {
+        let event = if old.is_some() { Event::Update } else { Event::Insert };
+        if let Some(happened) = Happened::row(target, event, old, Some(new), &self.assigned) {
+            self.happened.push(happened).await?;
+        }
+        self.unique.add(target, old, new)?;
         let table = target.relation.id;
         for (number, outgoing) in target.outgoing.iter().enumerate() {
-            // A NULL among the values: nothing to find (MATCH SIMPLE).
-            let Some(values) = values_at(new, &outgoing.slots) else { continue };
+            // A NULL among the values: nothing to find.
+            let Some(values) = values_at(new, &outgoing.slots) else {
+                let is_full = table_of(&target.relation).details.full_matches.contains(&outgoing.key.oid);
+                if is_full && !outgoing.slots.iter().all(|&slot| new[slot].is_null()) {
+                    return Err(partly_null(&target.relation, &outgoing.key));
+                }
+                continue;
+            };
             if old.is_none_or(|old| values_at(old, &outgoing.slots).as_ref() != Some(&values)) {
                 self.needed.add((table, number), values).await?;
             }
@@ -165,6 +193,9 @@ impl Pending {
     }
 
     pub async fn removed(&mut self, target: &Target, old: &Row) -> Result<()> {
+        if let Some(happened) = Happened::row(target, Event::Delete, Some(old), None, &self.assigned) {
+            self.happened.push(happened).await?;
+        }
         for (number, incoming) in target.incoming.iter().enumerate() {
             if let Some(values) = values_at(old, &incoming.referenced_slots) {
                 self.gone.push(Gone { which: (target.relation.id, number), values, replaced: None }).await?;
@@ -182,7 +213,14 @@ impl Pending {
                 self.act(gone, targets, run).await?;
             }
         }
-        self.needed.check(targets, run).await
+        self.needed.check(targets, run).await?;
+        self.unique.check(targets, run).await?;
+        let mut happened = std::mem::replace(&mut self.happened, Spool::new(run.reservation())).finish().await?;
+        while let Some(happened) = happened.next().await? {
+            run.step().await?;
+            happened.fire(targets, run).await?;
+        }
+        Ok(())
     }
 
     /// Deals with the rows that refer to values which are gone, a page at a time: a row that was changed no longer refers to them, or
@@ -192,28 +230,33 @@ impl Pending {
         let parent = find(targets, table)?;
         let incoming = &parent.incoming[number];
         let action = if replaced.is_some() { incoming.key.on_update } else { incoming.key.on_delete };
+        // Actions are never put off.
+        let child = &incoming.referencing;
+        if action == ForeignKeyAction::NoAction && run.deferral.defers(child, incoming.key.oid) {
+            return run.deferral.note((incoming.key.oid, child.id), table, Doubt::StillReferenced, [values]);
+        }
         let Some(mut referencing) = Referencing::new(&parent.relation, incoming, &values, run)? else { return Ok(()) };
         if matches!(action, ForeignKeyAction::NoAction | ForeignKeyAction::Restrict) {
-            while let Some(found) = referencing.next(None, run).await? {
-                // Another row may have taken the values over.
-                if !found.is_empty()
-                    && (action == ForeignKeyAction::Restrict || !parent_exists(parent, incoming, &values, run).await?)
-                {
-                    return Err(still_referenced(&parent.relation, incoming, &values, run));
-                }
-                if !found.is_empty() {
-                    return Ok(());
-                }
+            // Another row may have taken the values over.
+            if referencing.is_any(run).await?
+                && (action == ForeignKeyAction::Restrict || !parent_exists(parent, incoming, &values, run).await?)
+            {
+                return Err(still_referenced(&parent.relation, incoming, &values, run));
             }
             return Ok(());
         }
         let child = find(targets, incoming.referencing.id)?;
+        let calls = run.state.calls;
         if action == ForeignKeyAction::Cascade && replaced.is_none() {
             while let Some(found) = referencing.next(Some(LockMode::Removal), run).await? {
                 for (row, key) in found {
                     run.step().await?;
-                    remove(&child.layouts, &row, &key, run)?;
-                    self.removed(child, &row).await?;
+                    let kept = trigger::before_row(child, Event::Delete, Some(&row), None, &self.assigned, run).await?;
+                    if kept.is_some() {
+                        trigger::check_unchanged(child, (&row, &key), true, calls, run).await?;
+                        self.removed(child, &row).await?;
+                        remove(child, row, &key, run)?;
+                    }
                 }
             }
             return Ok(());
@@ -228,14 +271,21 @@ impl Pending {
                     new[slot] = match (action, &replaced) {
                         (ForeignKeyAction::Cascade, Some(replaced)) => replaced[position].clone(),
                         (ForeignKeyAction::SetDefault, _) => match &child.defaults[slot] {
-                            Some(default) => default.eval(&[], run.eval)?,
+                            Some(default) => run.value(default, &[]).await?,
                             None => Value::Null,
                         },
                         _ => Value::Null,
                     };
                 }
-                super::row::validate(child, &new, run.eval)?;
-                changes.push(ChangedRow::new(child, old, key, new)?);
+                let assigned = &self.assigned;
+                let new = trigger::before_row(child, Event::Update, Some(&old), Some(new), assigned, run).await?;
+                let Some(mut new) = new else { continue };
+                child.generate(&mut new, run.eval)?;
+                validate(child, &new, run).await?;
+                changes.push(ChangedRow::new(child, old, key, new, run.eval)?);
+            }
+            for change in &changes {
+                trigger::check_unchanged(child, (&change.old, &change.old_key), false, calls, run).await?;
             }
             apply(child, &changes, self, run).await?;
         }
@@ -243,7 +293,7 @@ impl Pending {
     }
 }
 
-fn find(targets: &Targets, table: TableId) -> Result<&Target> {
+pub(super) fn find(targets: &Targets, table: TableId) -> Result<&Target> {
     let target = targets.0.get(&table);
     target.map(|target| &**target).ok_or_else(|| SqlError::internal("a foreign key reaches a table that was not bound"))
 }
@@ -270,14 +320,28 @@ impl<'k> Referencing<'k> {
             })
             .collect();
         // Nothing of the referencing column's type is equal to it.
-        let Some(values) = values else { return Ok(None) };
+        values.map(|values| Referencing::with_values(incoming, values, run)).transpose()
+    }
+
+    /// The same for values of the referencing columns' types.
+    fn with_values(incoming: &'k IncomingKey, values: Row, run: &mut Run<'_>) -> Result<Referencing<'k>> {
         let (index, prefix, filter) = match &incoming.index {
             Some((index, which)) => (*index, which.iter().map(|&position| values[position].clone()).collect(), None),
             // The whole table is looked through. Only rows that refer here may matter, now and at the commit.
             None => (0, Vec::new(), Some(reference(incoming, &values)?)),
         };
         let scan = PrefixScan::new(&incoming.layouts, index, &prefix, filter, true, run)?;
-        Ok(Some(Referencing { incoming, values, scan }))
+        Ok(Referencing { incoming, values, scan })
+    }
+
+    /// Whether there is any.
+    async fn is_any(&mut self, run: &mut Run<'_>) -> Result<bool> {
+        while let Some(found) = self.next(None, run).await? {
+            if !found.is_empty() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     fn is_meant(&self, row: &Row) -> bool {
@@ -349,32 +413,95 @@ async fn parent_exists(parent: &Target, incoming: &IncomingKey, values: &[Value]
     Ok(run.txn.get_latest(&[key]).await?.iter().any(Option::is_some))
 }
 
-async fn check_parents(relation: &Relation, outgoing: &OutgoingKey, values: &[Row], run: &mut Run<'_>) -> Result<()> {
+/// Those of the values that no row of the referenced table has; the others' parents are locked.
+async fn without_parent<'v>(
+    relation: &Relation,
+    outgoing: &OutgoingKey,
+    values: &'v [Row],
+    run: &mut Run<'_>,
+) -> Result<Vec<&'v Row>> {
     let mut keys = Vec::with_capacity(values.len());
-    let mut missing = None;
+    let mut missing = Vec::new();
     for values in values {
         match parent_key(relation, outgoing, values, run)? {
             Some(key) => keys.push((values, key)),
-            None => missing = missing.or(Some(values)),
+            None => missing.push(values),
         }
     }
-    if missing.is_none() {
-        let found = lock_parents(outgoing, keys.iter().map(|(_, key)| key.clone()).collect(), run).await?;
-        missing = keys.iter().zip(found).find(|(_, found)| !found).map(|((values, _), _)| *values);
+    let found = lock_parents(outgoing, keys.iter().map(|(_, key)| key.clone()).collect(), run).await?;
+    missing.extend(keys.iter().zip(found).filter(|(_, found)| !found).map(|((values, _), _)| *values));
+    Ok(missing)
+}
+
+/// Checks values that the referencing table was given earlier: those that are still there must have a parent by now.
+pub(super) async fn check_children(
+    (child, parent): (&Target, &Target),
+    constraint: u32,
+    values: &BTreeSet<Row>,
+    run: &mut Run<'_>,
+) -> Result<()> {
+    let outgoing = child.outgoing.iter().find(|outgoing| outgoing.key.oid == constraint);
+    let incoming = parent.incoming.iter().find(|incoming| incoming.key.oid == constraint);
+    let (Some(outgoing), Some(incoming)) = (outgoing, incoming) else { return Ok(()) };
+    let values: Vec<Row> = values.iter().cloned().collect();
+    for values in values.chunks(PORTION_ROWS) {
+        for values in without_parent(&child.relation, outgoing, values, run).await? {
+            // Both directions have the columns in an order of their own.
+            let position = |slot: &usize| outgoing.slots.iter().position(|other| other == slot);
+            let ordered = incoming.slots.iter().filter_map(|slot| Some(values[position(slot)?].clone()));
+            if Referencing::with_values(incoming, ordered.collect(), run)?.is_any(run).await? {
+                return Err(no_parent(&child.relation, outgoing, values, run));
+            }
+        }
     }
-    let Some(values) = missing else { return Ok(()) };
+    Ok(())
+}
+
+/// Checks values that the referenced table has lost earlier: nobody may refer to them, unless they are back.
+pub(super) async fn check_removed(
+    parent: &Target,
+    constraint: u32,
+    values: &BTreeSet<Row>,
+    run: &mut Run<'_>,
+) -> Result<()> {
+    let Some(incoming) = parent.incoming.iter().find(|incoming| incoming.key.oid == constraint) else { return Ok(()) };
+    for values in values {
+        let Some(mut referencing) = Referencing::new(&parent.relation, incoming, values, run)? else { continue };
+        if referencing.is_any(run).await? && !parent_exists(parent, incoming, values, run).await? {
+            return Err(still_referenced(&parent.relation, incoming, values, run));
+        }
+    }
+    Ok(())
+}
+
+/// The key as messages show it, with its columns in the order of the constraint: that of the index may be another one.
+fn declared_key(
+    relation: &Relation,
+    columns: &[ColumnId],
+    slots: &[usize],
+    values: &[Value],
+    eval: &EvalContext,
+) -> String {
+    let place = |slot: usize| columns.iter().position(|id| *id == relation.columns()[slot].id);
+    let mut parts: Vec<(usize, Value)> = slots.iter().copied().zip(values.iter().cloned()).collect();
+    parts.sort_by_key(|(slot, _)| place(*slot));
+    let (slots, values): (Vec<usize>, Vec<Value>) = parts.into_iter().unzip();
+    key_text(relation, &slots, &values, eval).unwrap_or_else(|| "Key".to_owned())
+}
+
+fn no_parent(relation: &Relation, outgoing: &OutgoingKey, values: &[Value], run: &Run<'_>) -> SqlError {
     let message = format!(
         "insert or update on table \"{}\" violates foreign key constraint \"{}\"",
         relation.name, outgoing.key.name
     );
-    Err(SqlError::new(SqlState::FOREIGN_KEY_VIOLATION, message)
+    SqlError::new(SqlState::FOREIGN_KEY_VIOLATION, message)
         .detail(format!(
             "{} is not present in table \"{}\".",
-            key_text(relation, &outgoing.slots, values, run.eval).unwrap_or_else(|| "Key".to_owned()),
+            declared_key(relation, &outgoing.key.columns, &outgoing.slots, values, run.eval),
             outgoing.referenced.name
         ))
         .table(&relation.schema, &relation.name)
-        .constraint(&outgoing.key.name))
+        .constraint(&outgoing.key.name)
 }
 
 /// Whether there is a row under each of these keys of the referenced index; it is locked so that it keeps its key.
@@ -431,7 +558,7 @@ fn still_referenced(parent: &Relation, incoming: &IncomingKey, values: &[Value],
     SqlError::new(SqlState::FOREIGN_KEY_VIOLATION, message)
         .detail(format!(
             "{} is still referenced from table \"{}\".",
-            key_text(parent, &incoming.referenced_slots, values, run.eval).unwrap_or_else(|| "Key".to_owned()),
+            declared_key(parent, &incoming.key.referenced_columns, &incoming.referenced_slots, values, run.eval),
             child.name
         ))
         .table(&child.schema, &child.name)

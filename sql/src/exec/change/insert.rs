@@ -9,13 +9,17 @@ use super::{
     claim::{Claimed, IfTaken, UniqueKey},
     row::{duplicate, validate},
     source::Source,
+    trigger::{self, Triggering},
     update::hold_for_removal,
     write::{ChangedRow, store, unique_keys},
 };
 use crate::{
-    catalog::change::backfill::{BulkFailure, write_entries},
+    catalog::{
+        change::backfill::{BulkFailure, write_entries},
+        routine::Event,
+    },
     error::{Result, SqlError, SqlState},
-    exec::{Context, Reservation, Run, StatementState, basic::eval_all, rows, sequence},
+    exec::{Context, Reservation, Run, StatementState, rows, sequence},
     plan::{ConflictAction, Insert, OnConflict, Plan, Target},
     types::{Row, Value},
 };
@@ -56,11 +60,26 @@ struct Inserting<'i> {
 impl Inserting<'_> {
     /// Complete rows of the table.
     async fn insert(mut self, rows: Vec<Row>, run: &mut Run<'_>) -> Result<()> {
+        if !self.insert.target.decides_rows(Event::Insert) {
+            return self.insert_rows(rows, run).await;
+        }
+        for row in rows {
+            let assigned = &self.outcome.pending.assigned;
+            let row = trigger::before_row(&self.insert.target, Event::Insert, None, Some(row), assigned, run).await?;
+            if let Some(row) = row {
+                self.insert_rows(vec![row], run).await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn insert_rows(&mut self, mut rows: Vec<Row>, run: &mut Run<'_>) -> Result<()> {
         let insert = self.insert;
         let target = &insert.target;
-        for row in &rows {
+        for row in &mut rows {
             run.step().await?;
-            validate(target, row, run.eval)?;
+            target.generate(row, run.eval)?;
+            validate(target, row, run).await?;
         }
         let rows = with_row_ids(target, rows, run).await?;
         let keys: Result<Vec<Vec<UniqueKey>>> = rows.iter().map(|row| unique_keys(target, row)).collect();
@@ -137,16 +156,22 @@ impl Inserting<'_> {
         let mut both = old[..width].to_vec();
         both.extend(new);
         if let Some(filter) = filter
-            && !filter.eval_filter(&both, run.eval)?
+            && !run.holds(filter, &both).await?
         {
             return Ok(());
         }
         let mut updated = old.clone();
         for (slot, expr) in assignments {
-            updated[*slot] = expr.eval(&both, run.eval)?;
+            updated[*slot] = run.value(expr, &both).await?;
         }
-        validate(target, &updated, run.eval)?;
-        let changed = ChangedRow::new(target, old, old_key, updated)?;
+        let calls = run.state.calls;
+        let assigned = &self.outcome.pending.assigned;
+        let updated = trigger::before_row(target, Event::Update, Some(&old), Some(updated), assigned, run).await?;
+        let Some(mut updated) = updated else { return Ok(()) };
+        target.generate(&mut updated, run.eval)?;
+        validate(target, &updated, run).await?;
+        trigger::check_unchanged(target, (&old, &old_key), false, calls, run).await?;
+        let changed = ChangedRow::new(target, old, old_key, updated, run.eval)?;
         let wanted = changed.wanted(target)?;
         hold_for_removal(target, std::slice::from_ref(&changed), run).await?;
         claimed.claim(wanted, IfTaken::Fail, target, run).await?;
@@ -185,7 +210,7 @@ async fn claim(target: &Target, keys: &[Vec<UniqueKey>], if_taken: IfTaken, run:
     Ok(claimed)
 }
 
-/// Rows of a table without a primary key get fresh row ids.
+/// Complete storage rows: those of a table without a primary key get fresh row ids.
 async fn with_row_ids(target: &Target, mut rows: Vec<Row>, run: &mut Run<'_>) -> Result<Vec<Row>> {
     if target.layouts[0].hidden_slot().is_some() && !rows.is_empty() {
         let first = run.sequences.row_ids(rows.len() as u64).await?;
@@ -193,6 +218,7 @@ async fn with_row_ids(target: &Target, mut rows: Vec<Row>, run: &mut Run<'_>) ->
             row.push(Value::Int8(id));
         }
     }
+    rows.iter_mut().try_for_each(|row| target.complete(row, run.eval))?;
     Ok(rows)
 }
 
@@ -213,8 +239,8 @@ impl Inserter {
     pub async fn insert(&mut self, rows: Vec<Row>, context: &mut Context<'_>) -> Result<()> {
         let mut run = context.begun(&mut self.state);
         run.step().await?;
+        let (outcome, touched) = progress(&self.insert, &mut self.progress, &mut run).await?;
         let rows = feed(&self.insert.source, rows, &mut run).await?;
-        let (outcome, touched) = progress(&mut self.progress, &run);
         Inserting { insert: &self.insert, outcome, touched }.insert(rows, &mut run).await
     }
 
@@ -224,9 +250,10 @@ impl Inserter {
         let mut run = context.begun(&mut self.state);
         run.step().await?;
         let target = &self.insert.target;
-        let rows = feed(&self.insert.source, rows, &mut run).await?;
-        for row in &rows {
-            validate(target, row, run.eval)?;
+        let mut rows = feed(&self.insert.source, rows, &mut run).await?;
+        for row in &mut rows {
+            target.generate(row, run.eval)?;
+            validate(target, row, &mut run).await?;
         }
         let rows = with_row_ids(target, rows, &mut run).await?;
         for (position, layout) in target.layouts.iter().enumerate() {
@@ -236,7 +263,7 @@ impl Inserter {
                 Err(BulkFailure::Other(error)) => return Err(error),
             }
         }
-        let (outcome, _) = progress(&mut self.progress, &run);
+        let (outcome, _) = progress(&self.insert, &mut self.progress, &mut run).await?;
         for row in &rows {
             outcome.pending.written(target, None, row).await?;
         }
@@ -247,14 +274,25 @@ impl Inserter {
     /// Checks the foreign keys of all rows; the number of rows inserted.
     pub async fn finish(mut self, context: &mut Context<'_>) -> Result<u64> {
         let mut run = context.begun(&mut self.state);
-        let (outcome, _) = progress(&mut self.progress, &run);
+        let (outcome, _) = progress(&self.insert, &mut self.progress, &mut run).await?;
         outcome.pending.check(&self.insert.targets, &mut run).await?;
+        Triggering::of_insert(&self.insert).after(&mut run).await?;
         Ok(outcome.affected)
     }
 }
 
-fn progress<'p>(progress: &'p mut Option<(Outcome, Touched)>, run: &Run<'_>) -> &'p mut (Outcome, Touched) {
-    progress.get_or_insert_with(|| (Outcome::new(run), Touched::new(run)))
+/// What the insert has brought so far. The first to ask begins it.
+async fn progress<'p>(
+    insert: &Insert,
+    progress: &'p mut Option<(Outcome, Touched)>,
+    run: &mut Run<'_>,
+) -> Result<&'p mut (Outcome, Touched)> {
+    if progress.is_none() {
+        let triggering = Triggering::of_insert(insert);
+        triggering.before(run).await?;
+        *progress = Some((Outcome::new(&triggering, run), Touched::new(run)));
+    }
+    progress.as_mut().ok_or_else(|| SqlError::internal("an insert that was not begun"))
 }
 
 /// Sends rows through the plan that fills in defaults, in place of its `Values`.
@@ -273,8 +311,9 @@ async fn feed(plan: &Plan, rows: Vec<Row>, run: &mut Run<'_>) -> Result<Vec<Row>
     for node in nodes.into_iter().rev() {
         match node {
             Plan::Project { expressions, .. } => {
-                let projected: Result<Vec<Row>> = rows.iter().map(|row| eval_all(expressions, row, run.eval)).collect();
-                rows = projected?;
+                for row in &mut rows {
+                    *row = run.values(expressions, row).await?;
+                }
             }
             Plan::Sequence { calls, .. } => sequence::extend(&mut rows, calls, run).await?,
             Plan::Values { types, .. } => {

@@ -9,24 +9,27 @@
 //! | `claim` | which unique keys are free, and whom to wait for |
 //! | `write` | which keys a row has, the puts and deletes |
 //! | `insert`, `update` | one statement; DELETE is in `update` |
-//! | `foreign` | foreign keys, when all rows are written |
+//! | `foreign`, `unique` | foreign keys and deferrable unique keys, when all rows are written |
+//! | `deferred` | what of that waits until the transaction ends |
+//! | `trigger` | what else is to be done with a row, before and after |
 
 mod claim;
+pub mod deferred;
 mod foreign;
 mod insert;
 mod row;
 mod source;
+mod trigger;
+mod unique;
 mod update;
 mod write;
 
 use async_trait::async_trait;
 
-use self::foreign::Pending;
 pub use self::insert::Inserter;
+use self::{foreign::Pending, trigger::Triggering};
 use super::{
-    Run,
-    basic::eval_all,
-    mismatch,
+    Run, mismatch,
     operator::{Batch, Operator},
     spool::{Spool, Spooled},
 };
@@ -60,13 +63,16 @@ impl Running {
         let returned = match &mut self.returned {
             Some(returned) => returned,
             None => {
-                let mut outcome = Outcome::new(run);
+                let triggering = Triggering::of_change(change);
+                let mut outcome = Outcome::new(&triggering, run);
+                triggering.before(run).await?;
                 match change {
                     Change::Insert(insert) => insert::insert(insert, &mut outcome, run).await?,
                     Change::Update(update) => update::update(update, &mut outcome, run).await?,
                     Change::Delete(delete) => update::delete(delete, &mut outcome, run).await?,
                 }
                 outcome.pending.check(change.targets(), run).await?;
+                triggering.after(run).await?;
                 self.affected = outcome.affected;
                 self.returned.insert(outcome.returned.finish().await?)
             }
@@ -76,15 +82,19 @@ impl Running {
 }
 
 impl Outcome {
-    fn new(run: &Run<'_>) -> Outcome {
-        Outcome { affected: 0, returned: Spool::new(run.reservation()), pending: Pending::new(run) }
+    fn new(triggering: &Triggering<'_>, run: &Run<'_>) -> Outcome {
+        let pending = Pending::new(triggering.assigned.clone(), run);
+        Outcome { affected: 0, returned: Spool::new(run.reservation()), pending }
     }
 
     /// A row has been written or removed. `row`: as RETURNING sees it.
     async fn count(&mut self, returning: Option<&Returning>, row: &Row, run: &mut Run<'_>) -> Result<()> {
         self.affected += 1;
         match returning {
-            Some(returning) => self.returned.push(eval_all(&returning.expressions, row, run.eval)?).await,
+            Some(returning) => {
+                let returned = run.values(&returning.expressions, row).await?;
+                self.returned.push(returned).await
+            }
             None => Ok(()),
         }
     }

@@ -3,14 +3,15 @@
 use crate::{
     catalog::Relation,
     error::{Result, SqlError, SqlState},
+    exec::Run,
     expr::EvalContext,
     plan::{Target, table_of},
     types::{DataType, Row, Value, text},
 };
 
 /// Domains, then NOT NULL, then CHECK.
-pub(super) fn validate(target: &Target, row: &Row, eval: &EvalContext) -> Result<()> {
-    target.domains.iter().try_for_each(|(slot, checks)| checks.check(&row[*slot], eval))?;
+pub(super) async fn validate(target: &Target, row: &Row, run: &mut Run<'_>) -> Result<()> {
+    target.domains.iter().try_for_each(|(slot, checks)| checks.check(&row[*slot], run.eval))?;
     let relation = &*target.relation;
     for (column, value) in relation.columns().iter().zip(row) {
         if column.not_null && value.is_null() {
@@ -18,16 +19,16 @@ pub(super) fn validate(target: &Target, row: &Row, eval: &EvalContext) -> Result
                 "null value in column \"{}\" of relation \"{}\" violates not-null constraint",
                 column.name, relation.name
             );
-            return Err(failing_row(SqlError::new(SqlState::NOT_NULL_VIOLATION, message), relation, row, eval)
+            return Err(failing_row(SqlError::new(SqlState::NOT_NULL_VIOLATION, message), relation, row, run.eval)
                 .table(&relation.schema, &relation.name)
                 .column(&column.name));
         }
     }
     for (name, check) in &target.checks {
         // NULL passes.
-        if let Value::Bool(false) = check.eval(row, eval)? {
+        if let Value::Bool(false) = run.value(check, row).await? {
             let message = format!("new row for relation \"{}\" violates check constraint \"{name}\"", relation.name);
-            return Err(failing_row(SqlError::new(SqlState::CHECK_VIOLATION, message), relation, row, eval)
+            return Err(failing_row(SqlError::new(SqlState::CHECK_VIOLATION, message), relation, row, run.eval)
                 .table(&relation.schema, &relation.name)
                 .constraint(name));
         }
@@ -82,12 +83,22 @@ pub(super) fn key_text(relation: &Relation, slots: &[usize], values: &[Value], e
 /// 23505 for an index.
 pub(super) fn duplicate(target: &Target, index: usize, row: &Row, eval: &EvalContext) -> SqlError {
     let relation = &*target.relation;
-    let slots: Vec<usize> = target.layouts[index].columns().iter().map(|column| column.slot).collect();
-    let index = &table_of(relation).indexes[index];
-    let values: Vec<Value> = slots.iter().map(|&slot| row[slot].clone()).collect();
+    let (layout, index) = (&target.layouts[index], &table_of(relation).indexes[index]);
+    let slots: Vec<usize> = layout.columns().iter().map(|column| column.slot).collect();
     let message = format!("duplicate key value violates unique constraint \"{}\"", index.name);
     let error = SqlError::new(SqlState::UNIQUE_VIOLATION, message);
-    let error = match key_text(relation, &slots, &values, eval) {
+    let key = if slots.iter().all(|slot| *slot < relation.columns().len()) {
+        let values: Vec<Value> = slots.iter().map(|&slot| row[slot].clone()).collect();
+        key_text(relation, &slots, &values, eval)
+    } else if (0..relation.columns().len()).all(|slot| may_read(relation, slot, eval)) {
+        // An expression may be of any column.
+        let parts = table_of(relation).key_parts(index, str::to_owned);
+        let values: Vec<String> = layout.columns().iter().map(|part| shown(&row[part.slot], part.ty, eval)).collect();
+        Some(format!("Key ({})=({})", parts.join(", "), values.join(", ")))
+    } else {
+        None
+    };
+    let error = match key {
         Some(key) => error.detail(format!("{key} already exists.")),
         None => error,
     };

@@ -5,6 +5,7 @@
 //!
 //! | | |
 //! |---|---|
+//! | any | the table has no triggers: they may write anywhere |
 //! | INSERT | the source does not read the table |
 //! | UPDATE, DELETE | the source is one scan of the table, in the order of an index, and the change puts nothing into that index but where the scan has been |
 
@@ -37,7 +38,7 @@ pub(super) enum Source<'p> {
 impl<'p> Source<'p> {
     pub async fn of_insert(insert: &'p Insert, run: &mut Run<'_>) -> Result<Source<'p>> {
         let (plan, mut input) = (&insert.source, run.build(&insert.source));
-        if !touches(plan, insert.target.relation.id) {
+        if insert.target.triggers.is_empty() && !touches(plan, insert.target.relation.id) {
             return Ok(Source::Plan(input, plan));
         }
         let mut rows = Spool::new(run.reservation());
@@ -55,7 +56,9 @@ impl<'p> Source<'p> {
         run: &mut Run<'_>,
     ) -> Result<Source<'p>> {
         let mut input = run.build(plan);
-        if scan_of(plan).is_some_and(|scan| stays_behind(scan, assigned, run.txn.isolation())) {
+        let calls = assigned.iter().any(|(_, expr)| expr.any(&mut |part| matches!(part, Expr::Routine { .. })));
+        let writes_elsewhere = calls || !target.triggers.is_empty();
+        if !writes_elsewhere && scan_of(plan).is_some_and(|scan| stays_behind(scan, assigned, run.txn.isolation())) {
             return Ok(Source::Plan(input, plan));
         }
         let mut rows = Spool::new(run.reservation());

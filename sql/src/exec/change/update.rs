@@ -9,9 +9,11 @@ use super::{
     foreign::Pending,
     row::validate,
     source::{PORTION_ROWS, Source, key_of, scan_of},
+    trigger,
     write::{ChangedRow, remove},
 };
 use crate::{
+    catalog::routine::Event,
     error::Result,
     exec::{
         Run,
@@ -31,18 +33,25 @@ type Changed = (ChangedRow, Option<Row>);
 pub(super) async fn update(update: &Update, outcome: &mut Outcome, run: &mut Run<'_>) -> Result<()> {
     let (source, mode) = (&update.source, (!update.locked).then_some(LockMode::NoKeyUpdate));
     let mut found = Found::new(source, update.mark, &update.target, &update.assignments, mode, run).await?;
+    let calls = run.state.calls;
     if !changes_unique_key(update) {
+        // A trigger that decides sees what the rows before have left.
+        let at_once = if update.target.decides_rows(Event::Update) { 1 } else { PORTION_ROWS };
         while let Some(mut portion) = found.next(run).await? {
-            let (changes, sources) = changed(update, &mut portion, run).await?;
-            apply(&update.target, &changes, &mut outcome.pending, run).await?;
-            count(update, changes, sources, outcome, run).await?;
+            let mut rows = std::mem::take(&mut portion.rows).into_iter();
+            while !rows.as_slice().is_empty() {
+                portion.rows = rows.by_ref().take(at_once).collect();
+                let (changes, sources) = changed(update, &mut portion, calls, outcome, run).await?;
+                apply(&update.target, &changes, &mut outcome.pending, run).await?;
+                count(update, changes, sources, outcome, run).await?;
+            }
         }
         return Ok(());
     }
     // Keys may change hands: all rows give up theirs before any takes a new one.
     let mut vacated: Spool<Changed> = Spool::new(run.reservation());
     while let Some(mut portion) = found.next(run).await? {
-        let (changes, sources) = changed(update, &mut portion, run).await?;
+        let (changes, sources) = changed(update, &mut portion, calls, outcome, run).await?;
         vacate(&update.target, &changes, run).await?;
         for changed in changes.into_iter().zip(sources) {
             vacated.push(changed).await?;
@@ -64,10 +73,13 @@ pub(super) async fn update(update: &Update, outcome: &mut Outcome, run: &mut Run
     Ok(())
 }
 
-/// Works out what becomes of locked rows; and gives them back where RETURNING wants them.
+/// Works out what becomes of locked rows; and gives them back where RETURNING wants them. `calls` is how many there had been when the
+/// statement began.
 async fn changed(
     update: &Update,
     portion: &mut Batch,
+    calls: u64,
+    outcome: &Outcome,
     run: &mut Run<'_>,
 ) -> Result<(Vec<ChangedRow>, Vec<Option<Row>>)> {
     let target = &update.target;
@@ -79,12 +91,19 @@ async fn changed(
         let old = rows::with_row_id(&target.layouts, &row[..width], &key)?;
         let mut new = old.clone();
         for (slot, expr) in &update.assignments {
-            new[*slot] = expr.eval(&row, run.eval)?;
+            new[*slot] = run.value(expr, &row).await?;
         }
-        validate(target, &new, run.eval)?;
+        let assigned = &outcome.pending.assigned;
+        let new = trigger::before_row(target, Event::Update, Some(&old), Some(new), assigned, run).await?;
+        let Some(mut new) = new else { continue };
+        target.generate(&mut new, run.eval)?;
+        validate(target, &new, run).await?;
         portion.memory.add_bytes(row_bytes(&new))?;
-        changes.push(ChangedRow::new(target, old, key, new)?);
+        changes.push(ChangedRow::new(target, old, key, new, run.eval)?);
         sources.push(update.returning.is_some().then_some(row));
+    }
+    for change in &changes {
+        trigger::check_unchanged(target, (&change.old, &change.old_key), false, calls, run).await?;
     }
     Ok((changes, sources))
 }
@@ -109,9 +128,12 @@ async fn count(
 }
 
 fn changes_unique_key(update: &Update) -> bool {
-    let unique = update.target.layouts.iter().filter(|layout| layout.is_unique());
-    let mut columns = unique.flat_map(|layout| layout.columns());
-    columns.any(|column| update.assignments.iter().any(|(slot, _)| *slot == column.slot))
+    let mut unique = update.target.layouts.iter().filter(|layout| layout.is_unique());
+    // What a computed key depends on is not looked into.
+    unique.any(|layout| {
+        layout.is_computed()
+            || layout.columns().iter().any(|column| update.assignments.iter().any(|(slot, _)| *slot == column.slot))
+    })
 }
 
 /// Writes changed rows: all give up their old keys before any takes a new one.
@@ -169,13 +191,19 @@ pub(super) async fn delete(delete: &Delete, outcome: &mut Outcome, run: &mut Run
     let mode = (!delete.locked).then_some(LockMode::Removal);
     let mut found = Found::new(&delete.source, delete.mark, target, &[], mode, run).await?;
     let width = target.relation.columns().len();
+    let calls = run.state.calls;
     while let Some(rows) = found.next(run).await? {
         for row in rows.rows {
             run.step().await?;
             let key = key_of(&row, target)?;
             let old = rows::with_row_id(&target.layouts, &row[..width], &key)?;
-            remove(&target.layouts, &old, &key, run)?;
+            let assigned = &outcome.pending.assigned;
+            if trigger::before_row(target, Event::Delete, Some(&old), None, assigned, run).await?.is_none() {
+                continue;
+            }
+            trigger::check_unchanged(target, (&old, &key), true, calls, run).await?;
             outcome.pending.removed(target, &old).await?;
+            remove(target, old, &key, run)?;
             outcome.count(delete.returning.as_ref(), &row, run).await?;
         }
     }

@@ -14,6 +14,7 @@ use crate::{
     encode::IndexLayout,
     error::Result,
     exec::{Run, spill::Item},
+    expr::EvalContext,
     plan::Target,
     types::{Row, Value, row_bytes},
 };
@@ -22,7 +23,7 @@ use crate::{
 pub(super) fn unique_keys(target: &Target, row: &Row) -> Result<Vec<UniqueKey>> {
     let mut keys = Vec::new();
     for (position, layout) in target.layouts.iter().enumerate() {
-        if must_be_free(target, position, row) {
+        if must_be_free(target, position, row)? {
             keys.push((position, layout.encode_key(row)?));
         }
     }
@@ -30,9 +31,10 @@ pub(super) fn unique_keys(target: &Target, row: &Row) -> Result<Vec<UniqueKey>> 
 }
 
 /// A hidden row id is fresh and needs no check.
-fn must_be_free(target: &Target, position: usize, row: &Row) -> bool {
+fn must_be_free(target: &Target, position: usize, row: &Row) -> Result<bool> {
     let layout = &target.layouts[position];
-    layout.must_be_unique(row) && !(position == 0 && layout.hidden_slot().is_some())
+    let is_row_id = position == 0 && layout.hidden_slot().is_some();
+    Ok(layout.has_entry(row)? && layout.must_be_unique(row) && !is_row_id)
 }
 
 /// Stores a row whose unique keys are claimed and free.
@@ -44,8 +46,11 @@ pub(super) fn store(target: &Target, row: &Row, claimed: &mut Claimed, run: &mut
 }
 
 fn put_entry(target: &Target, position: usize, row: &Row, claimed: &mut Claimed, run: &mut Run<'_>) -> Result<()> {
+    if !target.layouts[position].has_entry(row)? {
+        return Ok(());
+    }
     let (key, value) = target.layouts[position].encode(row)?;
-    if must_be_free(target, position, row) {
+    if must_be_free(target, position, row)? {
         claimed.set(key.clone(), value.clone());
         run.txn.put(key, value)?;
     } else {
@@ -55,15 +60,23 @@ fn put_entry(target: &Target, position: usize, row: &Row, claimed: &mut Claimed,
 }
 
 /// Removes a row that is locked, with its entries.
-pub(super) fn remove(layouts: &[IndexLayout], row: &Row, key: &Key, run: &mut Run<'_>) -> Result<()> {
-    for layout in layouts.iter().skip(1) {
-        run.txn.delete(layout.encode_key(row)?, true)?;
+pub(super) fn remove(target: &Target, mut row: Row, key: &Key, run: &mut Run<'_>) -> Result<()> {
+    target.complete(&mut row, run.eval)?;
+    for layout in target.layouts.iter().skip(1) {
+        if let Some(entry) = entry_key(layout, &row)? {
+            run.txn.delete(entry, true)?;
+        }
     }
     run.txn.delete(key.clone(), false)?;
     Ok(())
 }
 
-/// A row that changes, locked under its old key. Storage rows: the hidden row id stands last.
+/// The key of a row's entry, if it has one.
+pub(super) fn entry_key(layout: &IndexLayout, row: &Row) -> Result<Option<Key>> {
+    if layout.has_entry(row)? { layout.encode_key(row).map(Some) } else { Ok(None) }
+}
+
+/// A row that changes, locked under its old key. Storage rows, complete.
 #[derive(Serialize, Deserialize)]
 pub(super) struct ChangedRow {
     pub old: Row,
@@ -79,7 +92,9 @@ impl Item for ChangedRow {
 }
 
 impl ChangedRow {
-    pub fn new(target: &Target, old: Row, old_key: Key, new: Row) -> Result<ChangedRow> {
+    pub fn new(target: &Target, mut old: Row, old_key: Key, mut new: Row, eval: &EvalContext) -> Result<ChangedRow> {
+        target.complete(&mut old, eval)?;
+        target.complete(&mut new, eval)?;
         let primary = &target.layouts[0];
         let moved = primary.columns().iter().any(|column| old[column.slot] != new[column.slot]);
         let new_key = if moved { primary.encode_key(&new)? } else { old_key.clone() };
@@ -93,8 +108,9 @@ impl ChangedRow {
     /// Whether the old row has a unique key that the new one has not.
     pub fn gives_up_key(&self, target: &Target) -> bool {
         let unique = target.layouts.iter().skip(1).filter(|layout| layout.must_be_unique(&self.old));
-        let mut columns = unique.flat_map(|layout| layout.columns());
-        self.moved() || columns.any(|column| self.old[column.slot] != self.new[column.slot])
+        let mut slots =
+            unique.flat_map(|layout| layout.columns().iter().map(|column| column.slot).chain(layout.predicate_slot()));
+        self.moved() || slots.any(|slot| self.old[slot] != self.new[slot])
     }
 
     /// The unique keys that the new row needs and the old one did not have.
@@ -104,11 +120,11 @@ impl ChangedRow {
             wanted.push((0, self.new_key.clone()));
         }
         for (position, layout) in target.layouts.iter().enumerate().skip(1) {
-            if layout.must_be_unique(&self.new) {
-                let key = layout.encode_key(&self.new)?;
-                if key != layout.encode_key(&self.old)? {
-                    wanted.push((position, key));
-                }
+            if layout.must_be_unique(&self.new)
+                && let Some(key) = entry_key(layout, &self.new)?
+                && entry_key(layout, &self.old)?.as_ref() != Some(&key)
+            {
+                wanted.push((position, key));
             }
         }
         Ok(wanted)
@@ -117,8 +133,9 @@ impl ChangedRow {
     /// Takes the old row's keys away where the new one has others.
     pub fn vacate(&self, target: &Target, claimed: &mut Claimed, run: &mut Run<'_>) -> Result<()> {
         for layout in target.layouts.iter().skip(1) {
-            let old = layout.encode_key(&self.old)?;
-            if old != layout.encode_key(&self.new)? {
+            if let Some(old) = entry_key(layout, &self.old)?
+                && entry_key(layout, &self.new)?.as_ref() != Some(&old)
+            {
                 claimed.release(&old);
                 run.txn.delete(old, true)?;
             }
@@ -144,13 +161,14 @@ impl ChangedRow {
         }
         run.txn.put(self.new_key.clone(), value)?;
         for (position, layout) in target.layouts.iter().enumerate().skip(1) {
-            if layout.encode(&self.old)? != layout.encode(&self.new)? {
-                // The entry itself may stay under its key with other INCLUDEd columns: then it was never claimed.
-                let (key, value) = layout.encode(&self.new)?;
-                if layout.encode_key(&self.old)? == key {
+            let old = entry_key(layout, &self.old)?;
+            if old.is_none() || old != entry_key(layout, &self.new)? {
+                put_entry(target, position, &self.new, claimed, run)?;
+            } else if let Some(key) = old {
+                // The entry stays under its key, perhaps with other INCLUDEd columns: it was never claimed.
+                let value = layout.encode_value(&self.new)?;
+                if value != layout.encode_value(&self.old)? {
                     run.txn.put_blind(key, value)?;
-                } else {
-                    put_entry(target, position, &self.new, claimed, run)?;
                 }
             }
         }

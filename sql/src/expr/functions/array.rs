@@ -24,15 +24,15 @@ pub(super) fn register(registry: &mut Registry) {
             _ => Ok(Vec::new()),
         }),
     );
-    registry.add(
-        "generate_subscripts(anyarray, int4) setof int4",
-        Body::Set(|_, args| match args {
-            [Value::Array(array), Value::Int4(dimension)] => {
-                Ok((1..=length(array, *dimension).unwrap_or(0)).map(Value::Int4).collect())
-            }
-            _ => Ok(Vec::new()),
-        }),
-    );
+    registry.add("generate_subscripts(anyarray, int4) setof int4", Body::Set(subscripts));
+    registry.add("generate_subscripts(int2vector, int4) setof int4", Body::Set(subscripts));
+    registry.add("generate_subscripts(oidvector, int4) setof int4", Body::Set(subscripts));
+}
+
+fn subscripts(call: &Call<'_>, args: &[Value]) -> Result<Vec<Value>> {
+    let [Value::Array(array), Value::Int4(dimension)] = args else { return Ok(Vec::new()) };
+    let first = lower_bound(call.arg_type(0)) as i32;
+    Ok((0..length(array, *dimension).unwrap_or(0)).map(|at| Value::Int4(first + at)).collect())
 }
 
 fn lower_bound(ty: DataType) -> i64 {
@@ -81,6 +81,11 @@ fn access(registry: &mut Registry) {
     registry.add("array_subscript(anyarray, variadic int4) anyelement", Body::Many(element_at));
     registry.add("array_subscript(int2vector, int4) int2", Body::Many(element_at));
     registry.add("array_subscript(oidvector, int4) oid", Body::Many(element_at));
+    // Names can be read letter by letter, from 0.
+    define!(registry, "array_subscript(name, int4) \"char\"", |_, name: &str, position: i32| {
+        let letter = usize::try_from(position).ok().and_then(|position| name.as_bytes().get(position).copied());
+        letter.map(Value::Char)
+    });
     registry
         .add(
             "array_slice(anyarray, variadic int4) anyarray",
@@ -115,9 +120,13 @@ fn measures(registry: &mut Registry) {
     define!(registry, "array_lower(anyarray, int4) int4", |_, array: &Array, dimension: i32| {
         length(array, dimension).map(|_| 1)
     });
-    define!(registry, "array_upper(int2vector, int4) int4", |_, array: &Array, dimension: i32| {
-        length(array, dimension).map(|length| length - 1)
-    });
+    for vector in ["int2vector", "oidvector"] {
+        let name = |function: &str| super::leak(format!("{function}({vector}, int4) int4"));
+        define!(registry, name("array_upper"), |_, array: &Array, dimension: i32| {
+            length(array, dimension).map(|length| length - 1)
+        });
+        define!(registry, name("array_lower"), |_, array: &Array, dimension: i32| length(array, dimension).map(|_| 0));
+    }
     define!(registry, "array_ndims(anyarray) int4", |_, array: &Array| {
         (!array.values.is_empty()).then(|| array.dimensions().len() as i32)
     });

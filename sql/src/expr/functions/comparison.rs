@@ -43,6 +43,20 @@ const PAIRS: &[(&str, &str)] = &[
     ("anyarray", "anyarray"),
     ("anyenum", "anyenum"),
     ("record", "record"),
+    ("jsonb", "jsonb"),
+    ("inet", "inet"),
+    // Not in PostgreSQL, where a `cidr` is an `inet` without a conversion: so that an index on one is used.
+    ("cidr", "cidr"),
+    ("macaddr", "macaddr"),
+    ("macaddr8", "macaddr8"),
+    ("timetz", "timetz"),
+    ("bit", "bit"),
+    ("varbit", "varbit"),
+    ("anyrange", "anyrange"),
+    ("anymultirange", "anymultirange"),
+    ("money", "money"),
+    ("tsvector", "tsvector"),
+    ("tsquery", "tsquery"),
 ];
 
 const OPERATORS: [(&str, Test); 6] = [
@@ -59,6 +73,10 @@ pub(super) fn register(registry: &mut Registry) {
         for (name, test) in OPERATORS {
             registry.add(super::leak(format!("{name}({left}, {right}) bool")), Body::Two(test));
         }
+    }
+    // `~<~` and its kin: by bytes, as everything here.
+    for (name, test) in &OPERATORS[2..] {
+        registry.add(super::leak(format!("~{name}~(text, text) bool")), Body::Two(*test));
     }
     bpchar(registry);
     zoned(registry);

@@ -50,12 +50,7 @@ fn clocks(registry: &mut Registry) {
     })
     .stable();
     define!(registry, "current_date() date", |call| Date(datetime::timestamp_to_date(local_now(call)))).stable();
-    for name in ["localtime", "current_time"] {
-        define!(registry, super::leak(format!("{name}() time")), |call| Time(
-            local_now(call).rem_euclid(MICROS_PER_DAY)
-        ))
-        .stable();
-    }
+    define!(registry, "localtime() time", |call| Time(local_now(call).rem_euclid(MICROS_PER_DAY))).stable();
     define!(registry, "timeofday() text", |call| {
         clock(call).and_then(|now| {
             let local = datetime::to_zone(now, zone(call));
@@ -407,7 +402,7 @@ fn bin(stride: Interval, at: i64, origin: i64) -> Result<i64> {
         .ok_or_else(datetime::timestamp_out_of_range)
 }
 
-fn named_zone(name: &str) -> Result<TimeZone> {
+pub(super) fn named_zone(name: &str) -> Result<TimeZone> {
     timezone::find_for_conversion(name)
         .ok_or_else(|| SqlError::new(SqlState::INVALID_PARAMETER_VALUE, format!("time zone \"{name}\" not recognized")))
 }
@@ -443,7 +438,7 @@ fn zones(registry: &mut Registry) {
 }
 
 /// An interval as a displacement: whole seconds.
-fn offset_micros(offset: Interval) -> Result<i64> {
+pub(super) fn offset_micros(offset: Interval) -> Result<i64> {
     if offset.months != 0 || offset.days != 0 {
         let shown = crate::types::to_text(&Value::Interval(offset), DataType::INTERVAL, &FormatOptions::default());
         let message = format!("interval time zone \"{shown}\" must not include months or days");

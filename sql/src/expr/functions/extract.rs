@@ -7,6 +7,7 @@ use crate::{
         Interval, Numeric,
         convert::{Date, Time, Timestamp, TimestampTz},
         datetime::{self, MICROS_PER_DAY, MICROS_PER_SECOND},
+        described::TimeTz,
         timezone,
     },
 };
@@ -56,6 +57,7 @@ pub(super) fn register(registry: &mut Registry) {
     both!("timestamptz", TimestampTz, |call, unit, at| of_timestamptz(unit, at.0, zone(call)));
     both!("date", Date, |_, unit, at| of_date(unit, at.0));
     both!("time", Time, |_, unit, at| of_time(unit, at.0));
+    both!("timetz", &TimeTz, |_, unit, at| of_timetz(unit, at));
     both!("interval", Interval, |_, unit, span| of_interval(unit, &span));
 }
 
@@ -207,6 +209,16 @@ fn of_time(name: &str, micros: i64) -> Result<Option<Field>> {
     match unit(name).as_str() {
         "epoch" => scaled(micros, 6),
         _ => of_clock(name, micros, "time without time zone"),
+    }
+}
+
+fn of_timetz(name: &str, at: &TimeTz) -> Result<Option<Field>> {
+    match unit(name).as_str() {
+        "epoch" => scaled(at.utc(), 6),
+        "timezone" => whole(at.east),
+        "timezone_hour" => whole(at.east / 3600),
+        "timezone_minute" => whole(at.east / 60 % 60),
+        _ => of_clock(name, at.micros, "time with time zone"),
     }
 }
 

@@ -45,6 +45,8 @@ fn concrete(ty: DataType) -> DataType {
         DataType::ANYARRAY | DataType::ANYCOMPATIBLEARRAY => DataType::INT4_ARRAY,
         DataType::ANYELEMENT | DataType::ANYCOMPATIBLE | DataType::ANYNONARRAY => DataType::INT4,
         DataType::ANY => DataType::TEXT,
+        DataType::ANYRANGE => DataType::INT4RANGE,
+        DataType::ANYMULTIRANGE => DataType::INT4MULTIRANGE,
         other => other,
     }
 }
@@ -53,6 +55,7 @@ fn concrete(ty: DataType) -> DataType {
 fn pool(ty: DataType) -> Vec<Value> {
     let like = match concrete(ty) {
         ty if crate::types::registry::is_oid_like(ty) => DataType::OID,
+        DataType::JSON => DataType::JSON,
         ty if crate::types::registry::is_text_like(ty) => DataType::TEXT,
         ty => ty,
     };
@@ -107,7 +110,7 @@ fn call(id: crate::expr::FunctionId, function: &Function, values: &[Value], cont
     let results = match function.body {
         Body::Aggregate(kind) => {
             let mut state = State::new(kind, function.args.first().map_or(DataType::UNKNOWN, |ty| concrete(*ty)));
-            let rows = [values, values].iter().try_for_each(|row| state.update(row));
+            let rows = [values, values].iter().try_for_each(|row| state.update(row, context));
             let merged = rows.and_then(|()| state.clone().merge(state.clone()).or(Ok(())));
             merged.and_then(|()| state.finish()).map(|value| vec![value])
         }

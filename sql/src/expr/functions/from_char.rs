@@ -5,6 +5,7 @@ use crate::{
     error::{Result, SqlError, SqlState},
     expr::function::{Registry, define},
     types::{
+        Value,
         convert::{Date, TimestampTz},
         datetime::{self, MICROS_PER_SECOND, MONTHS, WEEKDAYS},
     },
@@ -17,7 +18,7 @@ use super::{
 
 pub(super) fn register(registry: &mut Registry) {
     define!(registry, "to_date(text, text) date", |_, text: &str, template: &str| {
-        let (days, _, _) = take_template(text, template)?.moment(text)?;
+        let (days, _, _) = take_template(text, template, false)?.moment(text)?;
         i32::try_from(days)
             .ok()
             .filter(|days| datetime::date_in_range(*days))
@@ -25,7 +26,7 @@ pub(super) fn register(registry: &mut Registry) {
             .ok_or_else(|| SqlError::new(SqlState::DATETIME_FIELD_OVERFLOW, format!("date out of range: \"{text}\"")))
     });
     define!(registry, "to_timestamp(text, text) timestamptz", |call, text: &str, template: &str| {
-        let (days, micros, offset) = take_template(text, template)?.moment(text)?;
+        let (days, micros, offset) = take_template(text, template, false)?.moment(text)?;
         let local = datetime::timestamp(days, micros)?;
         match offset {
             // What the text says about its zone leaves nothing to the session's.
@@ -35,6 +36,44 @@ pub(super) fn register(registry: &mut Registry) {
         .map(TimestampTz)
     })
     .stable();
+}
+
+/// A text read as SQL/JSON has it: every character of the template counts, and the template decides what it is: date, time, timestamp
+/// or timestamptz. Seconds east of Greenwich, where there is a zone; a time with one is a `Time` all the same. 22007.
+pub(super) fn read_strictly(text: &str, template: &str) -> Result<(Value, Option<i32>)> {
+    let invalid = |message: &str| Err(SqlError::new(SqlState::INVALID_DATETIME_FORMAT, message));
+    let found = take_template(text, template, true)?;
+    let pieces = pieces(template);
+    let has =
+        |names: &[&str]| pieces.iter().any(|piece| matches!(piece, Piece::Field(field) if names.contains(&field.name)));
+    const TIMED: &[&str] = &[
+        "HH24", "HH12", "HH", "MI", "SS", "SSSS", "SSSSS", "MS", "US", "FF1", "FF2", "FF3", "FF4", "FF5", "FF6", "AM",
+        "PM", "A.M.", "P.M.",
+    ];
+    let is_timed = has(TIMED);
+    let is_zoned = has(&["TZH", "TZM", "TZ", "OF"]);
+    let is_date = |piece: &Piece| match piece {
+        Piece::Field(field) => !TIMED.contains(&field.name) && !["TZH", "TZM", "TZ", "OF", "FX"].contains(&field.name),
+        _ => false,
+    };
+    let (days, micros, offset) = found.moment(text)?;
+    let zone = offset.and_then(|offset| i32::try_from(offset).ok());
+    match (pieces.iter().any(is_date), is_timed) {
+        (_, false) if is_zoned => invalid("datetime format is zoned but not timed"),
+        (false, false) => invalid("datetime format is not dated and not timed"),
+        (false, true) => Ok((Value::Time(micros), zone)),
+        (true, false) => match i32::try_from(days).ok().filter(|days| datetime::date_in_range(*days)) {
+            Some(days) => Ok((Value::Date(days), None)),
+            None => Err(datetime::date_out_of_range()),
+        },
+        (true, true) => {
+            let local = datetime::timestamp(days, micros)?;
+            Ok(match zone {
+                Some(zone) => (Value::TimestampTz(local - i64::from(zone) * MICROS_PER_SECOND), Some(zone)),
+                None => (Value::Timestamp(local), None),
+            })
+        }
+    }
 }
 
 /// What a text said in the fields of a template. As in PostgreSQL, 0 is the same as nothing.
@@ -83,12 +122,16 @@ struct Source<'a> {
     skipped: i64,
 }
 
-fn take_template(text: &str, template: &str) -> Result<Found> {
+fn take_template(text: &str, template: &str, strict: bool) -> Result<Found> {
+    let unfit = |message: String| Err(SqlError::new(SqlState::INVALID_DATETIME_FORMAT, message));
     let mut found = Found::default();
-    let mut source = Source { text, at: 0, exact: false, skipped: 0 };
+    let mut source = Source { text, at: 0, exact: strict, skipped: 0 };
     let pieces = pieces(template);
     for (index, piece) in pieces.iter().enumerate() {
         if source.rest().is_empty() {
+            if strict {
+                return unfit("input string is too short for datetime format".to_owned());
+            }
             break;
         }
         let is_field = matches!(piece, Piece::Field(field) if field.name != "FX");
@@ -96,6 +139,12 @@ fn take_template(text: &str, template: &str) -> Result<Found> {
             source.skipped += source.skip_spaces();
         }
         match piece {
+            Piece::Separator(c) if strict && !source.rest().starts_with(*c) => {
+                return unfit(format!("unmatched format separator \"{c}\""));
+            }
+            Piece::Text(c) if strict && !source.rest().starts_with(*c) => {
+                return unfit(format!("unmatched format character \"{c}\""));
+            }
             Piece::Separator(_) if !source.exact => {
                 source.skipped -= 1;
                 if source.rest().starts_with(is_separator) {
@@ -115,6 +164,9 @@ fn take_template(text: &str, template: &str) -> Result<Found> {
                 }
             }
         }
+    }
+    if strict && !source.rest().trim_start_matches(is_space).is_empty() {
+        return unfit("trailing characters remain in input string after datetime format".to_owned());
     }
     Ok(found)
 }

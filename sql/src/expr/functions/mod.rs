@@ -3,7 +3,9 @@
 
 mod arithmetic;
 mod array;
+mod bits;
 mod comparison;
+mod crypto;
 mod date_template;
 mod datetime;
 mod enumeration;
@@ -11,16 +13,26 @@ mod extract;
 mod format;
 mod format_number;
 mod from_char;
+mod json;
 mod math;
 mod md5;
+mod money;
+mod network;
 mod number_template;
+mod ordered;
 mod pattern;
+mod range;
 pub mod record;
+mod search;
+mod size;
 pub mod system;
 mod text;
 mod text_quote;
+mod timetz;
 
+pub(crate) use json::{JsonState, nulls};
 pub(crate) use math::SERIES_PART;
+pub(crate) use range::{common, gathered};
 pub use text_quote::{quote_ident, quote_literal};
 
 use super::{aggregate, function::Registry};
@@ -32,10 +44,20 @@ pub(super) fn register(registry: &mut Registry) {
     text::register(registry);
     pattern::register(registry);
     datetime::register(registry);
+    timetz::register(registry);
+    network::register(registry);
+    bits::register(registry);
+    range::register(registry);
+    money::register(registry);
+    search::register(registry);
     array::register(registry);
     enumeration::register(registry);
     record::register(registry);
+    json::register(registry);
     system::register(registry);
+    crypto::register(registry);
+    size::register(registry);
+    ordered::register(registry);
     aggregate::register(registry);
 }
 

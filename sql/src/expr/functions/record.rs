@@ -6,7 +6,7 @@ use crate::{
         Expr,
         function::{self, Body, Registry},
     },
-    types::{DataType, Value},
+    types::{DataType, Record, Value},
 };
 
 const FIELD: &str = "record_field";
@@ -20,18 +20,24 @@ pub(super) fn register(registry: &mut Registry) {
         "record_field(record, int4) any",
         Body::Two(|_, record, position| match (record, position) {
             // A field that the type has got since is NULL.
-            (Value::Record(fields), Value::Int4(at)) => {
-                Ok(usize::try_from(*at).ok().and_then(|at| fields.get(at)).cloned().unwrap_or_default())
+            (Value::Record(record), Value::Int4(at)) => {
+                Ok(record.get(usize::try_from(*at).unwrap_or(usize::MAX)).clone())
             }
             _ => Ok(Value::Null),
         }),
     );
-    registry.add("record_of_type(record) record", Body::One(|_, record| Ok(record.clone()))).null_aware();
+    registry.add(
+        "record_of_type(record) record",
+        Body::One(|_, record| match record {
+            Value::Record(record) => Ok(Value::Record(Record::of_type(record.values.clone()))),
+            other => Ok(other.clone()),
+        }),
+    );
     registry
         .add(
             "record_is_full(record) bool",
             Body::One(|_, record| match record {
-                Value::Record(fields) => Ok(Value::Bool(fields.iter().all(|field| !field.is_null()))),
+                Value::Record(record) => Ok(Value::Bool(record.values.iter().all(|field| !field.is_null()))),
                 other => Ok(Value::Bool(!other.is_null())),
             }),
         )
@@ -50,12 +56,12 @@ pub(super) fn register(registry: &mut Registry) {
                     return Err(SqlError::internal("a field that no record has"));
                 };
                 let mut fields = match record {
-                    Value::Record(fields) => fields.clone(),
+                    Value::Record(record) => record.values.clone(),
                     _ => Vec::new(),
                 };
                 fields.resize(count, Value::Null);
                 fields[position] = value.clone();
-                Ok(Value::Record(fields))
+                Ok(Value::Record(Record::of_type(fields)))
             }),
         )
         .null_aware();

@@ -1,9 +1,11 @@
 //! The session and the system: who, where, settings, types, sequences, and the functions that the catalog answers.
 
 use crate::{
+    catalog::snapshot::is_temporary,
     error::{Result, SqlError, SqlState},
     expr::function::{Body, Call, Registry, define},
-    types::{Array, DataType, Value, convert::Oid, parse_type_name, registry as types},
+    plan::advisory::Advisory,
+    types::{Array, DataType, Value, convert::Oid, described::Inet, parse_type_name, registry as types},
 };
 
 /// What `version()` says: drivers look for the first number.
@@ -14,6 +16,7 @@ pub(super) fn register(registry: &mut Registry) {
     types_and_settings(registry);
     catalog(registry);
     sequences(registry);
+    advisory_locks(registry);
     identifiers(registry);
 }
 
@@ -28,7 +31,8 @@ fn session(registry: &mut Registry) {
             .stable();
     }
     define!(registry, "current_schema() name", |call| {
-        call.context.session.search_path.iter().find(|name| !name.starts_with('$')).map(String::as_str)
+        let mut path = call.context.session.search_path.iter();
+        path.find(|name| !name.starts_with('$') && !is_temporary(name)).map(String::as_str)
     })
     .stable();
     define!(registry, "current_schemas(bool) name[]", |call, implicit: bool| {
@@ -37,14 +41,13 @@ fn session(registry: &mut Registry) {
         if implicit && path.iter().all(|name| name != "pg_catalog") {
             values.push(Value::text("pg_catalog"));
         }
-        values.extend(path.iter().filter(|name| !name.starts_with('$')).map(|name| Value::text(name.as_str())));
+        let counts = |name: &&String| !name.starts_with('$') && (implicit || !is_temporary(name));
+        values.extend(path.iter().filter(counts).map(|name| Value::text(name.as_str())));
         Array { element: DataType::NAME, values }
     })
     .stable();
     define!(registry, "pg_backend_pid() int4", |call| call.context.session.backend_pid).stable();
     define!(registry, "pg_is_in_recovery() bool", |_| false);
-    // There are no advisory locks, so none is left; pools call this whenever a connection comes back.
-    define!(registry, "pg_advisory_unlock_all() void", |_| "");
     // No table is a partition; psql asks for each one that is referenced.
     registry.add("pg_partition_ancestors(regclass) setof regclass", Body::Set(|_, _| Ok(Vec::new())));
     define!(registry, "pg_my_temp_schema() oid", |_| Oid(0));
@@ -61,8 +64,8 @@ fn session(registry: &mut Registry) {
         _ => -1,
     });
     define!(registry, "getdatabaseencoding() name", |_| "UTF8");
-    define!(registry, "inet_server_addr() text", |_| None::<&str>).stable();
-    define!(registry, "inet_client_addr() text", |_| None::<&str>).stable();
+    define!(registry, "inet_server_addr() inet", |_| None::<Inet>).stable();
+    define!(registry, "inet_client_addr() inet", |_| None::<Inet>).stable();
     define!(registry, "inet_server_port() int4", |_| None::<i32>).stable();
     define!(registry, "inet_client_port() int4", |_| None::<i32>).stable();
 }
@@ -124,6 +127,7 @@ fn setting(call: &Call<'_>, name: &str, missing_ok: bool) -> Result<Option<Strin
 /// Functions that the catalog answers (`CatalogFunctions::call`). NULL in, NULL out.
 pub const CATALOG_FUNCTIONS: &[&str] = &[
     "pg_get_userbyid(oid) name",
+    "acldefault(\"char\", oid) text[]",
     "pg_table_is_visible(oid) bool",
     "pg_type_is_visible(oid) bool",
     "pg_function_is_visible(oid) bool",
@@ -142,6 +146,7 @@ pub const CATALOG_FUNCTIONS: &[&str] = &[
     "pg_get_function_arguments(oid) text",
     "pg_get_function_identity_arguments(oid) text",
     "pg_get_function_result(oid) text",
+    "pg_get_function_sqlbody(oid) text",
     "pg_get_triggerdef(oid) text",
     "pg_get_triggerdef(oid, bool) text",
     "pg_get_ruledef(oid) text",
@@ -158,36 +163,13 @@ pub const CATALOG_FUNCTIONS: &[&str] = &[
     "pg_database_size(name) int8",
     "pg_database_size(oid) int8",
     "pg_tablespace_location(oid) text",
+    "pg_describe_object(oid, oid, int4) text",
     "obj_description(oid) text",
     "obj_description(oid, name) text",
     "col_description(oid, int4) text",
     "shobj_description(oid, name) text",
     "to_regclass(text) regclass",
     "to_regnamespace(text) regnamespace",
-    "has_table_privilege(text, text) bool",
-    "has_table_privilege(oid, text) bool",
-    "has_table_privilege(name, text, text) bool",
-    "has_table_privilege(name, oid, text) bool",
-    "has_any_column_privilege(oid, text) bool",
-    "has_column_privilege(text, text, text) bool",
-    "has_column_privilege(oid, int2, text) bool",
-    "has_column_privilege(oid, text, text) bool",
-    "has_schema_privilege(text, text) bool",
-    "has_schema_privilege(oid, text) bool",
-    "has_schema_privilege(name, oid, text) bool",
-    "has_schema_privilege(name, text, text) bool",
-    "has_database_privilege(text, text) bool",
-    "has_database_privilege(oid, text) bool",
-    "has_database_privilege(name, text, text) bool",
-    "has_sequence_privilege(text, text) bool",
-    "has_sequence_privilege(oid, text) bool",
-    "has_function_privilege(oid, text) bool",
-    "has_type_privilege(oid, text) bool",
-    "has_type_privilege(text, text) bool",
-    "has_type_privilege(name, text, text) bool",
-    "pg_has_role(name, text) bool",
-    "pg_has_role(oid, text) bool",
-    "pg_has_role(name, name, text) bool",
     "pg_sequence_last_value(regclass) int8",
 ];
 
@@ -195,9 +177,45 @@ fn catalog(registry: &mut Registry) {
     for signature in CATALOG_FUNCTIONS {
         registry.add(signature, Body::Many(ask_catalog)).stable().local();
     }
+    privileges(registry);
     registry.add("set_config(text, text, bool) text", Body::Many(ask_catalog)).null_aware().volatile().local();
     for signature in ["pg_cancel_backend(int4) bool", "pg_terminate_backend(int4) bool"] {
         registry.add(signature, Body::Many(ask_catalog)).volatile().local();
+    }
+}
+
+/// `has_…_privilege` and `pg_has_role`: a role is given by its name or its OID, or is the current one; an object by name or OID; a
+/// column by name or number.
+fn privileges(registry: &mut Registry) {
+    const KINDS: [&str; 12] = [
+        "table",
+        "any_column",
+        "column",
+        "sequence",
+        "schema",
+        "database",
+        "function",
+        "type",
+        "language",
+        "tablespace",
+        "foreign_data_wrapper",
+        "server",
+    ];
+    let mut add = |signature: String| {
+        registry.add(super::leak(signature), Body::Many(ask_catalog)).stable().local();
+    };
+    for role in ["", "name, ", "oid, "] {
+        for object in ["text", "oid"] {
+            for kind in KINDS {
+                let columns: &[&str] = if kind == "column" { &["text, ", "int2, "] } else { &[""] };
+                for column in columns {
+                    add(format!("has_{kind}_privilege({role}{object}, {column}text) bool"));
+                }
+            }
+        }
+        for object in ["name", "oid"] {
+            add(format!("pg_has_role({role}{object}, text) bool"));
+        }
     }
 }
 
@@ -234,6 +252,19 @@ fn sequences(registry: &mut Registry) {
     })
     .volatile()
     .local();
+    define!(registry, "pg_notify(text, text) void", |_call, _channel: &str, _payload: &str| {
+        Err::<i64, _>(SqlError::unsupported("pg_notify in this place"))
+    })
+    .volatile()
+    .local();
+}
+
+/// The binder makes steps of a plan of them; here they are for their signatures.
+fn advisory_locks(registry: &mut Registry) {
+    for signature in Advisory::signatures() {
+        let refused = Body::Many(|call, _| Err(SqlError::unsupported(format!("{} in this place", call.name))));
+        registry.add(super::leak(signature), refused).volatile().local();
+    }
 }
 
 fn source<'a>(call: &'a Call<'_>) -> Result<&'a dyn crate::expr::SequenceFunctions> {

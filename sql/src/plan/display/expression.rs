@@ -119,7 +119,8 @@ fn write_expr(expr: &Expr, scope: Scope<'_>, output: &mut String) {
             joined(elements, ", ", output);
             output.push(']');
         }
-        Expr::Row(fields) => wrapped("ROW", fields, ", "),
+        Expr::Row { fields, .. } => wrapped("ROW", fields, ", "),
+        Expr::Routine { call, args, .. } => wrapped(&call.name, args, ", "),
     }
 }
 

@@ -1,0 +1,439 @@
+//! Calls of functions of users. Which one is meant is decided together with the built-in ones; a function that is one expression
+//! is replaced by it, and all others stay calls ([`Expr::Routine`]), which the executor makes in the statement's transaction.
+
+use std::sync::Arc;
+
+use sqlparser::ast::{self, SetExpr};
+
+use super::{
+    Binder,
+    expr::{Clause, ExprBinder},
+    names::{Precedence, Variables},
+    scope::{Names, Scope, fold},
+};
+use crate::{
+    catalog::{
+        CatalogView, Routine,
+        routine::{Language, Mode, Parameter},
+    },
+    error::{Result, SqlError, SqlState},
+    expr::{
+        Expr, FunctionId, RoutineCall,
+        cast::{self, CastContext},
+        function,
+        resolve::{self, Selection},
+    },
+    parse,
+    plan::OutputColumn,
+    types::DataType,
+};
+
+/// Functions that are replaced by their expressions within each other.
+const INLINED_MAX: u32 = 10;
+
+/// The parameters of a function as its SQL sees them: by name, by `function.name`, and by number.
+pub struct Arguments<'r> {
+    pub routine: &'r Routine,
+    /// What was given for each input.
+    pub types: &'r [DataType],
+}
+
+impl Variables for Arguments<'_> {
+    fn find(&self, names: &[String]) -> Result<Option<Expr>> {
+        let name = match names {
+            [name] => name,
+            [function, name] if *function == self.routine.name => name,
+            _ => return Ok(None),
+        };
+        let number = name.strip_prefix('$').and_then(|digits| digits.parse::<usize>().ok());
+        let index = match number {
+            Some(number) => number.checked_sub(1),
+            None => self.routine.inputs().position(|parameter| parameter.name == *name),
+        };
+        Ok(index.and_then(|index| Some(Expr::Parameter { index, ty: *self.types.get(index)? })))
+    }
+
+    fn precedence(&self) -> Precedence {
+        Precedence::Column
+    }
+}
+
+/// A function that may be meant by a call.
+struct Candidate {
+    /// `None`: one of the registry.
+    routine: Option<Arc<Routine>>,
+    /// What it declares for each argument as given.
+    declared: Vec<DataType>,
+}
+
+impl ExprBinder<'_> {
+    /// A call by a name that functions of users have too; `None` where there is none.
+    pub(super) fn routine_call(
+        &mut self,
+        call: &ast::Function,
+        schema: Option<&str>,
+        name: &str,
+    ) -> Result<Option<Expr>> {
+        let routines = self.binder.catalog.routines(schema, name);
+        if routines.is_empty() {
+            return Ok(None);
+        }
+        let (names, args) = self.named_arguments(call)?;
+        let types: Vec<DataType> = args.iter().map(Expr::ty).collect();
+        let mut candidates = Vec::new();
+        if names.iter().all(Option::is_none) && matches!(schema, None | Some("pg_catalog")) {
+            let built_in = function::candidates(name, false).iter();
+            let declared = built_in.filter_map(|id| resolve::declared(*id, args.len()));
+            candidates.extend(declared.map(|declared| Candidate { routine: None, declared }));
+        }
+        for routine in routines.iter().filter(|routine| !routine.is_procedure) {
+            let Some(declared) = declared(routine, &names) else { continue };
+            // What comes first on the search path hides its like.
+            if candidates.iter().all(|other: &Candidate| other.declared != declared) {
+                candidates.push(Candidate { routine: Some(Arc::clone(routine)), declared });
+            }
+        }
+        let signatures: Vec<Vec<DataType>> = candidates.iter().map(|candidate| candidate.declared.clone()).collect();
+        let chosen = match resolve::choose(&signatures, &types) {
+            Ok(Some(chosen)) => candidates.swap_remove(chosen),
+            Ok(None) if candidates.is_empty() && routines.iter().all(|routine| routine.is_procedure) => {
+                let message = format!("{} is a procedure", routines[0].signature());
+                return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message).hint("To call a procedure, use CALL."));
+            }
+            Ok(None) => {
+                return Err(resolve::function_call_error(name, schema, &given(&names, &types), Selection::None));
+            }
+            Err(()) => {
+                return Err(resolve::function_call_error(name, schema, &given(&names, &types), Selection::Ambiguous));
+            }
+        };
+        let expr = match chosen.routine {
+            None => function::call(name, schema, args)?,
+            Some(routine) if routine.is_trigger() => {
+                let message = "trigger functions can only be called as triggers";
+                return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
+            }
+            Some(routine) => {
+                if schema.is_some() && !self.binder.unchecked.get() {
+                    self.binder.needs.borrow_mut().schema(routine.schema_oid);
+                }
+                let Some((declared, returns)) = resolve::concrete(&chosen.declared, &types, routine.returns) else {
+                    return Err(resolve::function_error(name, schema, &types, Selection::None));
+                };
+                let args = self.binder.complete(&routine, names, args, &declared)?;
+                self.binder.routine_expr(&routine, args, returns)?
+            }
+        };
+        self.set_returning(expr).map(Some)
+    }
+
+    /// Whether a call by the name of an aggregate can mean only a function of a user.
+    pub(super) fn is_no_aggregate(&self, call: &ast::Function, schema: Option<&str>, name: &str) -> bool {
+        let ast::FunctionArguments::List(list) = &call.args else { return false };
+        let takes = |id: &FunctionId| resolve::declared(*id, list.args.len()).is_some();
+        let star = |arg: &ast::FunctionArg| matches!(arg, ast::FunctionArg::Unnamed(ast::FunctionArgExpr::Wildcard));
+        let built_in = matches!(schema, None | Some("pg_catalog"));
+        !(built_in && (list.args.iter().any(star) || function::candidates(name, false).iter().any(takes)))
+            && !self.binder.catalog.routines(schema, name).is_empty()
+    }
+
+    fn named_arguments(&mut self, call: &ast::Function) -> Result<(Vec<Option<String>>, Vec<Expr>)> {
+        let ast::FunctionArguments::List(list) = &call.args else { return Ok((Vec::new(), Vec::new())) };
+        let (mut names, mut args) = (Vec::new(), Vec::new());
+        for arg in &list.args {
+            // `name := value`, the older spelling
+            if let ast::FunctionArg::Unnamed(ast::FunctionArgExpr::Expr(ast::Expr::BinaryOp { left, op, right })) = arg
+                && let (ast::BinaryOperator::Assignment, ast::Expr::Identifier(name)) = (op, &**left)
+            {
+                args.push(self.expr(right)?);
+                names.push(Some(fold(name)));
+                continue;
+            }
+            let (name, arg) = match arg {
+                ast::FunctionArg::Named { name, arg, .. } => (Some(fold(name)), arg),
+                ast::FunctionArg::ExprNamed { name: ast::Expr::Identifier(name), arg, .. } => (Some(fold(name)), arg),
+                ast::FunctionArg::Unnamed(_) if names.last().is_some_and(Option::is_some) => {
+                    let message = "positional argument cannot follow named argument";
+                    return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
+                }
+                ast::FunctionArg::Unnamed(arg) => (None, arg),
+                ast::FunctionArg::ExprNamed { .. } => return Err(SqlError::unsupported("this name of an argument")),
+            };
+            args.push(match arg {
+                ast::FunctionArgExpr::Expr(expr) => self.expr(expr)?,
+                ast::FunctionArgExpr::QualifiedWildcard(table) => {
+                    let (_, table) = super::scope::qualified(table)?;
+                    self.whole_row(&table).ok_or_else(|| super::scope::missing_table(&table))?
+                }
+                _ => return Err(SqlError::new(SqlState::SYNTAX_ERROR, "syntax error at or near \"*\"")),
+            });
+            names.push(name);
+        }
+        Ok((names, args))
+    }
+}
+
+/// The arguments of a call as errors tell them.
+fn given(names: &[Option<String>], types: &[DataType]) -> Vec<String> {
+    let argument = |(name, ty): (&Option<String>, &DataType)| match name {
+        Some(name) => format!("{name} => {ty}"),
+        None => ty.to_string(),
+    };
+    names.iter().zip(types).map(argument).collect()
+}
+
+/// What a routine declares for these arguments; `None` where it does not take them.
+fn declared(routine: &Routine, names: &[Option<String>]) -> Option<Vec<DataType>> {
+    let inputs: Vec<&Parameter> = routine.inputs().collect();
+    let mut given = vec![false; inputs.len()];
+    let mut declared = Vec::with_capacity(names.len());
+    for (position, name) in names.iter().enumerate() {
+        let place = match name {
+            Some(name) => inputs.iter().position(|input| input.name == *name)?,
+            None if routine.is_variadic() => position.min(inputs.len() - 1),
+            None => position,
+        };
+        let input = inputs.get(place)?;
+        let repeats = input.mode == Mode::Variadic && name.is_none();
+        if std::mem::replace(&mut given[place], true) && !repeats {
+            return None;
+        }
+        declared.push(if repeats { input.ty.element()? } else { input.ty });
+    }
+    let complete = inputs.iter().zip(&given).all(|(input, given)| *given || input.default.is_some());
+    complete.then_some(declared)
+}
+
+impl Binder<'_> {
+    /// One argument for each input: as declared, defaults filled in.
+    pub(crate) fn complete(
+        &self,
+        routine: &Routine,
+        names: Vec<Option<String>>,
+        args: Vec<Expr>,
+        declared: &[DataType],
+    ) -> Result<Vec<Expr>> {
+        let inputs: Vec<&Parameter> = routine.inputs().collect();
+        let mut complete: Vec<Option<Expr>> = vec![None; inputs.len()];
+        let mut repeated = Vec::new();
+        for (position, ((name, arg), ty)) in names.into_iter().zip(args).zip(declared).enumerate() {
+            let arg = cast::coerce(arg, *ty, -1, CastContext::Implicit)?;
+            let place = match &name {
+                Some(name) => inputs.iter().position(|input| input.name == *name).unwrap_or(position),
+                None => position.min(inputs.len() - 1),
+            };
+            if inputs[place].mode == Mode::Variadic && name.is_none() {
+                repeated.push(arg);
+            } else {
+                complete[place] = Some(arg);
+            }
+        }
+        let mut expressions = self.detached();
+        let filled = inputs.iter().zip(complete).map(|(input, arg)| match (arg, &input.default) {
+            (Some(arg), _) => Ok(arg),
+            (None, _) if input.mode == Mode::Variadic && !repeated.is_empty() => {
+                let element = repeated[0].ty();
+                Ok(Expr::Array { elements: std::mem::take(&mut repeated), element })
+            }
+            (None, Some(default)) => {
+                let syntax = parse::parse_expression(default)?;
+                let default = self.without_needs(|| expressions.expr(&syntax))?;
+                if !expressions.collected.is_empty() {
+                    return Err(SqlError::unsupported("a subquery or a sequence in the default of a parameter"));
+                }
+                cast::coerce(default, input.ty, -1, CastContext::Assignment)
+            }
+            (None, None) => Err(SqlError::internal("a call without an argument")),
+        });
+        filled.collect()
+    }
+
+    /// A call with an argument for each input, or what it stands for.
+    fn routine_expr(&self, routine: &Arc<Routine>, args: Vec<Expr>, ty: DataType) -> Result<Expr> {
+        self.routines.borrow_mut().insert(routine.oid);
+        self.needs.borrow_mut().routine(routine.oid);
+        if let Some(expr) = self.inlined(routine, &args, ty) {
+            return Ok(expr);
+        }
+        let call = RoutineCall {
+            oid: routine.oid,
+            name: routine.name.clone(),
+            strict: routine.strict,
+            volatility: routine.volatility,
+            returns_set: routine.returns_set,
+            types: args.iter().map(Expr::ty).collect(),
+        };
+        Ok(Expr::Routine { call: Box::new(call), args, ty })
+    }
+
+    /// What a function's text is as an expression, if it is one and it makes no difference: how often its arguments are evaluated,
+    /// and what becomes of NULL.
+    fn inlined(&self, routine: &Routine, args: &[Expr], ty: DataType) -> Option<Expr> {
+        let plain = routine.language == Language::Sql
+            && !routine.returns_set
+            && !routine.security_definer
+            && routine.settings.is_empty()
+            && !ty.is_record()
+            && ty != DataType::VOID;
+        let depth = self.inlining.get();
+        if !plain || depth >= INLINED_MAX {
+            return None;
+        }
+        let syntax = only_expression(routine)?;
+        let types: Vec<DataType> = args.iter().map(Expr::ty).collect();
+        let arguments = Arguments { routine, types: &types };
+        let mut binder = Binder::new(self.catalog, "", Vec::new());
+        binder.variables = Some(&arguments);
+        binder.inlining.set(depth + 1);
+        let scope = Scope::default();
+        let mut expressions = ExprBinder::new(&binder, Names { scope: &scope, up: None }, None, Clause::Values);
+        let expr = expressions.expr(&syntax).ok().filter(|_| expressions.collected.is_empty())?;
+        let expr = cast::coerce(expr, ty, -1, CastContext::Assignment).ok()?;
+        let mut used = vec![0usize; args.len()];
+        expr.walk(&mut |part| {
+            if let Expr::Parameter { index, .. } = part {
+                used[*index] += 1;
+            }
+        });
+        let cheap = |arg: &Expr| {
+            matches!(arg, Expr::Const { .. } | Expr::Column { .. } | Expr::Outer { .. } | Expr::Parameter { .. })
+        };
+        let is_same =
+            args.iter().zip(&used).enumerate().all(|(index, (arg, used))| {
+                (*used == 1 || cheap(arg)) && (!routine.strict || gives_null(&expr, index))
+            });
+        if !is_same || expr.volatility() > routine.volatility {
+            return None;
+        }
+        drop(expressions);
+        self.routines.borrow_mut().extend(binder.routines.take());
+        self.needs.borrow_mut().all_of(binder.needs.take());
+        Some(expr.transform(&mut |part| match part {
+            Expr::Parameter { index, .. } => args[index].clone(),
+            other => other,
+        }))
+    }
+}
+
+/// The columns of what a routine returns; `None` for a record that only the call can tell.
+pub fn result_columns(routine: &Routine, ty: DataType, catalog: &dyn CatalogView) -> Result<Option<Vec<OutputColumn>>> {
+    let column = |name: &str, ty, typmod| OutputColumn { name: name.to_owned(), ty, typmod, origin: None };
+    let outputs: Vec<&Parameter> = routine.outputs().collect();
+    let named = |parameter: &&Parameter, position: usize| match parameter.name.is_empty() {
+        true => format!("column{}", position + 1),
+        false => parameter.name.clone(),
+    };
+    if let Some(attributes) = catalog.user_types().filter(|_| ty.is_composite()).and_then(|types| types.attributes(ty))
+    {
+        return Ok(Some(attributes.iter().map(|known| column(&known.name, known.ty, known.typmod)).collect()));
+    }
+    Ok(match &outputs[..] {
+        [] if ty == DataType::RECORD => None,
+        [] => Some(vec![column(&routine.name, ty, -1)]),
+        [one] => {
+            // Its type may have been anything until now. Procedures give rows always.
+            let ty = if ty == DataType::RECORD { one.ty } else { ty };
+            Some(vec![column(if one.name.is_empty() { &routine.name } else { &one.name }, ty, -1)])
+        }
+        several => {
+            let columns = several.iter().enumerate();
+            Some(columns.map(|(at, output)| column(&named(output, at), output.ty, -1)).collect())
+        }
+    })
+}
+
+/// The expression that is all of a function's text.
+fn only_expression(routine: &Routine) -> Option<ast::Expr> {
+    let text = routine.body.trim();
+    if routine.is_standard_body {
+        return parse::parse_expression(text.strip_prefix("RETURN ")?).ok();
+    }
+    let mut parsed = parse::parse(text).ok()?;
+    let parse::Body::Sql(statement) = parsed.pop().filter(|_| parsed.is_empty())?.body else { return None };
+    let ast::Statement::Query(query) = *statement else { return None };
+    let bare = query.with.is_none()
+        && query.order_by.is_none()
+        && query.limit_clause.is_none()
+        && query.fetch.is_none()
+        && query.locks.is_empty();
+    let SetExpr::Select(select) = *query.body else { return None };
+    let bare = bare
+        && select.distinct.is_none()
+        && select.into.is_none()
+        && select.from.is_empty()
+        && select.selection.is_none()
+        && select.having.is_none()
+        && matches!(&select.group_by, ast::GroupByExpr::Expressions(by, _) if by.is_empty());
+    match <[ast::SelectItem; 1]>::try_from(select.projection).ok()? {
+        [ast::SelectItem::UnnamedExpr(expr) | ast::SelectItem::ExprWithAlias { expr, .. }] if bare => Some(expr),
+        _ => None,
+    }
+}
+
+/// Whether the expression is NULL when this parameter is.
+fn gives_null(expr: &Expr, parameter: usize) -> bool {
+    match expr {
+        Expr::Parameter { index, .. } => *index == parameter,
+        Expr::Call { function, args, .. } => {
+            function::get(*function).strict && args.iter().any(|arg| gives_null(arg, parameter))
+        }
+        Expr::Cast { expr, .. } => gives_null(expr, parameter),
+        _ => false,
+    }
+}
+
+/// The statements of a function in SQL, as text.
+pub fn body_text(routine: &Routine) -> String {
+    if !routine.is_standard_body {
+        return routine.body.clone();
+    }
+    match routine.body.strip_prefix("RETURN ") {
+        Some(expression) => format!("SELECT {expression}"),
+        None => routine.body.trim_start_matches("BEGIN ATOMIC").trim_end_matches("END").to_owned(),
+    }
+}
+
+/// An argument of CALL: it looks at no row.
+pub fn bind_argument(syntax: &ast::Expr, catalog: &dyn CatalogView) -> Result<Expr> {
+    let binder = Binder::new(catalog, "", Vec::new());
+    let mut expressions = binder.detached();
+    let expr = expressions.expr(syntax)?;
+    match expressions.collected.is_empty() {
+        true => Ok(expr),
+        false => Err(SqlError::unsupported("a subquery or a sequence as an argument of CALL")),
+    }
+}
+
+/// The procedure that CALL means, with an argument for each of its parameters.
+pub fn bind_call(
+    name: &ast::ObjectName,
+    names: &[Option<String>],
+    args: Vec<Expr>,
+    catalog: &dyn CatalogView,
+) -> Result<(Arc<Routine>, Vec<Expr>)> {
+    let (schema, name) = super::scope::qualified(name)?;
+    let types: Vec<DataType> = args.iter().map(Expr::ty).collect();
+    let routines = catalog.routines(schema.as_deref(), &name);
+    let fitting: Vec<(&Arc<Routine>, Vec<DataType>)> =
+        routines.iter().filter_map(|routine| Some((routine, declared(routine, names)?))).collect();
+    let signatures: Vec<Vec<DataType>> = fitting.iter().map(|(_, declared)| declared.clone()).collect();
+    let missing = |found| {
+        let error = resolve::function_error(&name, schema.as_deref(), &types, found);
+        let message = error.fields().message.replacen("function", "procedure", 1);
+        let hint = "No procedure matches the given name and argument types. You might need to add explicit type casts.";
+        error.message(message).hint(hint)
+    };
+    let (routine, declared) = match resolve::choose(&signatures, &types) {
+        Ok(Some(chosen)) => &fitting[chosen],
+        Ok(None) => return Err(missing(Selection::None)),
+        Err(()) => return Err(missing(Selection::Ambiguous)),
+    };
+    if !routine.is_procedure {
+        let message = format!("{} is not a procedure", routine.signature());
+        return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message).hint("To call a function, use SELECT."));
+    }
+    let (declared, _) = resolve::concrete(declared, &types, DataType::VOID).ok_or_else(|| missing(Selection::None))?;
+    let binder = Binder::new(catalog, "", Vec::new());
+    let args = binder.complete(routine, names.to_vec(), args, &declared)?;
+    Ok((Arc::clone(routine), args))
+}

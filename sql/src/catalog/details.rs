@@ -1,0 +1,185 @@
+//! What few tables have besides columns, indexes and constraints.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Deserializer, Serialize};
+
+use super::{Column, ColumnId, Index, Table};
+use crate::types::DataType;
+
+/// Fields are appended. A descriptor of an earlier version ends before them, and has none of it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TableDetails {
+    /// Deferrable constraints by OID (a key's is that of its index), and whether they are deferred from the beginning.
+    #[serde(deserialize_with = "or_default")]
+    pub deferrable: BTreeMap<u32, bool>,
+    /// OID of the primary key's index where the key is deferrable: the rows themselves are keyed by a hidden row id then.
+    #[serde(deserialize_with = "or_default")]
+    pub primary_key: Option<u32>,
+    /// What indexes (by OID) have in the places of [`ColumnId::EXPRESSION`], in order.
+    #[serde(deserialize_with = "or_default")]
+    pub expressions: BTreeMap<u32, Vec<IndexExpression>>,
+    /// Which rows partial indexes have, as SQL text.
+    #[serde(deserialize_with = "or_default")]
+    pub predicates: BTreeMap<u32, String>,
+    /// Columns that are computed from the others whenever a row is written (`GENERATED ALWAYS AS (…) STORED`), as SQL text.
+    #[serde(deserialize_with = "or_default")]
+    pub generated: BTreeMap<ColumnId, String>,
+    /// What ALTER COLUMN says of how a column is kept. It is shown, and makes no difference.
+    #[serde(deserialize_with = "or_default")]
+    pub columns: BTreeMap<ColumnId, ColumnDetails>,
+    /// Storage parameters, which make none either.
+    #[serde(deserialize_with = "or_default")]
+    pub options: BTreeMap<String, String>,
+    /// OID of the index by which CLUSTER would order the rows. They have the order of the primary key; it is shown.
+    #[serde(deserialize_with = "or_default")]
+    pub clustered: Option<u32>,
+    /// OIDs of the foreign keys whose columns are NULL together or not at all (`MATCH FULL`).
+    #[serde(deserialize_with = "or_default")]
+    pub full_matches: BTreeSet<u32>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ColumnDetails {
+    pub statistics: Option<i32>,
+    /// The letter of `pg_attribute.attstorage`.
+    pub storage: Option<char>,
+}
+
+/// A part of an index's key that is computed from the row.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IndexExpression {
+    /// The function's, or `expr`: how the index shows it among its columns.
+    pub name: String,
+    pub text: String,
+    pub ty: DataType,
+}
+
+impl IndexExpression {
+    /// As a definition shows it: in parentheses unless it is a call.
+    pub fn shown(&self) -> String {
+        let is_call = self.text.ends_with(')') && !self.text.starts_with('(') && self.name != "expr";
+        if is_call || self.text.starts_with('(') { self.text.clone() } else { format!("({})", self.text) }
+    }
+}
+
+/// Something that an index needs of a row besides its columns.
+pub struct Computed<'t> {
+    /// OID of the index.
+    pub index: u32,
+    pub text: &'t str,
+    pub ty: DataType,
+    pub is_predicate: bool,
+}
+
+/// Reads what may not be there yet.
+pub(super) fn or_default<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(input: D) -> Result<T, D::Error> {
+    Ok(T::deserialize(input).unwrap_or_default())
+}
+
+impl TableDetails {
+    /// The texts of what these indexes compute.
+    pub(super) fn texts_of(&mut self, indexes: &[u32]) -> impl Iterator<Item = &mut String> {
+        let expressions = self.expressions.iter_mut().filter(move |(index, _)| indexes.contains(index));
+        let expressions = expressions.flat_map(|(_, own)| own).map(|expression| &mut expression.text);
+        let predicates = self.predicates.iter_mut().filter(move |(index, _)| indexes.contains(index));
+        expressions.chain(predicates.map(|(_, text)| text))
+    }
+
+    /// Forgets what belonged to parts that the table has lost.
+    pub(super) fn tidy(&mut self, known: impl Fn(u32) -> bool) {
+        self.deferrable.retain(|oid, _| known(*oid));
+        self.full_matches.retain(|oid| known(*oid));
+        self.primary_key = self.primary_key.filter(|oid| known(*oid));
+        self.clustered = self.clustered.filter(|oid| known(*oid));
+        self.expressions.retain(|oid, _| known(*oid));
+        self.predicates.retain(|oid, _| known(*oid));
+    }
+}
+
+impl Table {
+    /// What indexes need of a row besides its columns. These values stand behind the storage row in this order while it is written
+    /// (`Target::complete`); nothing of them is stored but the keys.
+    pub fn computed(&self) -> Vec<Computed<'_>> {
+        let TableDetails { expressions, predicates, .. } = &self.details;
+        if expressions.is_empty() && predicates.is_empty() {
+            return Vec::new();
+        }
+        let mut computed = Vec::new();
+        for index in self.indexes.iter().map(|index| index.oid) {
+            let own = expressions.get(&index).into_iter().flatten();
+            computed.extend(own.map(|own| Computed { index, text: &own.text, ty: own.ty, is_predicate: false }));
+            let predicate = predicates.get(&index);
+            computed.extend(predicate.map(|text| Computed { index, text, ty: DataType::BOOL, is_predicate: true }));
+        }
+        computed
+    }
+
+    /// Whether an index leaves rows out or has something else than columns in its key.
+    pub fn is_computed(&self, index: &Index) -> bool {
+        self.details.expressions.contains_key(&index.oid) || self.details.predicates.contains_key(&index.oid)
+    }
+
+    /// The columns of an index as of a relation: those of the key, then those that are INCLUDEd.
+    pub fn index_columns(&self, index: &Index) -> Vec<Column> {
+        let mut expressions = self.details.expressions.get(&index.oid).into_iter().flatten();
+        let mut of_expression = || {
+            let IndexExpression { name, ty, .. } = expressions.next()?.clone();
+            let (id, typmod) = (ColumnId::EXPRESSION, -1);
+            let (default, owned_sequence, missing, identity) = (None, None, None, None);
+            Some(Column { id, name, ty, typmod, not_null: false, default, owned_sequence, missing, identity })
+        };
+        let ids = index.columns.iter().map(|key| key.column).chain(index.include.iter().copied());
+        let columns = ids.filter_map(|id| match id {
+            ColumnId::EXPRESSION => of_expression(),
+            id => self.column(id).cloned(),
+        });
+        columns.collect()
+    }
+
+    /// The parts of an index's key as definitions show them; `quote` is for the names of columns.
+    pub fn key_parts(&self, index: &Index, quote: impl Fn(&str) -> String) -> Vec<String> {
+        let mut expressions = self.details.expressions.get(&index.oid).into_iter().flatten();
+        let shown = index.columns.iter().map(|key| match key.column {
+            ColumnId::EXPRESSION => expressions.next().map_or("?".to_owned(), IndexExpression::shown),
+            id => self.column(id).map_or("?".to_owned(), |column| quote(&column.name)),
+        });
+        shown.collect()
+    }
+
+    /// The index of the primary key, if the table has one.
+    pub fn primary_key(&self) -> Option<&Index> {
+        let deferrable = |oid| self.indexes.iter().find(|index| index.oid == oid);
+        self.details.primary_key.map_or_else(|| Some(self.primary()).filter(|index| !index.hidden_row_id), deferrable)
+    }
+
+    pub fn is_primary_key(&self, index: &Index) -> bool {
+        self.primary_key().is_some_and(|key| key.oid == index.oid)
+    }
+
+    /// The OID of a constraint by name; a key has that of its index.
+    pub fn constraint_oid(&self, name: &str) -> Option<u32> {
+        let keys = self.indexes.iter().filter(|index| index.constraint).map(|index| (&index.name, index.oid));
+        let checks = self.checks.iter().map(|check| (&check.name, check.oid));
+        let foreign = self.foreign_keys.iter().map(|key| (&key.name, key.oid));
+        keys.chain(checks).chain(foreign).find(|(known, _)| *known == name).map(|(_, oid)| oid)
+    }
+
+    /// Forgets the details of indexes and constraints that are gone.
+    pub(super) fn tidy_details(&mut self) {
+        let oids: Vec<u32> =
+            self.indexes.iter().map(|index| index.oid).chain(self.foreign_keys.iter().map(|key| key.oid)).collect();
+        self.details.tidy(|oid| oids.contains(&oid));
+        let columns: Vec<ColumnId> = self.columns.iter().map(|column| column.id).collect();
+        self.details.generated.retain(|id, _| columns.contains(id));
+        self.details.columns.retain(|id, _| columns.contains(id));
+    }
+}
+
+impl Index {
+    /// Whether it backs a UNIQUE constraint whose keys may be there twice for a while. Its entries are those of an index that is not
+    /// unique; the constraint is checked when a statement or the transaction ends.
+    pub fn is_deferrable_key(&self) -> bool {
+        self.constraint && !self.unique
+    }
+}

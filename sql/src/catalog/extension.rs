@@ -1,0 +1,61 @@
+//! Extensions. What they bring is built in; CREATE EXTENSION notes that somebody relies on one, so that it is listed and dumped.
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    Snapshot,
+    system::{self, LOCUS, PG_CATALOG_OID, roles::BOOTSTRAP_OID},
+};
+
+/// OID of `pg_extension`, which lists them.
+pub const CLASS: u32 = 3079;
+/// OID of the extension that the schema `locus` belongs to: what is an extension's is not dumped.
+pub const LOCUS_OID: u32 = 13599;
+pub const LANGUAGE_OID: u32 = 13559;
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Extension {
+    pub oid: u32,
+    pub name: String,
+    pub schema_oid: u32,
+    pub owner: u32,
+}
+
+/// An extension that can be created.
+pub struct Available {
+    pub name: &'static str,
+    pub version: &'static str,
+    pub comment: &'static str,
+}
+
+pub const AVAILABLE: [Available; 4] = [
+    Available { name: LOCUS, version: "1.0", comment: "views of the cluster" },
+    Available { name: "plpgsql", version: "1.0", comment: "PL/pgSQL procedural language" },
+    Available { name: "pgcrypto", version: "1.3", comment: "cryptographic functions" },
+    Available { name: "uuid-ossp", version: "1.1", comment: "generate universally unique identifiers (UUIDs)" },
+];
+
+impl Available {
+    pub fn named(name: &str) -> Option<&'static Available> {
+        AVAILABLE.iter().find(|available| available.name == name)
+    }
+}
+
+impl Snapshot {
+    /// One that was created, by its OID.
+    pub fn extension(&self, oid: u32) -> Option<&Extension> {
+        self.created_extensions.values().find(|extension| extension.oid == oid)
+    }
+
+    /// Those that were created, and those that are always there.
+    pub fn extensions(&self) -> Vec<Extension> {
+        let built_in = [(LOCUS_OID, LOCUS, system::LOCUS_OID), (LANGUAGE_OID, "plpgsql", PG_CATALOG_OID)];
+        let built_in = built_in.into_iter().map(|(oid, name, schema_oid)| Extension {
+            oid,
+            name: name.to_owned(),
+            schema_oid,
+            owner: BOOTSTRAP_OID,
+        });
+        built_in.chain(self.created_extensions.values().cloned()).collect()
+    }
+}

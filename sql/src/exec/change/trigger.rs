@@ -1,0 +1,254 @@
+//! Triggers. Those BEFORE a row is written decide what is written; those AFTER fire when the statement has written everything and its
+//! foreign keys have been looked at, in the order of the rows.
+
+use base::{Span, TableId};
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    catalog::routine::{Event, Timing},
+    error::{Result, SqlError, SqlState},
+    exec::{Run, routine::Firing, rows, spill::Item},
+    expr::Expr,
+    plan::{Change, ConflictAction, Insert, OnConflict, Target, Targets, TriggerCall},
+    types::{Row, Value, row_bytes},
+};
+
+/// Which columns an UPDATE is about, for `UPDATE OF`.
+#[derive(Clone, Debug, Default)]
+pub(super) enum Assigned {
+    /// Those that have changed.
+    #[default]
+    Changed,
+    /// Those that the statement names, of its table.
+    Named(TableId, Vec<usize>),
+}
+
+/// What triggers FOR EACH STATEMENT are told of one.
+pub(super) struct Triggering<'c> {
+    target: &'c Target,
+    /// In the order in which they begin; they end the other way round.
+    events: &'static [Event],
+    pub assigned: Assigned,
+}
+
+/// Something that has happened, and the triggers that are due.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Happened {
+    table: TableId,
+    event: Event,
+    old: Option<Row>,
+    new: Option<Row>,
+    /// Positions in `Target::triggers`.
+    due: Vec<usize>,
+}
+
+impl Target {
+    /// Those that fire at this moment, by position.
+    fn due(
+        &self,
+        timing: Timing,
+        event: Event,
+        each_row: bool,
+        assigned: &dyn Fn(usize) -> bool,
+    ) -> impl Iterator<Item = (usize, &TriggerCall)> {
+        self.triggers.iter().enumerate().filter(move |(_, call)| {
+            let trigger = &call.trigger;
+            trigger.timing == timing
+                && trigger.each_row == each_row
+                && trigger.events.contains(&event)
+                && (event != Event::Update || call.slots.is_empty() || call.slots.iter().any(|slot| assigned(*slot)))
+        })
+    }
+
+    /// Whether rows must be looked at one after the other: a trigger may read what the rows before have left.
+    pub(super) fn decides_rows(&self, event: Event) -> bool {
+        self.triggers.iter().any(|call| {
+            let trigger = &call.trigger;
+            trigger.timing == Timing::Before && trigger.each_row && trigger.events.contains(&event)
+        })
+    }
+}
+
+/// What the triggers BEFORE a row make of it: the new row, or the old one where it is removed; `None`: leave it as it is.
+pub(super) async fn before_row(
+    target: &Target,
+    event: Event,
+    old: Option<&Row>,
+    new: Option<Row>,
+    assigned: &Assigned,
+    run: &mut Run<'_>,
+) -> Result<Option<Row>> {
+    if target.triggers.is_empty() {
+        return Ok(new.or_else(|| old.cloned()));
+    }
+    let width = target.relation.columns().len();
+    let mut row = new;
+    let is_assigned = |slot| assigned.has(target, slot, old, row.as_ref());
+    let due: Vec<usize> = target.due(Timing::Before, event, true, &is_assigned).map(|(position, _)| position).collect();
+    for position in due {
+        let call = &target.triggers[position];
+        let (before, now) = (old.map(|old| &old[..width]), row.as_ref().map(|row| &row[..width]));
+        if !applies(call, target, before, now, run).await? {
+            continue;
+        }
+        let firing = Firing { trigger: &call.trigger, table: &target.relation, event, old: before, new: now };
+        match run.fire(firing).await? {
+            None => return Ok(None),
+            // What is there behind the columns (a hidden id) stays.
+            Some(given) => {
+                if let Some(row) = &mut row {
+                    row.splice(..width, given);
+                }
+            }
+        }
+    }
+    Ok(row.or_else(|| old.cloned()))
+}
+
+impl<'c> Triggering<'c> {
+    pub fn of_change(change: &'c Change) -> Triggering<'c> {
+        match change {
+            Change::Insert(insert) => Triggering::of_insert(insert),
+            Change::Update(update) => {
+                let assigned = Assigned::slots(&update.target, &update.assignments);
+                Triggering { target: &update.target, events: &[Event::Update], assigned }
+            }
+            Change::Delete(delete) => {
+                Triggering { target: &delete.target, events: &[Event::Delete], assigned: Assigned::Changed }
+            }
+        }
+    }
+
+    pub fn of_insert(insert: &'c Insert) -> Triggering<'c> {
+        let target = &*insert.target;
+        match &insert.on_conflict {
+            Some(OnConflict { action: ConflictAction::Update { assignments, .. }, .. }) => {
+                let assigned = Assigned::slots(target, assignments);
+                Triggering { target, events: &[Event::Insert, Event::Update], assigned }
+            }
+            _ => Triggering { target, events: &[Event::Insert], assigned: Assigned::Changed },
+        }
+    }
+
+    /// The statement begins.
+    pub async fn before(&self, run: &mut Run<'_>) -> Result<()> {
+        for event in self.events {
+            self.fire(Timing::Before, *event, run).await?;
+        }
+        Ok(())
+    }
+
+    /// All rows are written and checked.
+    pub async fn after(&self, run: &mut Run<'_>) -> Result<()> {
+        for event in self.events.iter().rev() {
+            self.fire(Timing::After, *event, run).await?;
+        }
+        Ok(())
+    }
+
+    async fn fire(&self, timing: Timing, event: Event, run: &mut Run<'_>) -> Result<()> {
+        let Triggering { target, assigned, .. } = self;
+        let is_assigned = |slot: usize| matches!(assigned, Assigned::Named(_, slots) if slots.contains(&slot));
+        let due: Vec<usize> = target.due(timing, event, false, &is_assigned).map(|(position, _)| position).collect();
+        for position in due {
+            let call = &target.triggers[position];
+            let firing = Firing { trigger: &call.trigger, table: &target.relation, event, old: None, new: None };
+            run.fire(firing).await?;
+        }
+        Ok(())
+    }
+}
+
+async fn applies(
+    call: &TriggerCall,
+    target: &Target,
+    old: Option<&[Value]>,
+    new: Option<&[Value]>,
+    run: &mut Run<'_>,
+) -> Result<bool> {
+    let Some(condition) = &call.condition else { return Ok(true) };
+    let nulls = vec![Value::Null; target.relation.columns().len()];
+    let both = [old.unwrap_or(&nulls), new.unwrap_or(&nulls)].concat();
+    run.holds(condition, &both).await
+}
+
+impl Assigned {
+    fn slots(target: &Target, assignments: &[(usize, Expr)]) -> Assigned {
+        Assigned::Named(target.relation.id, assignments.iter().map(|(slot, _)| *slot).collect())
+    }
+
+    fn has(&self, target: &Target, slot: usize, old: Option<&Row>, new: Option<&Row>) -> bool {
+        match (self, old, new) {
+            (Assigned::Named(table, slots), ..) if *table == target.relation.id => slots.contains(&slot),
+            (_, Some(old), Some(new)) => old.get(slot) != new.get(slot),
+            _ => true,
+        }
+    }
+}
+
+impl Happened {
+    /// A row was written or removed; `None` where no trigger wants to know.
+    pub fn row(
+        target: &Target,
+        event: Event,
+        old: Option<&Row>,
+        new: Option<&Row>,
+        assigned: &Assigned,
+    ) -> Option<Happened> {
+        if target.triggers.is_empty() {
+            return None;
+        }
+        let is_assigned = |slot| assigned.has(target, slot, old, new);
+        let due: Vec<usize> =
+            target.due(Timing::After, event, true, &is_assigned).map(|(position, _)| position).collect();
+        let width = target.relation.columns().len();
+        let visible = |row: &Row| row[..width].to_vec();
+        let (old, new) = (old.map(visible), new.map(visible));
+        (!due.is_empty()).then_some(Happened { table: target.relation.id, event, old, new, due })
+    }
+
+    pub async fn fire(self, targets: &Targets, run: &mut Run<'_>) -> Result<()> {
+        let Some(target) = targets.0.get(&self.table) else {
+            return Err(SqlError::internal("a trigger of a table that was not bound"));
+        };
+        let (old, new) = (self.old.as_deref(), self.new.as_deref());
+        for position in self.due {
+            let call = &target.triggers[position];
+            if applies(call, target, old, new, run).await? {
+                let table = &target.relation;
+                run.fire(Firing { trigger: &call.trigger, table, event: self.event, old, new }).await?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Item for Happened {
+    fn size_bytes(&self) -> usize {
+        self.old.iter().chain(&self.new).map(row_bytes).sum::<usize>() + size_of::<Happened>()
+    }
+}
+
+/// A row that is about to be changed or removed must still be what the statement has read: a trigger or a function may have written to
+/// it since. `calls` is how many there had been when the statement began.
+pub(super) async fn check_unchanged(
+    target: &Target,
+    (old, key): (&Row, &Bytes),
+    removed: bool,
+    calls: u64,
+    run: &mut Run<'_>,
+) -> Result<()> {
+    if run.state.calls == calls || !run.txn.has_writes_in(&Span::point(key.clone())) {
+        return Ok(());
+    }
+    let found = run.txn.get(std::slice::from_ref(key)).await?.pop().flatten();
+    let found = found.map(|value| rows::storage_row(&target.layouts, key, &value)).transpose()?;
+    if found.as_ref() == Some(old) {
+        return Ok(());
+    }
+    let verb = if removed { "deleted" } else { "updated" };
+    let message = format!("tuple to be {verb} was already modified by an operation triggered by the current command");
+    Err(SqlError::new(SqlState("27000"), message)
+        .hint("Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows."))
+}

@@ -1,0 +1,205 @@
+//! Functions and triggers of users, as a running statement calls them.
+//!
+//! Expressions are evaluated synchronously, which cannot be done with a call that runs statements of its own. So evaluation gives up
+//! at one ([`SqlError::calls_routine`]), and the expression is evaluated once more, here, part by part: what CASE, AND, OR and
+//! COALESCE leave out is left out. Who calls nothing pays nothing. See docs/decisions/2026-12-18-functions.md.
+
+use std::{future::ready, sync::Arc};
+
+use base::BoxFuture;
+use txn::Txn;
+
+use super::Run;
+use crate::{
+    catalog::{Relation, Trigger, routine::Event},
+    error::{Result, SqlError},
+    expr::{EvalContext, Expr, RoutineCall},
+    types::{Row, Value},
+};
+
+/// Runs functions and triggers within the transaction of the statement that calls them. The session does.
+pub trait Routines: Send {
+    /// What a function returns: one value, or those of its set.
+    fn call<'a>(
+        &'a mut self,
+        call: &'a RoutineCall,
+        args: Vec<Value>,
+        txn: &'a mut Txn,
+    ) -> BoxFuture<'a, Result<Vec<Value>>>;
+
+    /// The row that a trigger returns; `None`: NULL.
+    fn fire<'a>(&'a mut self, firing: Firing<'a>, txn: &'a mut Txn) -> BoxFuture<'a, Result<Option<Row>>>;
+}
+
+/// Why a trigger fires.
+#[derive(Clone, Copy)]
+pub struct Firing<'a> {
+    pub trigger: &'a Trigger,
+    pub table: &'a Arc<Relation>,
+    pub event: Event,
+    pub old: Option<&'a [Value]>,
+    pub new: Option<&'a [Value]>,
+}
+
+/// Makes the calls of an expression.
+pub(crate) trait Caller: Send {
+    fn call<'a>(&'a mut self, call: &'a RoutineCall, args: Vec<Value>) -> BoxFuture<'a, Result<Vec<Value>>>;
+}
+
+/// The value of an expression that calls functions.
+pub(crate) fn evaluate<'a>(
+    expr: &'a Expr,
+    row: &'a [Value],
+    eval: &'a EvalContext,
+    caller: &'a mut dyn Caller,
+) -> BoxFuture<'a, Result<Value>> {
+    Box::pin(async move {
+        match expr {
+            _ if !expr.any(&mut |part| matches!(part, Expr::Routine { .. })) => expr.eval(row, eval),
+            Expr::Routine { call, args, .. } => {
+                let mut values = Vec::with_capacity(args.len());
+                for arg in args {
+                    values.push(evaluate(arg, row, eval, &mut *caller).await?);
+                }
+                if call.strict && values.iter().any(Value::is_null) {
+                    return Ok(Value::Null);
+                }
+                Ok(caller.call(call, values).await?.pop().unwrap_or_default())
+            }
+            Expr::And(parts) | Expr::Or(parts) => {
+                let decisive = matches!(expr, Expr::Or(_));
+                let mut unknown = false;
+                for part in parts {
+                    match evaluate(part, row, eval, &mut *caller).await? {
+                        Value::Bool(value) if value == decisive => return Ok(Value::Bool(value)),
+                        Value::Bool(_) => {}
+                        _ => unknown = true,
+                    }
+                }
+                Ok(if unknown { Value::Null } else { Value::Bool(!decisive) })
+            }
+            Expr::Case { branches, otherwise, .. } => {
+                for (condition, result) in branches {
+                    if let Value::Bool(true) = evaluate(condition, row, eval, &mut *caller).await? {
+                        return evaluate(result, row, eval, caller).await;
+                    }
+                }
+                match otherwise {
+                    Some(otherwise) => evaluate(otherwise, row, eval, caller).await,
+                    None => Ok(Value::Null),
+                }
+            }
+            Expr::Coalesce { args, .. } => {
+                for arg in args {
+                    let value = evaluate(arg, row, eval, &mut *caller).await?;
+                    if !value.is_null() {
+                        return Ok(value);
+                    }
+                }
+                Ok(Value::Null)
+            }
+            _ => settled(expr, row, eval, caller).await?.eval(row, eval),
+        }
+    })
+}
+
+/// The expression with values in the place of its parts.
+async fn settled(expr: &Expr, row: &[Value], eval: &EvalContext, caller: &mut dyn Caller) -> Result<Expr> {
+    let mut settled = expr.clone();
+    let mut parts = Vec::new();
+    settled.for_each_child_mut(&mut |part| parts.push(std::mem::replace(part, Expr::boolean(true))));
+    let mut values = Vec::with_capacity(parts.len());
+    for part in &parts {
+        values.push(Expr::constant(evaluate(part, row, eval, &mut *caller).await?, part.ty()));
+    }
+    let mut values = values.into_iter();
+    settled.for_each_child_mut(&mut |part| values.next().into_iter().for_each(|value| *part = value));
+    Ok(settled)
+}
+
+/// The way from an operator to the session.
+struct Through<'r> {
+    routines: Option<&'r mut dyn Routines>,
+    txn: &'r mut Txn,
+}
+
+impl Caller for Through<'_> {
+    fn call<'a>(&'a mut self, call: &'a RoutineCall, args: Vec<Value>) -> BoxFuture<'a, Result<Vec<Value>>> {
+        match &mut self.routines {
+            Some(routines) => routines.call(call, args, self.txn),
+            None => Box::pin(ready(Err(SqlError::calls_routine(&call.name)))),
+        }
+    }
+}
+
+impl Run<'_> {
+    /// The value of an expression, whatever it calls.
+    pub async fn value(&mut self, expr: &Expr, row: &[Value]) -> Result<Value> {
+        match expr.eval(row, self.eval) {
+            Err(error) if error.is_routine_call() => self.value_of_calls(expr, row).await,
+            value => value,
+        }
+    }
+
+    /// Whether a condition holds.
+    pub async fn holds(&mut self, condition: &Expr, row: &[Value]) -> Result<bool> {
+        match condition.eval_filter(row, self.eval) {
+            Err(error) if error.is_routine_call() => {
+                Ok(matches!(self.value_of_calls(condition, row).await?, Value::Bool(true)))
+            }
+            holds => holds,
+        }
+    }
+
+    pub async fn values(&mut self, exprs: &[Expr], row: &[Value]) -> Result<Row> {
+        let mut values = Row::with_capacity(exprs.len());
+        for expr in exprs {
+            values.push(match expr.eval(row, self.eval) {
+                Err(error) if error.is_routine_call() => self.value_of_calls(expr, row).await?,
+                value => value?,
+            });
+        }
+        Ok(values)
+    }
+
+    fn value_of_calls<'r>(&'r mut self, expr: &'r Expr, row: &'r [Value]) -> BoxFuture<'r, Result<Value>> {
+        Box::pin(async move {
+            let (mut caller, eval) = self.caller();
+            evaluate(expr, row, eval, &mut caller).await
+        })
+    }
+
+    /// The values of a set that a function of a user returns, one a row; `None` where the expression is no such call.
+    pub async fn routine_set(&mut self, expr: &Expr, row: &[Value]) -> Result<Option<Vec<Value>>> {
+        let Expr::Routine { call, args, .. } = expr else { return Ok(None) };
+        let args = self.values(args, row).await?;
+        if call.strict && args.iter().any(Value::is_null) {
+            return Ok(Some(if call.returns_set { Vec::new() } else { vec![Value::Null] }));
+        }
+        self.caller().0.call(call, args).await.map(Some)
+    }
+
+    /// The expression with values in the place of its parts.
+    pub async fn settled(&mut self, expr: &Expr, row: &[Value]) -> Result<Expr> {
+        let (mut caller, eval) = self.caller();
+        settled(expr, row, eval, &mut caller).await
+    }
+
+    /// Runs a trigger.
+    pub async fn fire(&mut self, firing: Firing<'_>) -> Result<Option<Row>> {
+        self.state.calls += 1;
+        match &mut self.routines {
+            Some(routines) => routines.fire(firing, self.txn).await,
+            None => Err(SqlError::unsupported(format!("the trigger {} in this place", firing.trigger.name))),
+        }
+    }
+
+    fn caller(&mut self) -> (Through<'_>, &EvalContext) {
+        self.state.calls += 1;
+        let routines = match &mut self.routines {
+            Some(routines) => Some(&mut **routines as &mut dyn Routines),
+            None => None,
+        };
+        (Through { routines, txn: &mut *self.txn }, &*self.eval)
+    }
+}

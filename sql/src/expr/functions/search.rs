@@ -1,0 +1,303 @@
+//! Text search: making `tsvector` and `tsquery`, comparing and changing them.
+
+use super::leak;
+use crate::{
+    error::{Result, SqlError, SqlState},
+    expr::function::{Body, Call, Registry, define},
+    search::{self, Config, Style, headline, matches},
+    types::{
+        Array, DataType, Value,
+        convert::{FromValue, IntoValue, Oid},
+        described::{Item, Place, TsQuery, TsVector, parse_query, parse_typed, weight},
+    },
+};
+
+pub(super) fn register(registry: &mut Registry) {
+    making(registry);
+    matching(registry);
+    queries(registry);
+    vectors(registry);
+    ranking(registry);
+    headlines(registry);
+}
+
+fn config(oid: Oid) -> Result<Config> {
+    Config::by_oid(oid.0).ok_or_else(|| {
+        let message = format!("cache lookup failed for text search configuration {}", oid.0);
+        SqlError::internal(message)
+    })
+}
+
+/// `default_text_search_config`.
+fn default_oid(call: &Call<'_>) -> Oid {
+    let set = call.context.session.settings.get("default_text_search_config").map_or("english", String::as_str);
+    Oid(Config::oid_of(set).unwrap_or(0))
+}
+
+fn vector(config: Config, text: &str) -> Result<TsVector> {
+    TsVector::new(config.words(text).into_iter().map(|(word, place)| (word, vec![Place::new(place, 0)])))
+}
+
+/// The words of one operand, one behind the other; those that nobody searches for leave gaps.
+fn operand(config: Config, joint: &Item, text: &str, flags: (bool, u8), parts: &mut Vec<Option<Item>>) {
+    let mut last = None;
+    let mut push = |part: Option<Item>, is_first: bool| {
+        parts.push(part);
+        if !is_first {
+            parts.push(Some(joint.clone()));
+        }
+    };
+    for (word, place) in config.words(text) {
+        let gaps = last.map_or(0, |last| place - last - 1);
+        (0..gaps).for_each(|_| push(None, false));
+        push(Some(Item::Word { word: word.into(), prefix: flags.0, weights: flags.1 }), last.is_none());
+        last = Some(place);
+    }
+    if last.is_none() {
+        push(None, true);
+    }
+}
+
+fn to_query(config: Config, text: &str) -> Result<TsQuery> {
+    let mut words = |word: &str, prefix: bool, weights: u8, parts: &mut Vec<Option<Item>>| {
+        operand(config, &Item::Phrase(1), word, (prefix, weights), parts);
+        Ok(())
+    };
+    TsQuery::new(parse_query(text, &mut words)?)
+}
+
+fn typed_query(config: Config, text: &str) -> Result<TsQuery> {
+    let mut words = |word: &str, prefix: bool, weights: u8, parts: &mut Vec<Option<Item>>| {
+        operand(config, &Item::Phrase(1), word, (prefix, weights), parts);
+        Ok(())
+    };
+    TsQuery::new(parse_typed(text, &mut words)?)
+}
+
+fn plain_query(config: Config, text: &str, joint: &Item) -> Result<TsQuery> {
+    let mut parts = Vec::new();
+    operand(config, joint, text, (false, 0), &mut parts);
+    TsQuery::new(parts)
+}
+
+fn making(registry: &mut Registry) {
+    macro_rules! with_config {
+        ($name:literal, $result:literal, $make:expr) => {
+            define!(registry, concat!($name, "(regconfig, text) ", $result), |_, oid: Oid, text: &str| {
+                config(oid).and_then(|config| $make(config, text))
+            });
+            define!(registry, concat!($name, "(text) ", $result), |call, text: &str| {
+                config(default_oid(call)).and_then(|config| $make(config, text))
+            })
+            .stable();
+        };
+    }
+    with_config!("to_tsvector", "tsvector", vector);
+    with_config!("to_tsquery", "tsquery", to_query);
+    with_config!("websearch_to_tsquery", "tsquery", typed_query);
+    with_config!("plainto_tsquery", "tsquery", |config, text| plain_query(config, text, &Item::And));
+    with_config!("phraseto_tsquery", "tsquery", |config, text| plain_query(config, text, &Item::Phrase(1)));
+    define!(registry, "get_current_ts_config() regconfig", |call| default_oid(call)).stable();
+}
+
+fn matching(registry: &mut Registry) {
+    for name in ["@@", "@@@"] {
+        define!(registry, leak(format!("{name}(tsvector, tsquery) bool")), |_, a: &TsVector, b: &TsQuery| matches(
+            a, b
+        ));
+        define!(registry, leak(format!("{name}(tsquery, tsvector) bool")), |_, a: &TsQuery, b: &TsVector| matches(
+            b, a
+        ));
+    }
+    define!(registry, "@@(text, tsquery) bool", |call, a: &str, b: &TsQuery| {
+        config(default_oid(call)).and_then(|config| Ok(matches(&vector(config, a)?, b)))
+    })
+    .stable();
+    define!(registry, "@@(text, text) bool", |call, a: &str, b: &str| {
+        let config = config(default_oid(call))?;
+        Ok(matches(&vector(config, a)?, &plain_query(config, b, &Item::And)?))
+    })
+    .stable();
+}
+
+fn queries(registry: &mut Registry) {
+    define!(registry, "&&(tsquery, tsquery) tsquery", |_, a: &TsQuery, b: &TsQuery| a.join(b, Item::And));
+    define!(registry, "||(tsquery, tsquery) tsquery", |_, a: &TsQuery, b: &TsQuery| a.join(b, Item::Or));
+    define!(registry, "!!(tsquery) tsquery", |_, a: &TsQuery| a.not());
+    for name in ["<->", "tsquery_phrase"] {
+        define!(registry, leak(format!("{name}(tsquery, tsquery) tsquery")), |_, a: &TsQuery, b: &TsQuery| {
+            a.join(b, Item::Phrase(1))
+        });
+    }
+    define!(
+        registry,
+        "tsquery_phrase(tsquery, tsquery, int4) tsquery",
+        |_, a: &TsQuery, b: &TsQuery, distance: i32| {
+            let distance = u16::try_from(distance).ok().filter(|distance| *distance <= 1 << 14).ok_or_else(|| {
+                let message = "distance in phrase operator must be an integer value between zero and 16384 inclusive";
+                SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message)
+            })?;
+            Ok(a.join(b, Item::Phrase(distance)))
+        }
+    );
+    define!(registry, "numnode(tsquery) int4", |_, a: &TsQuery| a.items().len() as i32);
+}
+
+fn words_of(vector: &TsVector) -> impl Iterator<Item = (String, Vec<Place>)> + '_ {
+    vector.words().iter().map(|lexeme| (lexeme.word.to_string(), lexeme.places.to_vec()))
+}
+
+/// The second one's places come behind the first one's.
+fn concatenated(a: &TsVector, b: &TsVector) -> Result<TsVector> {
+    let last = a.words().iter().flat_map(|lexeme| &lexeme.places).map(|place| place.position()).max().unwrap_or(0);
+    let moved = words_of(b).map(|(word, places)| {
+        (word, places.into_iter().map(|place| Place::new(place.position() + last, place.weight())).collect())
+    });
+    TsVector::new(words_of(a).chain(moved))
+}
+
+fn weight_of(letter: u8) -> Result<u8> {
+    weight(char::from(letter))
+        .ok_or_else(|| SqlError::new(SqlState::INVALID_PARAMETER_VALUE, format!("unrecognized weight: {letter}")))
+}
+
+fn vectors(registry: &mut Registry) {
+    define!(registry, "length(tsvector) int4", |_, a: &TsVector| a.words().len() as i32);
+    define!(registry, "strip(tsvector) tsvector", |_, a: &TsVector| {
+        TsVector::new(words_of(a).map(|(word, _)| (word, Vec::new())))
+    });
+    for name in ["||", "tsvector_concat"] {
+        define!(registry, leak(format!("{name}(tsvector, tsvector) tsvector")), |_, a: &TsVector, b: &TsVector| {
+            concatenated(a, b)
+        });
+    }
+    define!(registry, "setweight(tsvector, \"char\") tsvector", |_, a: &TsVector, letter: u8| {
+        let weight = weight_of(letter)?;
+        TsVector::new(words_of(a).map(|(word, places)| {
+            (word, places.into_iter().map(|place| Place::new(place.position(), weight)).collect())
+        }))
+    });
+    define!(registry, "ts_delete(tsvector, text) tsvector", |_, a: &TsVector, word: &str| {
+        TsVector::new(words_of(a).filter(|(known, _)| known != word))
+    });
+    define!(registry, "tsvector_to_array(tsvector) text[]", |_, a: &TsVector| {
+        let values = a.words().iter().map(|lexeme| Value::text(&*lexeme.word)).collect();
+        Array { element: DataType::TEXT, values }
+    });
+    define!(registry, "array_to_tsvector(text[]) tsvector", |_, words: &Array| {
+        let word = |value: &Value| match value {
+            Value::Text(word) if !word.is_empty() => Ok((word.to_string(), Vec::new())),
+            Value::Text(_) => Err(SqlError::new(SqlState("2200F"), "lexeme array may not contain empty strings")),
+            _ => Err(SqlError::new(SqlState("22004"), "lexeme array may not contain nulls")),
+        };
+        words.items().map(word).collect::<Result<Vec<_>>>().and_then(TsVector::new)
+    });
+}
+
+type Rank = fn(&[f32; 4], &TsVector, &TsQuery, i32) -> f32;
+
+/// Weights of D, C, B and A, the vector, the query, and what divides the rank: the first and the last may be missing.
+fn rank(args: &[Value], rank: Rank) -> Result<Value> {
+    let mut weights = [0.1, 0.2, 0.4, 1.0];
+    let (given, rest) = match args {
+        [Value::Array(array), rest @ ..] => (Some(array), rest),
+        rest => (None, rest),
+    };
+    if let Some(given) = given {
+        let values: Vec<f32> = given.items().filter_map(|value| value.as_float()).map(|value| value as f32).collect();
+        if given.items().count() < weights.len() {
+            return Err(SqlError::new(SqlState("2202E"), "array of weight is too short"));
+        }
+        if values.len() < given.items().count() {
+            return Err(SqlError::new(SqlState("22004"), "array of weight must not contain nulls"));
+        }
+        for (weight, value) in weights.iter_mut().zip(values) {
+            *weight = if value >= 0.0 { value } else { *weight };
+            if *weight > 1.0 {
+                return Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, "weight out of range"));
+            }
+        }
+    }
+    let [vector, query, method @ ..] = rest else { return Err(SqlError::internal("ts_rank has two arguments")) };
+    let method = method.first().and_then(Value::as_integer).unwrap_or(0) as i32;
+    let (vector, query): (&TsVector, &TsQuery) = (FromValue::from_value(vector)?, FromValue::from_value(query)?);
+    Ok(rank(&weights, vector, query, method).into_value())
+}
+
+fn ranking(registry: &mut Registry) {
+    for args in [
+        "tsvector, tsquery",
+        "tsvector, tsquery, int4",
+        "float4[], tsvector, tsquery",
+        "float4[], tsvector, tsquery, int4",
+    ] {
+        registry.add(leak(format!("ts_rank({args}) float4")), Body::Many(|_, args| rank(args, search::rank)));
+        registry
+            .add(leak(format!("ts_rank_cd({args}) float4")), Body::Many(|_, args| rank(args, search::rank_by_covers)));
+    }
+}
+
+/// `StartSel=<i>, MaxWords = 20, StopSel="</i>"`
+fn style(options: &str) -> Result<Style> {
+    let invalid = |message: String| SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message);
+    let mut style = Style::default();
+    let mut rest = options.trim_start_matches(|c: char| c.is_whitespace() || c == ',');
+    while !rest.is_empty() {
+        let malformed = || invalid(format!("invalid parameter list format: \"{options}\""));
+        let (name, value) = rest.split_once('=').ok_or_else(malformed)?;
+        let value = value.trim_start();
+        let quoted = value.strip_prefix('"').and_then(|value| value.split_once('"'));
+        let (value, after) = quoted.unwrap_or_else(|| {
+            value.split_at(value.find(|c: char| c.is_whitespace() || c == ',').unwrap_or(value.len()))
+        });
+        let number = || value.parse::<usize>().map_err(|_| crate::types::text::invalid_input("integer", value));
+        match name.trim().to_ascii_lowercase().as_str() {
+            "startsel" => style.start = value.to_owned(),
+            "stopsel" => style.stop = value.to_owned(),
+            "maxwords" => style.words_max = number()?,
+            "minwords" => style.words_min = number()?,
+            "shortword" => style.short_word = number()?,
+            "highlightall" => {
+                style.all = ["1", "on", "true", "t", "y", "yes"].iter().any(|yes| value.eq_ignore_ascii_case(yes));
+            }
+            "maxfragments" if value != "0" => return Err(SqlError::unsupported("MaxFragments of ts_headline")),
+            "maxfragments" | "fragmentdelimiter" => {}
+            _ => return Err(invalid(format!("unrecognized headline parameter: \"{}\"", name.trim()))),
+        }
+        rest = after.trim_start_matches(|c: char| c.is_whitespace() || c == ',');
+    }
+    if !style.all {
+        if style.words_min >= style.words_max {
+            return Err(invalid("MinWords should be less than MaxWords".to_owned()));
+        }
+        if style.words_min == 0 {
+            return Err(invalid("MinWords should be positive".to_owned()));
+        }
+    }
+    Ok(style)
+}
+
+fn headlines(registry: &mut Registry) {
+    define!(registry, "ts_headline(text, tsquery) text", |call, text: &str, query: &TsQuery| {
+        config(default_oid(call)).and_then(|config| headline(config, text, query, &Style::default()))
+    })
+    .stable();
+    define!(registry, "ts_headline(text, tsquery, text) text", |call, text: &str, query: &TsQuery, options: &str| {
+        config(default_oid(call)).and_then(|config| headline(config, text, query, &style(options)?))
+    })
+    .stable();
+    define!(registry, "ts_headline(regconfig, text, tsquery) text", |_, oid: Oid, text: &str, query: &TsQuery| {
+        config(oid).and_then(|config| headline(config, text, query, &Style::default()))
+    });
+    registry.add(
+        "ts_headline(regconfig, text, tsquery, text) text",
+        Body::Many(|_, args| {
+            let [oid, text, query, options] = args else {
+                return Err(SqlError::internal("ts_headline has four arguments"));
+            };
+            let style = style(FromValue::from_value(options)?)?;
+            let (text, query) = (FromValue::from_value(text)?, FromValue::from_value(query)?);
+            headline(config(FromValue::from_value(oid)?)?, text, query, &style).map(IntoValue::into_value)
+        }),
+    );
+}

@@ -1,0 +1,133 @@
+//! Functions of users are called where rows are projected, filtered and joined: what sorts, groups and the like finds their values
+//! in columns. And no table is read on while such a function may be writing to it: its rows are all there before the first call.
+
+use super::bottom_up;
+use crate::{
+    error::Result,
+    expr::{Expr, function::Volatility},
+    plan::{Plan, WindowCall, WindowFunction},
+};
+
+pub(super) fn apply(plan: Plan) -> Result<Plan> {
+    // The binder counts up from 1.
+    let mut id = u32::MAX;
+    bottom_up(plan, &mut |plan| Ok(read_before(lifted(plan), &mut id)))
+}
+
+/// Calls that become columns behind those of a node's input.
+struct Calls {
+    width: usize,
+    exprs: Vec<Expr>,
+}
+
+impl Calls {
+    fn take(&mut self, expr: &mut Expr) {
+        if expr.any(&mut |part| matches!(part, Expr::Routine { .. })) {
+            let column = Expr::Column { slot: self.width + self.exprs.len(), ty: expr.ty() };
+            self.exprs.push(std::mem::replace(expr, column));
+        }
+    }
+
+    fn take_of_window(&mut self, call: &mut WindowCall) {
+        if let WindowFunction::Aggregate(aggregate) = &mut call.function {
+            aggregate.args.iter_mut().for_each(|arg| self.take(arg));
+        }
+        call.args.iter_mut().chain(&mut call.partition_by).for_each(|arg| self.take(arg));
+        call.order_by.iter_mut().for_each(|key| self.take(&mut key.expr));
+    }
+}
+
+fn lifted(mut plan: Plan) -> Plan {
+    let input = match &plan {
+        Plan::Sort { input, .. }
+        | Plan::Aggregate { input, .. }
+        | Plan::Distinct { input, .. }
+        | Plan::Window { input, .. } => input,
+        _ => return plan,
+    };
+    let mut calls = Calls { width: input.width(), exprs: Vec::new() };
+    match &mut plan {
+        Plan::Sort { keys, .. } => keys.iter_mut().for_each(|key| calls.take(&mut key.expr)),
+        Plan::Distinct { on, .. } => on.iter_mut().flatten().for_each(|expr| calls.take(expr)),
+        Plan::Window { calls: windows, .. } => windows.iter_mut().for_each(|call| calls.take_of_window(call)),
+        Plan::Aggregate { groups, aggregates, .. } => {
+            groups.iter_mut().for_each(|expr| calls.take(expr));
+            for aggregate in aggregates {
+                for arg in &mut aggregate.args {
+                    if let Some(filter) = &aggregate.filter
+                        && arg.any(&mut |part| matches!(part, Expr::Routine { .. }))
+                    {
+                        // Of the other rows nobody wants to know.
+                        let ty = arg.ty();
+                        let result = std::mem::replace(arg, Expr::boolean(true));
+                        *arg = Expr::Case { branches: vec![(filter.clone(), result)], otherwise: None, ty };
+                    }
+                    calls.take(arg);
+                }
+                aggregate.filter.iter_mut().for_each(|filter| calls.take(filter));
+                aggregate.order_by.iter_mut().for_each(|key| calls.take(&mut key.expr));
+            }
+        }
+        _ => {}
+    }
+    let Calls { width, exprs } = calls;
+    if exprs.is_empty() {
+        return plan;
+    }
+    let added = exprs.len();
+    plan.for_each_child_mut(&mut |input, _| {
+        let taken = std::mem::replace(input, Plan::one_row());
+        let expressions = columns(&taken).chain(exprs.iter().cloned()).collect();
+        *input = Plan::Project { input: Box::new(taken), expressions };
+    });
+    if let Plan::Aggregate { .. } = plan {
+        return plan;
+    }
+    // The added columns go again.
+    let kept = columns(&plan).enumerate().filter(|(slot, _)| !(width..width + added).contains(slot));
+    let expressions = kept.map(|(_, column)| column).collect();
+    Plan::Project { input: Box::new(plan), expressions }
+}
+
+fn columns(plan: &Plan) -> impl Iterator<Item = Expr> + use<> {
+    plan.types().into_iter().enumerate().map(|(slot, ty)| Expr::Column { slot, ty })
+}
+
+fn read_before(mut plan: Plan, id: &mut u32) -> Plan {
+    let writes = |expr: &Expr| {
+        expr.any(&mut |part| matches!(part, Expr::Routine { call, .. } if call.volatility == Volatility::Volatile))
+    };
+    let may_write = match &plan {
+        Plan::Filter { predicate, .. } => writes(predicate),
+        Plan::Project { expressions, .. } => expressions.iter().any(writes),
+        Plan::ProjectSet { functions, .. } => functions.iter().any(|function| writes(&function.call)),
+        Plan::Join(join) => join.on.iter().any(writes),
+        _ => false,
+    };
+    if may_write {
+        plan.for_each_child_mut(&mut |input, _| {
+            if streams(input) {
+                let definition = Box::new(std::mem::replace(input, Plan::one_row()));
+                let name = "rows".to_owned();
+                let scan = Plan::CteScan { id: *id, name: name.clone(), types: definition.types() };
+                *input = Plan::Cte { id: *id, name, definition, input: Box::new(scan) };
+                *id -= 1;
+            }
+        });
+    }
+    plan
+}
+
+/// Whether a node gives rows while it still reads a table.
+fn streams(plan: &Plan) -> bool {
+    match plan {
+        Plan::Scan(scan) => !scan.is_point(),
+        Plan::LookupJoin(_) => true,
+        Plan::Sort { .. } | Plan::Aggregate { .. } | Plan::Window { .. } => false,
+        other => {
+            let mut found = false;
+            other.for_each_child(&mut |child, _| found |= streams(child));
+            found
+        }
+    }
+}

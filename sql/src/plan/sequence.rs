@@ -1,0 +1,73 @@
+//! Calls that take more than computing: of sequences, and others that wait for something.
+
+use super::{advisory::Advisory, size::Size};
+use crate::{expr::Expr, types::DataType};
+
+#[derive(Clone, Debug)]
+pub struct SequenceCall {
+    pub function: SequenceFunction,
+    /// `lastval` has none, `pg_sleep` the seconds (`float8`); the others begin with the sequence (`regclass`).
+    pub args: Vec<Expr>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SequenceFunction {
+    NextValue,
+    CurrentValue,
+    SetValue,
+    LastValue,
+    /// `pg_sleep`: no sequence, but like them a call that takes more than computing.
+    Sleep,
+    /// `pg_notify`. As little a sequence.
+    Notify,
+    /// As little a sequence.
+    Advisory(Advisory),
+    Size(Size),
+}
+
+impl SequenceFunction {
+    const ALL: [SequenceFunction; 6] = [
+        SequenceFunction::NextValue,
+        SequenceFunction::CurrentValue,
+        SequenceFunction::SetValue,
+        SequenceFunction::LastValue,
+        SequenceFunction::Sleep,
+        SequenceFunction::Notify,
+    ];
+
+    pub fn by_name(name: &str) -> Option<SequenceFunction> {
+        let found = Self::ALL.into_iter().find(|function| function.name() == name);
+        let found = found.or_else(|| Advisory::by_name(name).map(SequenceFunction::Advisory));
+        found.or_else(|| Size::by_name(name).map(SequenceFunction::Size))
+    }
+
+    pub fn name(self) -> &'static str {
+        match self {
+            SequenceFunction::NextValue => "nextval",
+            SequenceFunction::CurrentValue => "currval",
+            SequenceFunction::SetValue => "setval",
+            SequenceFunction::LastValue => "lastval",
+            SequenceFunction::Sleep => "pg_sleep",
+            SequenceFunction::Notify => "pg_notify",
+            SequenceFunction::Advisory(function) => function.name(),
+            SequenceFunction::Size(size) => size.name(),
+        }
+    }
+
+    /// Whether what it does is undone with the transaction.
+    pub fn is_of_transaction(self) -> bool {
+        match self {
+            SequenceFunction::Notify => true,
+            SequenceFunction::Advisory(lock) => lock.is_of_transaction(),
+            _ => false,
+        }
+    }
+
+    pub fn returns(self) -> DataType {
+        match self {
+            SequenceFunction::Sleep | SequenceFunction::Notify => DataType::VOID,
+            SequenceFunction::Advisory(function) => function.returns(),
+            _ => DataType::INT8,
+        }
+    }
+}

@@ -1,0 +1,80 @@
+//! Text search: which words a text is found by.
+//!
+//! `token` cuts the text into tokens, a [`Config`] makes a word of most of them, and counts those that it leaves out as places, too. What
+//! becomes of the words are the types `tsvector` and `tsquery` (`types::described`); `matching` compares the two, `rank` says how well they
+//! agree.
+
+mod cover;
+mod english;
+mod headline;
+mod matching;
+mod rank;
+mod token;
+
+pub use cover::rank_by_covers;
+pub use headline::{Style, headline};
+pub use matching::matches;
+pub use rank::rank;
+
+use token::{Kind, Token, tokens};
+
+/// What is done with words. There are two of PostgreSQL's configurations.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Config {
+    /// Every word as it is, in small letters.
+    Simple,
+    /// English words without their endings, and not the most frequent ones.
+    English,
+}
+
+/// With their `pg_ts_config.oid`.
+pub const CONFIGS: [(&str, u32, Config); 2] = [("simple", 3748, Config::Simple), ("english", 13164, Config::English)];
+
+/// Longer ones are not searched for, in bytes.
+pub const WORD_MAX: usize = 2046;
+
+/// Longer ones keep their endings.
+const STEMMED_MAX: usize = 1000;
+
+impl Config {
+    pub fn by_oid(oid: u32) -> Option<Config> {
+        CONFIGS.iter().find(|(_, known, _)| *known == oid).map(|found| found.2)
+    }
+
+    /// By name, with or without its schema.
+    pub fn oid_of(name: &str) -> Option<u32> {
+        let name = name.strip_prefix("pg_catalog.").unwrap_or(name);
+        CONFIGS.iter().find(|(known, ..)| *known == name).map(|found| found.1)
+    }
+
+    /// `None`: a word that nobody searches for.
+    fn word(self, kind: Kind, text: &str) -> Option<String> {
+        let small = |c: char| {
+            let mut small = c.to_lowercase();
+            small.next().filter(|_| small.next().is_none()).unwrap_or(c)
+        };
+        let word: String = text.chars().map(small).collect();
+        let is_english = matches!(
+            kind,
+            Kind::AsciiWord | Kind::Word | Kind::HyphenatedAscii | Kind::Hyphenated | Kind::PartAscii | Kind::Part
+        );
+        match self {
+            Config::English if is_english && english::is_stop_word(&word) => None,
+            Config::English if is_english && word.len() <= STEMMED_MAX => Some(english::stem(&word)),
+            _ => Some(word),
+        }
+    }
+
+    /// The words of a text, each with its place, from 1.
+    pub fn words(self, text: &str) -> Vec<(String, u32)> {
+        let mut place = 0;
+        let word = |token: Token<'_>| {
+            if token.kind.is_nothing() || token.text.len() > WORD_MAX {
+                return None;
+            }
+            place += 1;
+            self.word(token.kind, token.text).map(|word| (word, place))
+        };
+        tokens(text).filter_map(word).collect()
+    }
+}

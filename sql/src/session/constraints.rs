@@ -1,0 +1,103 @@
+//! Deferrable constraints: SET CONSTRAINTS, and the checks that were put off until the commit.
+
+use std::{collections::BTreeSet, pin::pin, sync::Arc};
+
+use sqlparser::ast;
+
+use super::{Session, prepare::failed_block, state::State, utility::object_name};
+use crate::{
+    bind,
+    catalog::{CatalogView, Snapshot, TableDetails, change::no_schema},
+    error::{Result, SqlError, SqlState},
+    exec::change::deferred::{Doubt, Doubtful, Due, check_due},
+};
+
+impl Session {
+    /// `names`: `None` for ALL. With `deferred` off, what was put off is checked now.
+    pub(super) async fn set_constraints(&mut self, names: Option<&[ast::ObjectName]>, deferred: bool) -> Result<()> {
+        if !matches!(self.state, State::Open(_)) {
+            let message = "SET CONSTRAINTS can only be used in transaction blocks";
+            self.notice("WARNING", SqlState::NO_ACTIVE_SQL_TRANSACTION, message);
+            return Ok(());
+        }
+        let constraints = match names {
+            None => None,
+            Some(names) => {
+                let snapshot = self.snapshot().await?;
+                let (view, _) = self.view(&snapshot)?;
+                let found = names.iter().map(|name| constraints_named(&snapshot, &view.search_path, name));
+                Some(found.collect::<Result<Vec<_>>>()?.into_iter().flatten().collect::<BTreeSet<u32>>())
+            }
+        };
+        if !deferred {
+            self.check_deferred(constraints.as_ref()).await?;
+        }
+        if let Some(transaction) = self.transaction() {
+            transaction.deferral.set(constraints.as_ref(), deferred);
+            if !deferred && transaction.savepoints.is_empty() {
+                transaction.deferral.settle(constraints.as_ref());
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks what constraints have put off (`None`: all of them).
+    pub(super) async fn check_deferred(&mut self, constraints: Option<&BTreeSet<u32>>) -> Result<()> {
+        let doubtful = self.transaction().map(|transaction| transaction.deferral.doubtful(constraints));
+        let Some(doubtful) = doubtful.filter(|doubtful| !doubtful.is_empty()) else { return Ok(()) };
+        self.begin_statement(false)?;
+        let environment = self.environment().await?;
+        let due: Vec<Due> = doubtful
+            .into_iter()
+            .filter_map(|doubtful| due(doubtful, &environment.sequences.catalog).transpose())
+            .collect::<Result<_>>()?;
+        let canceller = self.activity.canceller.clone();
+        let runtime = Arc::clone(&self.database.client.runtime);
+        let timeout = self.statement_timeout();
+        let transaction = self.transaction().ok_or_else(failed_block)?;
+        let mut context = environment.context(&mut transaction.txn, canceller.flag());
+        canceller.guard(&runtime, timeout, pin!(check_due(&due, &mut context))).await
+    }
+}
+
+/// The tables that a doubt is about; `None`: they are gone.
+fn due(doubtful: Doubtful, catalog: &dyn CatalogView) -> Result<Option<Due>> {
+    let Some(relation) = catalog.relation_by_id(doubtful.table) else { return Ok(None) };
+    let keys = relation.table().map_or(&[][..], |table| &table.foreign_keys);
+    let key = keys.iter().find(|key| key.oid == doubtful.constraint);
+    let referenced = key.and_then(|key| catalog.relation_by_id(key.referenced_table));
+    if referenced.is_none() && doubtful.doubt != Doubt::Duplicate {
+        return Ok(None);
+    }
+    let table = bind::bind_target(&relation, catalog)?;
+    let referenced = referenced.map(|referenced| bind::bind_target(&referenced, catalog)).transpose()?;
+    Ok(Some(Due { doubtful, table, referenced }))
+}
+
+/// The deferrable constraints of a name: those of the first schema that has any.
+fn constraints_named(snapshot: &Snapshot, search_path: &[String], name: &ast::ObjectName) -> Result<Vec<u32>> {
+    let (schema, name) = object_name(name)?;
+    if let Some(schema) = &schema
+        && snapshot.schema(schema).is_none()
+    {
+        return Err(no_schema(schema));
+    }
+    let schemas = schema.as_ref().map_or(search_path, std::slice::from_ref);
+    for schema in schemas {
+        let mut found = Vec::new();
+        for relation in snapshot.relations().filter(|relation| relation.schema == *schema) {
+            let Some(table) = relation.table() else { continue };
+            found.extend(table.constraint_oid(&name).map(|oid| (oid, &table.details)));
+        }
+        if found.is_empty() {
+            continue;
+        }
+        let is_deferrable = |(oid, details): &(u32, &TableDetails)| details.deferrable.contains_key(oid);
+        if !found.iter().all(is_deferrable) {
+            let message = format!("constraint \"{name}\" is not deferrable");
+            return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message));
+        }
+        return Ok(found.into_iter().map(|(oid, _)| oid).collect());
+    }
+    Err(SqlError::new(SqlState::UNDEFINED_OBJECT, format!("constraint \"{name}\" does not exist")))
+}

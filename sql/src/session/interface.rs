@@ -1,0 +1,87 @@
+//! What a session and its connection tell each other.
+
+use std::sync::Arc;
+
+use auth::privilege::RoleId;
+
+use crate::{catalog::DatabaseInfo, error::SqlError, types::Row};
+
+/// What the client said at start-up.
+#[derive(Clone, Debug, Default)]
+pub struct Startup {
+    /// The role that has signed in, and its name.
+    pub role: RoleId,
+    pub user: String,
+    /// What the role has entered (`Database::enter`).
+    pub database: Arc<DatabaseInfo>,
+    /// What sessions of the database, and of the role, begin with.
+    pub defaults: Vec<(String, String)>,
+    /// What the client asks for: `application_name`, `client_encoding`, `-c name=value` …
+    pub settings: Vec<(String, String)>,
+    /// 0: to be chosen by the session.
+    pub backend_pid: i32,
+    pub client: ClientInfo,
+}
+
+/// How the client came in.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ClientInfo {
+    /// `None`: within this process.
+    pub address: Option<std::net::IpAddr>,
+    pub encrypted: bool,
+    pub factors: auth::Factors,
+    pub superuser: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TransactionStatus {
+    Idle,
+    Open,
+    Failed,
+}
+
+/// See [`super::Session::may_repeat`].
+#[derive(Clone, Copy, Debug)]
+pub struct Progress {
+    pub(super) idle: bool,
+    pub(super) indelible: u64,
+}
+
+/// What an `execute` call brought.
+#[derive(Debug)]
+pub enum Step {
+    /// Some rows; call again.
+    Rows(Vec<Row>),
+    /// The row limit of the call is reached and the portal is suspended; the last rows.
+    Suspended(Vec<Row>),
+    /// Done, with the last rows and the command tag (`SELECT 3`, `INSERT 0 1`, `CREATE TABLE`).
+    Complete(Vec<Row>, String),
+    /// An empty statement.
+    Empty,
+    /// COPY FROM STDIN: feed `Session::copy_data` and then `copy_done` / `copy_fail`.
+    CopyIn {
+        columns: usize,
+        binary: bool,
+    },
+    /// COPY TO STDOUT begins: call again, each `CopyData` is one message's payload.
+    CopyOut {
+        columns: usize,
+        binary: bool,
+    },
+    CopyData(Vec<bytes::Bytes>),
+}
+
+#[derive(Clone, Debug)]
+pub struct Notice {
+    pub severity: &'static str,
+    pub error: SqlError,
+}
+
+/// How a call of `execute` ends its implicit transaction.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Ending {
+    /// Outside a block: run to the end, commit, then hand out rows and tag; retried inside where nothing was handed out.
+    Commit,
+    /// More statements of the same implicit transaction follow (pipeline, multi-statement text); `Session::sync` commits.
+    More,
+}

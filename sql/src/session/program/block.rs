@@ -1,0 +1,274 @@
+//! Functions in PL/pgSQL as a whole, and blocks with their exceptions: a block that handles some is a savepoint.
+
+use std::{mem, sync::Arc};
+
+use base::BoxFuture;
+
+use super::{
+    Program, Text,
+    frame::{Frame, Typed, record, shape_of},
+    function::void,
+};
+use crate::{
+    bind::result_columns,
+    catalog::{Routine, routine::Mode},
+    error::{Result, SqlError, SqlState},
+    plpgsql::{
+        self, Prelude,
+        syntax::{Block, Condition, Statement, Type},
+    },
+    session::Session,
+    types::{DataType, RowType, Value, format_type},
+};
+
+/// Where a block that handles exceptions goes back to. No client can name it.
+const SAVEPOINT: &str = "\0exception";
+
+/// What follows a statement.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Flow {
+    Next,
+    /// EXIT, or CONTINUE (`true`), on the way to its loop.
+    Leave(Option<String>, bool),
+    Return,
+}
+
+/// What a function is to give back.
+pub(super) struct Returning {
+    pub ty: DataType,
+    pub set: bool,
+    /// Of rows; `None`: whatever the function gives.
+    pub shape: Option<Arc<RowType>>,
+    /// The variables that are its results.
+    pub outputs: Vec<usize>,
+    pub is_procedure: bool,
+}
+
+impl Session {
+    pub(super) async fn run_function(
+        &mut self,
+        routine: &Arc<Routine>,
+        types: &[DataType],
+        args: Vec<Value>,
+    ) -> Result<Vec<Value>> {
+        let program = self.program(routine, types, |routine| {
+            plpgsql::parse(&routine.body, prelude(routine, types)).map(Text::PlPgSql)
+        })?;
+        let snapshot = self.snapshot().await?;
+        let (_, catalog) = self.view(&snapshot)?;
+        let parameters = routine.parameters.iter().enumerate();
+        let outputs = parameters.filter(|(_, parameter)| parameter.mode.is_output()).map(|(variable, _)| variable);
+        let returning = Returning {
+            ty: routine.returns,
+            set: routine.returns_set,
+            shape: result_columns(routine, routine.returns, &catalog)?.map(|columns| shape_of(&columns)),
+            outputs: outputs.collect(),
+            is_procedure: routine.is_procedure,
+        };
+        let mut frame = Frame::new(self, program).await?;
+        let counts = |mode: Mode| mode.is_input() || routine.is_procedure;
+        let inputs = routine.parameters.iter().enumerate().filter(|(_, parameter)| counts(parameter.mode));
+        for ((variable, parameter), value) in inputs.zip(args) {
+            if parameter.mode != Mode::Out {
+                let ty = frame.slots[variable].ty;
+                frame.set(variable, Typed { value, ty })?;
+            }
+        }
+        frame.call(&returning).await
+    }
+}
+
+/// The parameters as the body sees them.
+pub(crate) fn prelude(routine: &Routine, types: &[DataType]) -> Prelude {
+    let mut given = types.iter();
+    let variables = routine.parameters.iter().enumerate().map(|(at, parameter)| {
+        let counts = parameter.mode.is_input() || routine.is_procedure && parameter.mode == Mode::Out;
+        let actual = if counts { given.next() } else { None };
+        let ty = match parameter.ty {
+            DataType::RECORD => Type::Record,
+            ty => Type::Named(format_type(actual.copied().unwrap_or(ty), -1)),
+        };
+        let number = format!("${}", at + 1);
+        let names = if parameter.name.is_empty() { vec![number] } else { vec![parameter.name.clone(), number] };
+        (names, ty)
+    });
+    Prelude { label: routine.name.clone(), variables: variables.collect() }
+}
+
+impl Frame<'_> {
+    /// Runs the whole body; what it gives back. Errors say where it was.
+    pub async fn call(&mut self, returning: &Returning) -> Result<Vec<Value>> {
+        let program = Arc::clone(&self.program);
+        let flow = self.body(&program, returning).await;
+        let flow = match flow {
+            Ok(flow) => flow,
+            Err(error) if mem::take(&mut self.told) => return Err(error),
+            Err(error) => return Err(error.within(self.place())),
+        };
+        if returning.set {
+            return Ok(mem::take(&mut self.returned));
+        }
+        match (flow, self.returned.pop()) {
+            (_, Some(value)) => Ok(vec![value]),
+            _ if !returning.outputs.is_empty() => Ok(vec![self.output(returning)]),
+            _ if returning.ty == DataType::VOID || returning.is_procedure => Ok(vec![void()]),
+            _ => {
+                let error = SqlError::new(SqlState("2F005"), "control reached end of function without RETURN");
+                Err(error.within(format!("PL/pgSQL function {}", program.name)))
+            }
+        }
+    }
+
+    async fn body(&mut self, program: &Arc<Program>, returning: &Returning) -> Result<Flow> {
+        self.block(&program.function()?.body, returning).await
+    }
+
+    /// Where the function is, as the context of an error says it.
+    pub fn place(&self) -> String {
+        let (line, what) = self.at;
+        match what {
+            "" => format!("PL/pgSQL function {}", self.program.name),
+            what if what.starts_with("during") => format!("PL/pgSQL function {} line {line} {what}", self.program.name),
+            what => format!("PL/pgSQL function {} line {line} at {what}", self.program.name),
+        }
+    }
+
+    /// The results as the variables for them have them.
+    pub fn output(&self, returning: &Returning) -> Value {
+        let mut values = returning.outputs.iter().map(|variable| self.slots[*variable].value.clone());
+        match returning.ty {
+            ty if ty.is_record() => record(values.collect(), ty, returning.shape.as_ref()),
+            _ => values.next().unwrap_or_default(),
+        }
+    }
+
+    pub fn block<'a>(&'a mut self, block: &'a Block, returning: &'a Returning) -> BoxFuture<'a, Result<Flow>> {
+        Box::pin(async move {
+            let at = mem::replace(&mut self.at.1, "during statement block local variable initialization");
+            for variable in &block.variables {
+                self.initialise(*variable).await?;
+            }
+            self.at.1 = at;
+            let flow = match &block.handlers[..] {
+                [] => self.statements(&block.body, returning).await?,
+                _ => self.guarded(block, returning).await?,
+            };
+            Ok(match flow {
+                Flow::Leave(Some(label), false) if block.label.as_ref() == Some(&label) => Flow::Next,
+                flow => flow,
+            })
+        })
+    }
+
+    async fn initialise(&mut self, variable: usize) -> Result<()> {
+        let program = Arc::clone(&self.program);
+        let declared = &program.function()?.variables[variable];
+        if self.slots[variable].ty == DataType::RECORD {
+            self.slots[variable].shape = None;
+        }
+        let typed = match &declared.default {
+            Some(default) => self.value(default).await?,
+            None => Typed { value: Value::Null, ty: self.slots[variable].ty },
+        };
+        if declared.not_null && typed.value.is_null() {
+            let message = format!("null value cannot be assigned to variable \"{}\" declared NOT NULL", declared.name);
+            return Err(SqlError::new(SqlState("22004"), message));
+        }
+        self.set(variable, typed)
+    }
+
+    /// Runs a block that handles exceptions: what it has done until then is undone.
+    async fn guarded(&mut self, block: &Block, returning: &Returning) -> Result<Flow> {
+        let returned = self.returned.len();
+        self.session.set_mark(SAVEPOINT)?;
+        let error = match self.statements(&block.body, returning).await {
+            Ok(flow) => {
+                self.session.release_mark(SAVEPOINT);
+                return Ok(flow);
+            }
+            Err(error) => error,
+        };
+        // What only a repetition of the whole can mend is nobody's to handle.
+        let handler = match error.fields().retryable {
+            true => None,
+            false => block
+                .handlers
+                .iter()
+                .find(|handler| handler.conditions.iter().any(|condition| condition.fits(error.state()))),
+        };
+        let Some(handler) = handler else {
+            self.session.release_mark(SAVEPOINT);
+            return Err(error);
+        };
+        self.session.return_to_mark(SAVEPOINT);
+        self.returned.truncate(returned);
+        let error = self.session.explain(error);
+        let error = if mem::take(&mut self.told) { error } else { error.within(self.place()) };
+        if let Some((state, message)) = block.error {
+            let text = |text: &str| Typed { value: Value::text(text), ty: DataType::TEXT };
+            self.set(state, text(error.state().0))?;
+            self.set(message, text(&error.fields().message))?;
+        }
+        self.handled.push(error);
+        let flow = self.statements(&handler.body, returning).await;
+        self.handled.pop();
+        flow
+    }
+
+    pub fn statements<'a>(
+        &'a mut self,
+        statements: &'a [Statement],
+        returning: &'a Returning,
+    ) -> BoxFuture<'a, Result<Flow>> {
+        Box::pin(async move {
+            for statement in statements {
+                self.step().await?;
+                let outer = mem::replace(&mut self.at, (statement.line, statement.action.name()));
+                match self.statement(&statement.action, returning).await? {
+                    Flow::Next => self.at = outer,
+                    flow => {
+                        self.at = outer;
+                        return Ok(flow);
+                    }
+                }
+            }
+            Ok(Flow::Next)
+        })
+    }
+}
+
+impl Condition {
+    fn fits(&self, state: SqlState) -> bool {
+        match self {
+            Condition::Others => !matches!(state, SqlState::QUERY_CANCELED | SqlState("P0004")),
+            Condition::State(code) if code.ends_with("000") => code[..2] == state.0[..2],
+            Condition::State(code) => code == state.0,
+        }
+    }
+}
+
+impl Session {
+    /// Sets a savepoint of the session's own, in whatever transaction there is.
+    fn set_mark(&mut self, name: &str) -> Result<()> {
+        let settings = self.settings.mark();
+        let transaction = self.transaction().ok_or_else(super::failed_block)?;
+        transaction.set_savepoint(name, settings);
+        Ok(())
+    }
+
+    fn release_mark(&mut self, name: &str) {
+        if let Some(transaction) = self.transaction() {
+            transaction.release(name);
+        }
+    }
+
+    fn return_to_mark(&mut self, name: &str) {
+        let keep_writes = self.database.options.faults.drop_savepoint_undo;
+        let settings = self.transaction().and_then(|transaction| transaction.rollback_to(name, keep_writes));
+        if let Some(settings) = settings {
+            self.settings.return_to(settings);
+            self.mirror_characteristics();
+        }
+        self.release_mark(name);
+    }
+}

@@ -1,0 +1,170 @@
+//! Cursors: the session's own, so that a function can leave one open for its caller and for the client.
+
+use std::sync::Arc;
+
+use super::{
+    frame::{Frame, Typed, shape_of},
+    inner::Inner,
+};
+use crate::{
+    error::{Result, SqlError, SqlState},
+    plpgsql::syntax::{Argument, Destination, Direction, Query, Source, Type},
+    session::{Portal, Prepared, prepare::failed_block, state::NamedCursor},
+    types::{DataType, Row, RowType, Value},
+};
+
+impl Frame<'_> {
+    pub async fn open(&mut self, cursor: usize, source: &Source) -> Result<()> {
+        match source {
+            Source::Bound(arguments) => self.open_bound(cursor, arguments).await,
+            Source::Query(Query::Static(query)) => {
+                let inner = self.plan(query, false).await.map_err(|error| error.in_query(&query.text))?;
+                self.session.begin_within()?;
+                let parameters = self.parameters(&inner);
+                let portal = self.session.open_within(&inner, parameters).await?;
+                self.keep(cursor, portal, &inner)
+            }
+            Source::Query(Query::Dynamic { text, using }) => {
+                let text = match self.value_as(text, DataType::TEXT).await? {
+                    Value::Text(text) => text,
+                    _ => return Err(SqlError::new(SqlState("22004"), "query string argument of EXECUTE is null")),
+                };
+                let (mut types, mut values) = (Vec::new(), Vec::new());
+                for parameter in using {
+                    let typed = self.value(parameter).await?;
+                    types.push(typed.ty);
+                    values.push(typed.value);
+                }
+                let Some(statement) = super::inner::statements(&text)?.pop().filter(super::inner::has_plan) else {
+                    return Err(SqlError::new(SqlState::INVALID_CURSOR_NAME, "cannot open this statement as cursor"));
+                };
+                let inner = self.plan_dynamic(&statement, &types).await?;
+                self.session.begin_within()?;
+                let portal = self.session.open_within(&inner, values.into()).await?;
+                self.keep(cursor, portal, &inner)
+            }
+        }
+    }
+
+    /// Opens a cursor with the query that it was declared with.
+    pub async fn open_bound(&mut self, cursor: usize, arguments: &[Argument]) -> Result<()> {
+        let program = Arc::clone(&self.program);
+        let variables = &program.function()?.variables;
+        let Type::Cursor(Some(bound)) = &variables[cursor].ty else {
+            return Err(SqlError::internal("a cursor without a query"));
+        };
+        let name = &variables[cursor].name;
+        if arguments.len() != bound.parameters.len() {
+            let message = match bound.parameters.len() {
+                0 => format!("cursor \"{name}\" has no arguments"),
+                _ => format!("not enough arguments for cursor \"{name}\""),
+            };
+            return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
+        }
+        for (at, argument) in arguments.iter().enumerate() {
+            let named = |parameter: &&usize| variables[**parameter].name == argument.name;
+            let parameter = match argument.name.is_empty() {
+                true => bound.parameters.get(at),
+                false => bound.parameters.iter().find(named),
+            };
+            let parameter = *parameter.ok_or_else(|| {
+                let message = format!("cursor \"{name}\" has no argument named \"{}\"", argument.name);
+                SqlError::new(SqlState::SYNTAX_ERROR, message)
+            })?;
+            let value = self.value(&argument.value).await?;
+            self.set(parameter, value)?;
+        }
+        if self.slots[cursor].value.is_null() {
+            self.slots[cursor].value = Value::text(name.as_str());
+        }
+        let inner = self.plan(&bound.query, false).await.map_err(|error| error.in_query(&bound.query.text))?;
+        self.session.begin_within()?;
+        let parameters = self.parameters(&inner);
+        let portal = self.session.open_within(&inner, parameters).await?;
+        self.keep(cursor, portal, &inner)
+    }
+
+    /// Makes a portal one of the session's cursors, under the name that the variable has, or a new one.
+    fn keep(&mut self, cursor: usize, mut portal: Portal, inner: &Inner) -> Result<()> {
+        // Whoever fetches must know the columns.
+        let bare = Prepared::bare(&inner.prepared.statement);
+        portal.prepared = Arc::new(Prepared { columns: inner.columns.clone(), ..bare });
+        let (text, declared_at) = (Arc::clone(&inner.prepared.statement.text), self.session.now_micros());
+        let transaction = self.session.transaction().ok_or_else(failed_block)?;
+        let name = match &self.slots[cursor].value {
+            Value::Text(name) => name.to_string(),
+            _ => {
+                let free = |number: &usize| !transaction.cursors.contains_key(&unnamed(*number));
+                unnamed((1..).find(free).unwrap_or(0))
+            }
+        };
+        if transaction.cursors.contains_key(&name) {
+            return Err(SqlError::new(SqlState("42P03"), format!("cursor \"{name}\" already in use")));
+        }
+        let depth = transaction.savepoints.len();
+        transaction.cursors.insert(name.clone(), NamedCursor { portal, text, declared_at, held: None, depth });
+        self.slots[cursor].value = Value::text(name);
+        Ok(())
+    }
+
+    fn name(&self, cursor: usize) -> Result<String> {
+        match &self.slots[cursor].value {
+            Value::Text(name) => Ok(name.to_string()),
+            _ => {
+                let name = &self.program.function()?.variables[cursor].name;
+                Err(SqlError::new(SqlState("22004"), format!("cursor variable \"{name}\" is null")))
+            }
+        }
+    }
+
+    pub async fn fetch(&mut self, cursor: usize, direction: Direction, into: Option<&Destination>) -> Result<()> {
+        let count = match direction {
+            Direction::Next => 1,
+            Direction::All => usize::MAX,
+            Direction::Other => {
+                let message = "cursor can only scan forward";
+                return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message)
+                    .hint("Declare it with SCROLL option to enable backward scan."));
+            }
+        };
+        let name = self.name(cursor)?;
+        let shape = shape_of(&self.session.named_cursor_columns(&name)?.unwrap_or_default());
+        let rows = self.session.fetch(&name, count).await?;
+        self.row_count = rows.len() as i64;
+        self.found(!rows.is_empty())?;
+        match into {
+            Some(into) => self.assign_row(&into.targets, rows.into_iter().next(), &shape).await,
+            None => Ok(()),
+        }
+    }
+
+    /// All rows that a cursor still has.
+    pub async fn rest(&mut self, cursor: usize) -> Result<(Vec<Row>, Arc<RowType>)> {
+        let name = self.name(cursor)?;
+        let shape = shape_of(&self.session.named_cursor_columns(&name)?.unwrap_or_default());
+        let mut rows = Vec::new();
+        let mut memory = self.session.database.reserve(0)?;
+        loop {
+            let more = self.session.fetch(&name, 1000).await?;
+            if more.is_empty() {
+                self.memory.add_bytes(memory.bytes())?;
+                return Ok((rows, shape));
+            }
+            memory.add(&more)?;
+            rows.extend(more);
+        }
+    }
+
+    pub fn close(&mut self, cursor: usize) -> Result<()> {
+        let name = self.name(cursor)?;
+        let closed = self.session.transaction().and_then(|transaction| transaction.cursors.remove(&name));
+        match closed {
+            Some(_) => self.set(cursor, Typed { value: Value::Null, ty: DataType::TEXT }),
+            None => Err(SqlError::new(SqlState::INVALID_CURSOR_NAME, format!("cursor \"{name}\" does not exist"))),
+        }
+    }
+}
+
+fn unnamed(number: usize) -> String {
+    format!("<unnamed portal {number}>")
+}

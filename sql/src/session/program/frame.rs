@@ -1,0 +1,515 @@
+//! A PL/pgSQL function at work: its variables, and expressions over them.
+
+use std::{cell::RefCell, sync::Arc, time::Duration};
+
+use base::Monotonic;
+
+use super::{
+    Program,
+    inner::{Inner, Ran, is_query, only_expression, statements},
+};
+use crate::{
+    bind::{Precedence, Variables},
+    catalog::{SessionCatalog, routine::declared_type},
+    error::{Result, SqlError, SqlState},
+    exec::{Reservation, routine::evaluate},
+    expr::{
+        EvalContext, Expr,
+        cast::{self, CastContext},
+    },
+    interrupt,
+    plan::OutputColumn,
+    plpgsql::{
+        self, Function, Sql,
+        syntax::{Target, Type},
+    },
+    session::{Prepared, Session},
+    types::{Array, DataType, Record, Row, RowType, UserTypes, Value, decode_text, to_text, user::Attribute},
+};
+
+/// A variable.
+#[derive(Clone, Debug)]
+pub(super) struct Slot {
+    pub ty: DataType,
+    pub typmod: i32,
+    /// The fields of a record, as soon as it has any. Those of a composite type stay.
+    pub shape: Option<Arc<RowType>>,
+    pub value: Value,
+}
+
+/// What a parameter of an expression stands for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Source {
+    Variable(usize),
+    Field(usize, usize),
+}
+
+pub(super) struct Typed {
+    pub value: Value,
+    pub ty: DataType,
+}
+
+/// After so long others have their turn; also after so many steps, where no clock runs.
+const SLICE: Duration = Duration::from_millis(1);
+const SLICE_STEPS: u32 = 10_000;
+/// Steps between two looks at the clock.
+const STRIDE: u32 = 16;
+
+pub(super) struct Frame<'s> {
+    pub session: &'s mut Session,
+    pub program: Arc<Program>,
+    pub slots: Vec<Slot>,
+    pub eval: EvalContext,
+    /// The settings that `eval` was made with.
+    generation: u64,
+    /// Line and kind of the statement that runs.
+    pub at: (u32, &'static str),
+    /// Rows of the last statement.
+    pub row_count: i64,
+    /// Errors that are being handled, innermost last.
+    pub handled: Vec<SqlError>,
+    /// An error on its way out names this function already: it was handled and raised again.
+    pub told: bool,
+    /// What the function gives back.
+    pub returned: Vec<Value>,
+    pub memory: Reservation,
+    steps: u32,
+    slice: Monotonic,
+}
+
+/// How names are looked up at one place of a body.
+struct Names<'f> {
+    function: &'f Function,
+    slots: &'f [Slot],
+    scope: usize,
+    sources: RefCell<Vec<Source>>,
+    looked_into: RefCell<Vec<usize>>,
+}
+
+impl Names<'_> {
+    fn parameter(&self, source: Source, ty: DataType) -> Expr {
+        let mut sources = self.sources.borrow_mut();
+        let index = sources.iter().position(|known| *known == source).unwrap_or_else(|| {
+            sources.push(source);
+            sources.len() - 1
+        });
+        Expr::Parameter { index, ty }
+    }
+}
+
+impl Variables for Names<'_> {
+    fn find(&self, names: &[String]) -> Result<Option<Expr>> {
+        let Some((variable, count)) = plpgsql::find(&self.function.scopes, self.scope, names) else { return Ok(None) };
+        let slot = &self.slots[variable];
+        match &names[count..] {
+            [] => {
+                if slot.ty.is_record() {
+                    self.looked_into.borrow_mut().push(variable);
+                }
+                Ok(Some(self.parameter(Source::Variable(variable), slot.ty)))
+            }
+            [field] if slot.ty.is_record() => {
+                self.looked_into.borrow_mut().push(variable);
+                let name = &self.function.variables[variable].name;
+                let (position, column) = field_of(slot, name, field)?;
+                Ok(Some(self.parameter(Source::Field(variable, position), column.ty)))
+            }
+            _ => Ok(None),
+        }
+    }
+
+    fn precedence(&self) -> Precedence {
+        self.function.precedence
+    }
+}
+
+fn field_of<'s>(slot: &'s Slot, record: &str, field: &str) -> Result<(usize, &'s Attribute)> {
+    let Some(shape) = &slot.shape else {
+        let message = format!("record \"{record}\" is not assigned yet");
+        return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message)
+            .detail("The tuple structure of a not-yet-assigned record is indeterminate."));
+    };
+    shape.0.iter().enumerate().find(|(_, column)| column.name == *field).ok_or_else(|| {
+        SqlError::new(SqlState::UNDEFINED_COLUMN, format!("record \"{record}\" has no field \"{field}\""))
+    })
+}
+
+impl Slot {
+    fn new(ty: &Type, catalog: &SessionCatalog) -> Result<Slot> {
+        let (ty, typmod) = match ty {
+            Type::Record => (DataType::RECORD, -1),
+            Type::Cursor(_) => (DataType::TEXT, -1),
+            Type::Named(name) => declared_type(name, catalog)?,
+        };
+        let shape = catalog.attributes(ty).filter(|_| ty.is_composite()).map(|fields| Arc::new(RowType(fields)));
+        Ok(Slot { ty, typmod, shape, value: Value::Null })
+    }
+}
+
+pub(super) fn shape_of(columns: &[OutputColumn]) -> Arc<RowType> {
+    let field = |column: &OutputColumn| Attribute { name: column.name.clone(), ty: column.ty, typmod: column.typmod };
+    Arc::new(RowType(columns.iter().map(field).collect()))
+}
+
+/// A record of this type, with these fields if it is of none that has a name.
+pub(super) fn record(values: Row, ty: DataType, shape: Option<&Arc<RowType>>) -> Value {
+    Value::Record(match shape {
+        Some(shape) if ty == DataType::RECORD => Record { values, row_type: Arc::clone(shape) },
+        _ => Record::of_type(values),
+    })
+}
+
+impl<'s> Frame<'s> {
+    pub async fn new(session: &'s mut Session, program: Arc<Program>) -> Result<Frame<'s>> {
+        let snapshot = session.snapshot().await?;
+        let (_, catalog) = session.view(&snapshot)?;
+        let variables = program.function()?.variables.iter();
+        let slots = variables.map(|variable| Slot::new(&variable.ty, &catalog)).collect::<Result<_>>()?;
+        let eval = session.environment().await?.eval;
+        Ok(Frame {
+            generation: session.settings.generation(),
+            slots,
+            eval,
+            at: (0, ""),
+            row_count: 0,
+            handled: Vec::new(),
+            told: false,
+            returned: Vec::new(),
+            memory: session.database.reserve(0)?,
+            steps: 0,
+            slice: session.database.client.runtime.now(),
+            session,
+            program,
+        })
+    }
+
+    /// Between two statements others have their turn, and what ends the statement of the client is noticed.
+    pub async fn step(&mut self) -> Result<()> {
+        self.steps = self.steps.wrapping_add(1);
+        if !self.steps.is_multiple_of(STRIDE) {
+            return Ok(());
+        }
+        if self.session.activity.canceller.flag().load(std::sync::atomic::Ordering::Acquire) {
+            return Err(interrupt::cancelled("user request"));
+        }
+        if self.session.statement_timeout().is_some_and(|left| left.is_zero()) {
+            return Err(interrupt::cancelled("statement timeout"));
+        }
+        let runtime = Arc::clone(&self.session.database.client.runtime);
+        if runtime.now().since(self.slice) >= SLICE || self.steps.is_multiple_of(SLICE_STEPS) {
+            runtime.yield_now().await;
+            self.slice = runtime.now();
+        }
+        Ok(())
+    }
+
+    /// What expressions see of the session, after something may have changed it.
+    async fn refresh(&mut self) -> Result<()> {
+        if self.session.settings.generation() != self.generation {
+            self.eval = self.session.environment().await?.eval;
+            self.generation = self.session.settings.generation();
+        }
+        Ok(())
+    }
+
+    /// The plan of an expression (`SELECT …` is put in front of it) or a statement.
+    pub async fn plan(&mut self, sql: &Sql, is_expression: bool) -> Result<Arc<Inner>> {
+        let kept = self.program.plans.lock()[sql.place].clone();
+        if let Some(kept) = kept.filter(|kept| self.fits(kept)) {
+            // What looks at no table and calls nobody's function is true for ever.
+            if kept.expression.is_some() && !kept.planned.calls {
+                return Ok(kept);
+            }
+            let snapshot = self.session.snapshot().await?;
+            if self.session.is_current(&kept.planned, &snapshot)? {
+                return Ok(kept);
+            }
+        }
+        let program = Arc::clone(&self.program);
+        let text = self.starless(sql)?;
+        let text = if is_expression { format!("SELECT {text}") } else { text };
+        let mut statements = statements(&text)?;
+        let Some(statement) = statements.pop().filter(|_| statements.is_empty()) else {
+            return Err(SqlError::new(SqlState::SYNTAX_ERROR, "one statement is expected"));
+        };
+        let snapshot = self.session.snapshot().await?;
+        let function = program.function()?;
+        let (planned, columns, sources, looked_into) = {
+            let names = Names {
+                function,
+                slots: &self.slots,
+                scope: sql.scope,
+                sources: RefCell::default(),
+                looked_into: RefCell::default(),
+            };
+            let (planned, columns) = self.session.plan_within(&statement, &snapshot, &names)?;
+            (planned, columns, names.sources.into_inner(), names.looked_into.into_inner())
+        };
+        let looked_into = looked_into.into_iter().map(|variable| (variable, self.slots[variable].shape.clone()));
+        let inner = Arc::new(Inner {
+            expression: only_expression(&planned.statement),
+            prepared: Arc::new(Prepared::bare(&statement)),
+            planned: Arc::new(planned),
+            columns,
+            sources,
+            looked_into: looked_into.collect(),
+        });
+        program.plans.lock()[sql.place] = Some(Arc::clone(&inner));
+        Ok(inner)
+    }
+
+    /// Whether the records that a plan looks into have the fields that they had.
+    fn fits(&self, inner: &Inner) -> bool {
+        inner.looked_into.iter().all(|(variable, then)| *then == self.slots[*variable].shape)
+    }
+
+    /// The text with the fields of records in the place of `r.*`.
+    fn starless(&self, sql: &Sql) -> Result<String> {
+        let mut text = sql.text.clone();
+        let function = self.program.function()?;
+        for star in plpgsql::stars(&sql.text).into_iter().rev() {
+            let Some((variable, count)) = plpgsql::find(&function.scopes, sql.scope, &star.names) else { continue };
+            let slot = &self.slots[variable];
+            if count != star.names.len() || !slot.ty.is_record() {
+                continue;
+            }
+            let quote = |name: &String| format!("\"{}\"", name.replace('"', "\"\""));
+            let record = star.names.iter().map(quote).collect::<Vec<_>>().join(".");
+            let fields = slot.shape.iter().flat_map(|shape| &shape.0);
+            let fields: Vec<String> = fields.map(|column| format!("{record}.{}", quote(&column.name))).collect();
+            text.replace_range(star.start..star.end, &if star.is_listed { fields.join(", ") } else { record });
+        }
+        Ok(text)
+    }
+
+    pub fn parameters(&self, inner: &Inner) -> Arc<[Value]> {
+        let value = |source: &Source| match *source {
+            Source::Variable(variable) => self.slots[variable].value.clone(),
+            Source::Field(variable, field) => match &self.slots[variable].value {
+                Value::Record(record) => record.get(field).clone(),
+                _ => Value::Null,
+            },
+        };
+        inner.sources.iter().map(value).collect()
+    }
+
+    /// The value of an expression.
+    pub async fn value(&mut self, sql: &Sql) -> Result<Typed> {
+        let shift = |error: SqlError| error.behind("SELECT ".len() as u32).in_query(&sql.text);
+        let inner = self.plan(sql, true).await.map_err(shift)?;
+        let Some(expr) = &inner.expression else {
+            let ran = self.run(&inner, 2).await;
+            return single(ran.map_err(|error| error.in_statement("expression", &sql.text))?);
+        };
+        self.refresh().await?;
+        self.eval.parameters = self.parameters(&inner);
+        let value = match expr.eval(&[], &self.eval) {
+            Err(error) if error.is_routine_call() => {
+                self.session.begin_within()?;
+                let eval = self.eval.clone();
+                evaluate(expr, &[], &eval, &mut *self.session).await?
+            }
+            value => value?,
+        };
+        // `set_config`
+        self.session.apply_pending_settings()?;
+        Ok(Typed { value, ty: expr.ty() })
+    }
+
+    pub async fn condition(&mut self, sql: &Sql) -> Result<bool> {
+        let found = self.value(sql).await?;
+        Ok(matches!(self.converted(found.value, found.ty, DataType::BOOL, -1)?, Value::Bool(true)))
+    }
+
+    /// An expression as a value of this type.
+    pub async fn value_as(&mut self, sql: &Sql, ty: DataType) -> Result<Value> {
+        let found = self.value(sql).await?;
+        self.converted(found.value, found.ty, ty, -1)
+    }
+
+    /// Runs a planned statement for at most `limit` rows (0: all).
+    pub async fn run(&mut self, inner: &Arc<Inner>, limit: usize) -> Result<Ran> {
+        self.session.begin_within()?;
+        let parameters = self.parameters(inner);
+        self.session.run_within(inner, parameters, limit).await
+    }
+
+    /// A value of another type: as an assignment converts it, else by way of its text.
+    pub fn converted(&self, value: Value, from: DataType, to: DataType, typmod: i32) -> Result<Value> {
+        if value.is_null() || from == to && typmod == -1 || to == DataType::ANY {
+            return Ok(value);
+        }
+        match cast::coerce(Expr::constant(value.clone(), from), to, typmod, CastContext::Assignment) {
+            Ok(expr) => expr.eval(&[], &self.eval),
+            Err(error) if error.state().0.starts_with("22") => Err(error),
+            Err(_) => decode_text(&to_text(&value, from, self.eval.format()), to, typmod, self.eval.format()),
+        }
+    }
+
+    /// Puts a value into a variable, a field or an item.
+    pub async fn assign(&mut self, target: &Target, typed: Typed) -> Result<()> {
+        let program = Arc::clone(&self.program);
+        let variable = &program.function()?.variables[target.variable];
+        if let Some(field) = &target.field {
+            let slot = &self.slots[target.variable];
+            let (position, column) = field_of(slot, &variable.name, field)?;
+            let (ty, typmod) = (column.ty, column.typmod);
+            let value = self.converted(typed.value, typed.ty, ty, typmod)?;
+            let slot = &mut self.slots[target.variable];
+            if let (Value::Null, Some(shape)) = (&slot.value, &slot.shape) {
+                slot.value = record(vec![Value::Null; shape.0.len()], slot.ty, Some(shape));
+            }
+            let bytes = value.size_bytes();
+            let before = match &mut slot.value {
+                Value::Record(record) => std::mem::replace(&mut record.values[position], value).size_bytes(),
+                _ => 0,
+            };
+            return self.account(before, bytes);
+        }
+        if let Some(subscript) = target.subscripts.first() {
+            if target.subscripts.len() > 1 {
+                return Err(SqlError::unsupported("assignment to an item of an array of several dimensions"));
+            }
+            let index = self.value_as(subscript, DataType::INT4).await?;
+            let array = self.slots[target.variable].ty;
+            let element = array.element().ok_or_else(|| {
+                let message = format!("cannot subscript type {array} because it does not support subscripting");
+                SqlError::new(SqlState::DATATYPE_MISMATCH, message)
+            })?;
+            let value = self.converted(typed.value, typed.ty, element, -1)?;
+            let bytes = value.size_bytes();
+            let before = put_item(&mut self.slots[target.variable].value, element, index, value)?;
+            return self.account(before, bytes);
+        }
+        if variable.not_null && typed.value.is_null() {
+            let message = format!("null value cannot be assigned to variable \"{}\" declared NOT NULL", variable.name);
+            return Err(SqlError::new(SqlState("22004"), message));
+        }
+        self.set(target.variable, typed)
+    }
+
+    pub fn set(&mut self, variable: usize, typed: Typed) -> Result<()> {
+        let slot = &self.slots[variable];
+        let (ty, typmod) = (slot.ty, slot.typmod);
+        if ty == DataType::ANY {
+            // It takes the type of what it is given.
+            self.slots[variable].ty = typed.ty;
+            return self.put(variable, typed.value);
+        }
+        if !ty.is_record() {
+            let value = self.converted(typed.value, typed.ty, ty, typmod)?;
+            return self.put(variable, value);
+        }
+        let given = match typed.value {
+            Value::Record(given) => given,
+            Value::Null => return self.put(variable, Value::Null),
+            _ => {
+                let message = "cannot assign non-composite value to a record variable";
+                return Err(SqlError::new(SqlState::DATATYPE_MISMATCH, message));
+            }
+        };
+        let from = given.fields(typed.ty, self.eval.format());
+        match slot.shape.clone().filter(|_| ty.is_composite()) {
+            Some(shape) => {
+                let values = self.reshaped(given.values, &from, &shape)?;
+                self.put(variable, record(values, ty, None))
+            }
+            None => {
+                let value = record(given.values, ty, Some(&from));
+                self.slots[variable].shape = Some(from);
+                self.put(variable, value)
+            }
+        }
+    }
+
+    fn put(&mut self, variable: usize, value: Value) -> Result<()> {
+        let bytes = value.size_bytes();
+        let before = std::mem::replace(&mut self.slots[variable].value, value);
+        self.account(before.size_bytes(), bytes)
+    }
+
+    /// Fields in the order of others, converted to their types.
+    pub fn reshaped(&self, fields: Row, from: &RowType, to: &RowType) -> Result<Row> {
+        let mut fields = fields.into_iter().enumerate();
+        let converted = to.0.iter().map(|column| match fields.next() {
+            Some((at, value)) => {
+                let ty = from.0.get(at).map_or(column.ty, |from| from.ty);
+                self.converted(value, ty, column.ty, column.typmod)
+            }
+            None => Ok(Value::Null),
+        });
+        converted.collect()
+    }
+
+    /// A row into variables: into one record as a whole, else one column after the other.
+    pub async fn assign_row(&mut self, targets: &[Target], row: Option<Row>, shape: &Arc<RowType>) -> Result<()> {
+        if let [target] = targets
+            && target.field.is_none()
+            && self.slots[target.variable].ty.is_record()
+        {
+            let mut row = row.unwrap_or_else(|| vec![Value::Null; shape.0.len()]);
+            // A column that is a row itself is that row.
+            let typed = match (&mut row[..], &shape.0[..]) {
+                ([value @ Value::Record(_)], [column]) if column.ty.is_record() => {
+                    Typed { value: std::mem::take(value), ty: column.ty }
+                }
+                _ => Typed { value: record(row, DataType::RECORD, Some(shape)), ty: DataType::RECORD },
+            };
+            return self.set(target.variable, typed);
+        }
+        let mut values = row.unwrap_or_default().into_iter();
+        for (at, target) in targets.iter().enumerate() {
+            let ty = shape.0.get(at).map_or(DataType::UNKNOWN, |column| column.ty);
+            let value = values.next().unwrap_or_default();
+            self.assign(target, Typed { value, ty }).await?;
+        }
+        Ok(())
+    }
+
+    /// Accounts for what has taken the place of something else.
+    fn account(&mut self, before: usize, now: usize) -> Result<()> {
+        self.memory.free_bytes(before);
+        self.memory.add_bytes(now)
+    }
+
+    pub fn found(&mut self, found: bool) -> Result<()> {
+        let variable = self.program.function()?.found;
+        self.slots[variable].value = Value::Bool(found);
+        Ok(())
+    }
+}
+
+/// The value of a query that stands for one.
+fn single(ran: Ran) -> Result<Typed> {
+    let [column] = &ran.columns[..] else {
+        let message = format!("query returned {} columns", ran.columns.len());
+        return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
+    };
+    if ran.rows.len() > 1 {
+        return Err(SqlError::new(SqlState::CARDINALITY_VIOLATION, "query returned more than one row"));
+    }
+    let value = ran.rows.into_iter().next().and_then(|row| row.into_iter().next()).unwrap_or_default();
+    Ok(Typed { value, ty: column.ty })
+}
+
+/// `a[i] := value`; what lies between the end and a later item is NULL. Answers the size of what was there.
+fn put_item(array: &mut Value, element: DataType, index: Value, value: Value) -> Result<usize> {
+    let Value::Int4(index) = index else {
+        return Err(SqlError::new(SqlState("22004"), "array subscript in assignment must not be null"));
+    };
+    if array.is_null() {
+        *array = Value::Array(Box::new(Array { element, values: Vec::new() }));
+    }
+    let (Value::Array(array), Ok(place @ 1..)) = (array, usize::try_from(index)) else {
+        return Err(SqlError::unsupported("an array that does not begin at 1"));
+    };
+    crate::expr::check_items(place)?;
+    if array.values.len() < place {
+        array.values.resize(place, Value::Null);
+    }
+    Ok(std::mem::replace(&mut array.values[place - 1], value).size_bytes())
+}
+
+pub(super) fn asks_for_rows(inner: &Inner) -> bool {
+    is_query(&inner.prepared.statement)
+}

@@ -1,0 +1,146 @@
+//! Functions in SQL: their statements one after the other, and the rows of the last as result.
+
+use std::sync::Arc;
+
+use super::{
+    Program, Text,
+    frame::{record, shape_of},
+    inner::{self, Inner, Ran, has_plan, only_expression},
+};
+use crate::{
+    bind::{self, Arguments},
+    catalog::{CatalogView, Routine},
+    error::{Result, SqlError, SqlState},
+    expr::{
+        EvalContext, Expr,
+        cast::{self, CastContext},
+    },
+    plan::OutputColumn,
+    session::{Prepared, Session, Statement},
+    types::{DataType, Row, Value},
+};
+
+impl Session {
+    pub(super) async fn run_sql_function(
+        &mut self,
+        routine: &Arc<Routine>,
+        types: &[DataType],
+        args: Vec<Value>,
+    ) -> Result<Vec<Value>> {
+        let program = self.program(routine, types, |routine| Ok(Text::Sql(statements(routine)?)))?;
+        let Text::Sql(statements) = &program.text else { return Err(SqlError::internal("no function in SQL")) };
+        let parameters: Arc<[Value]> = args.into();
+        let mut last = None;
+        for (place, statement) in statements.iter().enumerate() {
+            let is_last = place + 1 == statements.len();
+            let limit = usize::from(is_last && !routine.returns_set);
+            let ran = self.run_sql_statement(&program, types, (place, statement), &parameters, limit).await;
+            let context = || format!("SQL function \"{}\" statement {}", routine.name, place + 1);
+            last = Some(ran.map_err(|error| error.in_query(&statement.parsed.source).within(context()))?);
+        }
+        let eval = self.environment().await?.eval;
+        let snapshot = self.snapshot().await?;
+        let (_, catalog) = self.view(&snapshot)?;
+        results(routine, last, &catalog, &eval)
+    }
+
+    async fn run_sql_statement(
+        &mut self,
+        program: &Arc<Program>,
+        types: &[DataType],
+        (place, statement): (usize, &Statement),
+        parameters: &Arc<[Value]>,
+        limit: usize,
+    ) -> Result<Ran> {
+        if !has_plan(statement) {
+            return self.run_utility(statement).await;
+        }
+        self.begin_within()?;
+        let snapshot = self.snapshot().await?;
+        let kept = program.plans.lock()[place].clone();
+        let inner = match kept {
+            Some(kept) if self.is_current(&kept.planned, &snapshot)? => kept,
+            _ => {
+                let routine = program.routine.as_deref().ok_or_else(|| SqlError::internal("DO in SQL"))?;
+                let (planned, columns) = self.plan_within(statement, &snapshot, &Arguments { routine, types })?;
+                let inner = Arc::new(Inner {
+                    prepared: Arc::new(Prepared::bare(statement)),
+                    expression: only_expression(&planned.statement),
+                    planned: Arc::new(planned),
+                    columns,
+                    sources: Vec::new(),
+                    looked_into: Vec::new(),
+                });
+                program.plans.lock()[place] = Some(Arc::clone(&inner));
+                inner
+            }
+        };
+        self.run_within(&inner, Arc::clone(parameters), limit).await
+    }
+}
+
+/// The statements of a function in SQL.
+fn statements(routine: &Routine) -> Result<Vec<Statement>> {
+    inner::statements(&bind::body_text(routine))
+}
+
+/// What a function gives back, of the rows of its last statement.
+fn results(routine: &Routine, last: Option<Ran>, catalog: &dyn CatalogView, eval: &EvalContext) -> Result<Vec<Value>> {
+    if routine.returns == DataType::VOID {
+        return Ok(if routine.returns_set { Vec::new() } else { vec![void()] });
+    }
+    // Its memory is accounted for until the values have gone on.
+    let Some(mut ran) = last else { return Ok(Vec::new()) };
+    let rows = std::mem::take(&mut ran.rows);
+    let expected = bind::result_columns(routine, routine.returns, catalog)?;
+    let is_record = routine.returns.is_record();
+    let conversion = conversion(&ran.columns, expected.as_deref())?;
+    let several = expected.as_ref().is_none_or(|expected| expected.len() != 1);
+    let shape = shape_of(expected.as_ref().unwrap_or(&ran.columns));
+    let value = |mut row: Row| -> Result<Value> {
+        if is_record
+            && several
+            && let ([Value::Record(inner)], [column]) = (&mut row[..], &ran.columns[..])
+        {
+            // One column that is a row itself.
+            let shape = inner.fields(column.ty, eval.format());
+            return Ok(record(std::mem::take(&mut inner.values), routine.returns, Some(&shape)));
+        }
+        let row = match &conversion {
+            Some(exprs) => exprs.iter().map(|expr| expr.eval(&row, eval)).collect::<Result<Row>>()?,
+            None => row,
+        };
+        Ok(if is_record {
+            record(row, routine.returns, Some(&shape))
+        } else {
+            row.into_iter().next().unwrap_or_default()
+        })
+    };
+    let values: Vec<Value> = rows.into_iter().map(value).collect::<Result<_>>()?;
+    Ok(if values.is_empty() && !routine.returns_set { vec![Value::Null] } else { values })
+}
+
+/// The value of a function that has none.
+pub(super) fn void() -> Value {
+    Value::text("")
+}
+
+/// Makes columns those that are expected; `None` where they are.
+fn conversion(columns: &[OutputColumn], expected: Option<&[OutputColumn]>) -> Result<Option<Vec<Expr>>> {
+    let Some(expected) = expected.filter(|expected| expected.len() == columns.len()) else { return Ok(None) };
+    if columns.iter().zip(expected).all(|(column, wanted)| column.ty == wanted.ty || wanted.ty.is_polymorphic()) {
+        return Ok(None);
+    }
+    let converted = columns.iter().zip(expected).enumerate().map(|(slot, (column, wanted))| {
+        let column = Expr::Column { slot, ty: column.ty };
+        if wanted.ty.is_polymorphic() {
+            Ok(column)
+        } else {
+            cast::coerce(column, wanted.ty, -1, CastContext::Assignment)
+        }
+    });
+    converted.collect::<Result<_>>().map(Some).map_err(|error| match error.state() {
+        SqlState::DATATYPE_MISMATCH => SqlError::new(SqlState("42P13"), "return type mismatch in function"),
+        _ => error,
+    })
+}

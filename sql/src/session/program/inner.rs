@@ -1,0 +1,253 @@
+//! A statement of a body: planned with the body's names, kept as long as that is true, run to its end.
+
+use std::{pin::pin, sync::Arc};
+
+use base::BoxFuture;
+use sqlparser::ast::{self, Statement as Ast};
+
+use super::frame::Source;
+use crate::{
+    bind::{self, BindOptions, Precedence, Variables},
+    catalog::{Snapshot, cache},
+    error::{Result, SqlError, SqlState},
+    exec::Reservation,
+    expr::Expr,
+    parse::{Body, OwnStatement, RoutineStatement},
+    plan::{self, OutputColumn, Plan},
+    session::{
+        Portal, Prepared, Session, Statement, Step,
+        portal::{Planned, Run},
+        run::Advance,
+        utility::{self, Class},
+    },
+    stack,
+    types::{DataType, Row, RowType, Value},
+};
+
+/// A planned statement.
+pub(super) struct Inner {
+    pub prepared: Arc<Prepared>,
+    pub planned: Arc<Planned>,
+    pub columns: Option<Vec<OutputColumn>>,
+    /// What its parameters stand for.
+    pub sources: Vec<Source>,
+    /// Records that it looks into, and the fields that they had.
+    pub looked_into: Vec<(usize, Option<Arc<RowType>>)>,
+    /// All that it does is to compute this.
+    pub expression: Option<Expr>,
+}
+
+/// What a statement has brought.
+pub(super) struct Ran {
+    pub rows: Vec<Row>,
+    pub columns: Vec<OutputColumn>,
+    pub tag: String,
+    _memory: Option<Reservation>,
+}
+
+impl Ran {
+    pub fn without_rows(tag: impl Into<String>) -> Ran {
+        Ran { rows: Vec::new(), columns: Vec::new(), tag: tag.into(), _memory: None }
+    }
+
+    /// Rows returned or changed.
+    pub fn affected(&self) -> i64 {
+        self.tag.rsplit(' ').next().and_then(|count| count.parse().ok()).unwrap_or(0)
+    }
+}
+
+/// Parameters by number only: of EXECUTE … USING.
+pub(super) struct Numbered<'t>(pub &'t [DataType]);
+
+impl Variables for Numbered<'_> {
+    fn find(&self, names: &[String]) -> Result<Option<Expr>> {
+        let [name] = names else { return Ok(None) };
+        let number = name.strip_prefix('$').and_then(|digits| digits.parse::<usize>().ok());
+        let index = number.and_then(|number| number.checked_sub(1));
+        Ok(index.and_then(|index| Some(Expr::Parameter { index, ty: *self.0.get(index)? })))
+    }
+
+    fn precedence(&self) -> Precedence {
+        Precedence::Column
+    }
+}
+
+impl Session {
+    /// Binds and plans a statement whose names may be those of variables.
+    pub(super) fn plan_within(
+        &mut self,
+        statement: &Statement,
+        snapshot: &Arc<Snapshot>,
+        variables: &dyn Variables,
+    ) -> Result<(Planned, Option<Vec<OutputColumn>>)> {
+        let Body::Sql(syntax) = &statement.parsed.body else {
+            return Err(SqlError::internal("a plan for a statement without one"));
+        };
+        self.check_databases(&statement.parsed)?;
+        let (view, catalog) = self.view(snapshot)?;
+        let options = BindOptions { source: &statement.parsed.source, parameters: &[] };
+        stack::with_all(|| {
+            let bound = bind::bind_statement_within(syntax, &catalog, &options, variables)?;
+            let (planned, _, columns) = Planned::new(bound, snapshot, view)?;
+            Ok((planned, columns))
+        })
+    }
+
+    /// Whether a plan made earlier is true for whoever runs it now.
+    pub(super) fn is_current(&mut self, planned: &Planned, snapshot: &Arc<Snapshot>) -> Result<bool> {
+        let (view, _) = self.view(snapshot)?;
+        let same_names = planned.view.role == view.role && planned.view.search_path == view.search_path;
+        Ok(Arc::ptr_eq(&planned.snapshot, snapshot) && same_names)
+    }
+
+    /// A statement of a body begins: one that is VOLATILE sees what others have committed meanwhile.
+    pub(super) fn begin_within(&mut self) -> Result<()> {
+        if self.programs.fixed { Ok(()) } else { self.begin_statement(false) }
+    }
+
+    /// Begins to run a planned statement.
+    pub(super) async fn open_within(&mut self, inner: &Inner, parameters: Arc<[Value]>) -> Result<Portal> {
+        if self.programs.fixed
+            && let plan::Statement::Change(change) = &*inner.planned.statement
+        {
+            let message = format!("{} is not allowed in a non-volatile function", change.command());
+            return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
+        }
+        if let Some(transaction) = self.transaction() {
+            cache::depend_on(&mut transaction.txn, inner.planned.relations.iter().copied());
+        }
+        let mut portal = Portal::new(Arc::clone(&inner.prepared), Arc::clone(&parameters));
+        let canceller = self.activity.canceller.clone();
+        let runtime = Arc::clone(&self.database.client.runtime);
+        let timeout = self.statement_timeout();
+        let running = self.running(Arc::clone(&inner.planned), parameters, &[], None);
+        portal.run = Run::Rows(Box::new(canceller.guard(&runtime, timeout, pin!(running)).await?));
+        Ok(portal)
+    }
+
+    /// Runs a planned statement for at most `limit` rows (0: all).
+    pub(super) async fn run_within(&mut self, inner: &Inner, parameters: Arc<[Value]>, limit: usize) -> Result<Ran> {
+        let mut portal = self.open_within(inner, parameters).await?;
+        let mut memory = self.database.reserve(0)?;
+        let mut rows: Vec<Row> = Vec::new();
+        let tag = loop {
+            let left = if limit == 0 { 0 } else { limit - rows.len() };
+            let (more, tag) = match self.advance(&mut portal, left).await? {
+                Advance::Finished(more, tag) => (more, Some(tag)),
+                Advance::Step(Step::Rows(more)) => (more, None),
+                Advance::Step(Step::Suspended(more)) => {
+                    let count = rows.len() + more.len();
+                    (more, Some(format!("SELECT {count}")))
+                }
+                Advance::Step(_) => return Err(SqlError::internal("a statement gave something else than rows")),
+            };
+            memory.add(&more)?;
+            rows.extend(more);
+            if let Some(tag) = tag {
+                break tag;
+            }
+        };
+        Ok(Ran { rows, columns: inner.columns.clone().unwrap_or_default(), tag, _memory: Some(memory) })
+    }
+
+    /// Runs what has no plan: schema changes, settings, CALL and DO.
+    pub(super) fn run_utility<'a>(&'a mut self, statement: &'a Statement) -> BoxFuture<'a, Result<Ran>> {
+        Box::pin(async move {
+            let parsed = Arc::clone(&statement.parsed);
+            self.check_databases(&parsed)?;
+            let syntax = match (&parsed.body, utility::classify(&parsed.body)) {
+                (_, Class::Control) => {
+                    let message = "EXECUTE of transaction commands is not implemented";
+                    return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
+                }
+                (Body::Empty, _) => return Ok(Ran::without_rows("")),
+                (Body::Sql(syntax), Class::Session) => {
+                    if let Some(tag) = self.identity_statement(syntax).await? {
+                        return Ok(Ran::without_rows(tag));
+                    }
+                    let columns = self.utility_columns(syntax)?.unwrap_or_default();
+                    let (rows, tag) = self.session_statement(syntax)?;
+                    return Ok(Ran { rows, columns, tag, _memory: None });
+                }
+                (Body::Own(own), _) => {
+                    if own.stands_alone() {
+                        let message = format!("{} cannot be executed from a function", own.tag());
+                        return Err(SqlError::new(SqlState::ACTIVE_SQL_TRANSACTION, message));
+                    }
+                    if let OwnStatement::Routine(routine) = &**own
+                        && let RoutineStatement::Do { language, body } = &**routine
+                    {
+                        return self.do_block(language.as_deref(), body).await.map(|()| Ran::without_rows("DO"));
+                    }
+                    None
+                }
+                (Body::Sql(syntax), _) => Some(&**syntax),
+                (Body::SplitAt { .. }, _) => None,
+            };
+            if self.programs.fixed {
+                let command = crate::catalog::change::tag(&parsed.body);
+                let message = format!("{command} is not allowed in a non-volatile function");
+                return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
+            }
+            let advance = match syntax {
+                Some(Ast::Call(call)) => return self.call_within(call).await,
+                Some(Ast::Lock(lock)) => self.lock_tables(lock).await?,
+                Some(Ast::Copy { .. }) => return Err(SqlError::unsupported("COPY within a function")),
+                Some(Ast::Prepare { .. } | Ast::Execute { .. } | Ast::Declare { .. } | Ast::Fetch { .. }) => {
+                    return Err(SqlError::unsupported("this statement within a function"));
+                }
+                _ => {
+                    self.begin_statement(false)?;
+                    let mut portal = Portal::new(Arc::new(Prepared::bare(statement)), Arc::from([]));
+                    self.change_schema(&mut portal).await?
+                }
+            };
+            match advance {
+                Advance::Finished(rows, tag) => Ok(Ran { rows, columns: Vec::new(), tag, _memory: None }),
+                Advance::Step(_) => Err(SqlError::internal("a schema change gave something else than rows")),
+            }
+        })
+    }
+}
+
+/// What a plan computes, where that is all it does.
+pub(super) fn only_expression(statement: &plan::Statement) -> Option<Expr> {
+    let plan::Statement::Query(plan) = statement else { return None };
+    let expressions = match plan {
+        Plan::Values { rows, .. } => match &rows[..] {
+            [row] => row,
+            _ => return None,
+        },
+        Plan::Project { input, expressions } => match &**input {
+            Plan::Values { rows, types } if rows.len() == 1 && types.is_empty() => expressions,
+            _ => return None,
+        },
+        _ => return None,
+    };
+    match &expressions[..] {
+        [expression] if !expression.is_set_returning() => Some(expression.clone()),
+        _ => None,
+    }
+}
+
+/// A text's statements, each with what errors count their positions in.
+pub(super) fn statements(text: &str) -> Result<Vec<Statement>> {
+    let parsed = crate::parse::parse(text).map_err(|error| error.in_query(text))?;
+    let statements = parsed.into_iter().map(|parsed| Statement {
+        text: Arc::clone(&parsed.text),
+        parsed: Arc::new(parsed),
+        _memory: None,
+    });
+    Ok(statements.collect())
+}
+
+/// Whether a statement has a plan.
+pub(super) fn has_plan(statement: &Statement) -> bool {
+    matches!(&statement.parsed.body, Body::Sql(syntax) if bind::is_plannable(syntax))
+}
+
+/// Whether a statement asks for rows: then somebody must take them.
+pub(super) fn is_query(statement: &Statement) -> bool {
+    let Body::Sql(syntax) = &statement.parsed.body else { return false };
+    matches!(&**syntax, ast::Statement::Query(query) if !bind::is_change(query))
+}

@@ -1,0 +1,316 @@
+//! Functions, procedures, triggers and blocks of DO at work. A body runs in the session like what a client sends: each of its
+//! statements is planned and executed by the same code, in the same transaction.
+//!
+//! A function is most often called from within a running plan, which has the transaction ([`Lent`]). For the time of the call the
+//! session gets it back.
+//!
+//! | file | does |
+//! |---|---|
+//! | `inner` | plans and runs a statement of a body |
+//! | `function` | functions in SQL, and what becomes of results |
+//! | `frame` | a PL/pgSQL function at work: its variables, and expressions over them |
+//! | `block`, `statement`, `loops`, `cursor`, `raise` | what its statements do |
+//! | `call` | CALL, DO, and ends of transactions within them |
+//! | `trigger` | trigger functions |
+
+mod block;
+mod call;
+mod cursor;
+mod frame;
+mod function;
+mod inner;
+mod loops;
+mod raise;
+mod statement;
+mod trigger;
+
+use std::{collections::HashMap, sync::Arc};
+
+use base::BoxFuture;
+use parking_lot::Mutex;
+use txn::{Isolation, Stamp, Txn};
+
+use self::inner::Inner;
+pub(crate) use self::{block::prelude as routine_prelude, trigger::prelude as trigger_prelude};
+use super::{Session, Statement, identity, prepare::failed_block};
+use crate::{
+    catalog::{Routine, routine::Language},
+    error::{Result, SqlError, SqlState},
+    exec::routine::{Caller, Firing, Routines},
+    expr::{RoutineCall, function::Volatility},
+    plpgsql,
+    settings::Identity,
+    stack,
+    types::{DataType, Row, Value},
+};
+
+/// Calls within each other.
+const DEPTH_MAX: u32 = 250;
+/// Functions whose parsed texts and plans are kept.
+const KEPT_MAX: usize = 500;
+
+/// What a session knows of functions.
+#[derive(Default)]
+pub(super) struct Programs {
+    /// Calls that are under way, within each other.
+    depth: u32,
+    /// The function that runs must not change anything: it is not VOLATILE. Nor do its statements see what others have done meanwhile.
+    fixed: bool,
+    /// Nobody's plan waits for the end of what runs: it may end the transaction.
+    may_commit: bool,
+    /// It has done so.
+    committed: bool,
+    kept: HashMap<(u32, Vec<DataType>), Arc<Program>>,
+}
+
+/// A body as it is run.
+pub(super) struct Program {
+    /// `None`: of DO.
+    routine: Option<Arc<Routine>>,
+    /// As errors name it: `f(integer)`.
+    name: String,
+    text: Text,
+    /// By place in the text.
+    plans: Mutex<Vec<Option<Arc<Inner>>>>,
+}
+
+enum Text {
+    Sql(Vec<Statement>),
+    PlPgSql(plpgsql::Function),
+}
+
+impl Programs {
+    /// A new statement of the client begins: whatever was left behind by one that was cancelled counts no more.
+    pub fn begin(&mut self) {
+        let kept = std::mem::take(&mut self.kept);
+        *self = Programs { kept, ..Programs::default() };
+    }
+
+    pub fn is_running(&self) -> bool {
+        self.depth > 0
+    }
+}
+
+impl Program {
+    fn new(routine: Option<Arc<Routine>>, name: String, text: Text) -> Program {
+        let places = match &text {
+            Text::Sql(statements) => statements.len(),
+            Text::PlPgSql(function) => function.places,
+        };
+        Program { routine, name, text, plans: Mutex::new(vec![None; places]) }
+    }
+
+    fn function(&self) -> Result<&plpgsql::Function> {
+        match &self.text {
+            Text::PlPgSql(function) => Ok(function),
+            Text::Sql(_) => Err(SqlError::internal("a function in SQL was taken for one in PL/pgSQL")),
+        }
+    }
+}
+
+/// What holds again when a call is over.
+struct Outside {
+    fixed: bool,
+    may_commit: bool,
+    identity: Option<Identity>,
+    settings: Vec<(String, Option<String>)>,
+}
+
+impl Session {
+    /// Calls a function; its value, or those of its set.
+    pub(super) fn call_routine<'a>(
+        &'a mut self,
+        call: &'a RoutineCall,
+        args: Vec<Value>,
+    ) -> BoxFuture<'a, Result<Vec<Value>>> {
+        stack::with_more(Box::pin(async move {
+            let snapshot = self.snapshot().await?;
+            let routine = snapshot.routines.get(call.oid).cloned().ok_or_else(|| {
+                SqlError::new(SqlState::UNDEFINED_FUNCTION, format!("function {} does not exist any more", call.name))
+            })?;
+            let outside = self.enter(Some(&routine))?;
+            let result = match routine.language {
+                Language::Sql => self.run_sql_function(&routine, &call.types, args).await,
+                Language::PlPgSql => self.run_function(&routine, &call.types, args).await,
+            };
+            self.leave(outside)?;
+            result
+        }))
+    }
+
+    /// A body begins: with the rights and the settings that it was made with.
+    fn enter(&mut self, routine: Option<&Arc<Routine>>) -> Result<Outside> {
+        if self.programs.depth >= DEPTH_MAX {
+            return Err(SqlError::new(SqlState::STATEMENT_TOO_COMPLEX, "stack depth limit exceeded")
+                .hint(format!("Functions may call each other up to {DEPTH_MAX} levels deep.")));
+        }
+        let programs = &self.programs;
+        let mut outside =
+            Outside { fixed: programs.fixed, may_commit: programs.may_commit, identity: None, settings: Vec::new() };
+        self.programs.depth += 1;
+        let Some(routine) = routine else { return Ok(outside) };
+        self.programs.fixed = routine.volatility != Volatility::Volatile;
+        self.programs.may_commit &= routine.is_procedure && !routine.security_definer && routine.settings.is_empty();
+        if routine.security_definer {
+            let before = self.settings.identity();
+            outside.identity = Some(before);
+            self.act_as(&routine.owner, before)?;
+        }
+        for (name, value) in &routine.settings {
+            outside.settings.push((name.clone(), self.settings.show(name)));
+            self.settings.set(name, Some(value.as_str()), true)?;
+        }
+        Ok(outside)
+    }
+
+    fn leave(&mut self, outside: Outside) -> Result<()> {
+        self.programs.depth = self.programs.depth.saturating_sub(1);
+        (self.programs.fixed, self.programs.may_commit) = (outside.fixed, outside.may_commit);
+        for (name, value) in outside.settings.into_iter().rev() {
+            self.settings.set(&name, value.as_deref(), true)?;
+        }
+        if let (Some(identity), Some(view)) = (outside.identity, &self.view) {
+            let roles = &view.snapshot.roles;
+            self.settings.set_identity(identity, true, &|role| identity::shown(roles, role));
+        }
+        Ok(())
+    }
+
+    fn act_as(&mut self, owner: &str, before: Identity) -> Result<()> {
+        let view = self.view.as_ref().ok_or_else(|| SqlError::internal("a function runs before any statement"))?;
+        let roles = &view.snapshot.roles;
+        let identity = Identity { role: Some(roles.oid(owner)), ..before };
+        self.settings.set_identity(identity, true, &|role| identity::shown(roles, role));
+        Ok(())
+    }
+
+    /// The program of a routine for arguments of these types, parsed if need be.
+    fn program(
+        &mut self,
+        routine: &Arc<Routine>,
+        types: &[DataType],
+        parse: impl FnOnce(&Routine) -> Result<Text>,
+    ) -> Result<Arc<Program>> {
+        let key = (routine.oid, types.to_vec());
+        let is_same = |kept: &&Arc<Program>| kept.routine.as_ref().is_some_and(|kept| kept.version == routine.version);
+        if let Some(kept) = self.programs.kept.get(&key).filter(is_same) {
+            return Ok(Arc::clone(kept));
+        }
+        let text = parse(routine)?;
+        let program = Arc::new(Program::new(Some(Arc::clone(routine)), routine.signature(), text));
+        if self.programs.kept.len() >= KEPT_MAX {
+            self.programs.kept.clear();
+        }
+        self.programs.kept.insert(key, Arc::clone(&program));
+        Ok(program)
+    }
+}
+
+/// The transaction of a session while a plan works with it: the session gets it back when this goes.
+pub(super) struct Lent<'s> {
+    session: &'s mut Session,
+    txn: Txn,
+}
+
+impl Lent<'_> {
+    pub fn new(session: &mut Session) -> Result<Lent<'_>> {
+        // Somebody must stand in its place; nothing is asked of it.
+        let standin = session.database.client.begin();
+        let transaction = session.transaction().ok_or_else(failed_block)?;
+        let txn = std::mem::replace(&mut transaction.txn, standin);
+        Ok(Lent { session, txn })
+    }
+
+    pub fn parts(&mut self) -> (&mut Txn, Host<'_>) {
+        (&mut self.txn, Host { session: &mut *self.session })
+    }
+}
+
+impl Drop for Lent<'_> {
+    fn drop(&mut self) {
+        exchange(self.session, &mut self.txn);
+    }
+}
+
+fn exchange(session: &mut Session, txn: &mut Txn) {
+    if let Some(transaction) = session.transaction() {
+        std::mem::swap(&mut transaction.txn, txn);
+    }
+}
+
+/// The session as a running plan calls it.
+pub(super) struct Host<'s> {
+    session: &'s mut Session,
+}
+
+/// The session with its transaction, for the time of a call.
+struct Whole<'c> {
+    session: &'c mut Session,
+    txn: &'c mut Txn,
+}
+
+impl<'c> Whole<'c> {
+    fn new(session: &'c mut Session, txn: &'c mut Txn) -> Whole<'c> {
+        exchange(session, txn);
+        Whole { session, txn }
+    }
+
+    /// When the plan reads, where that is a time of its statement's own.
+    async fn time(&mut self) -> Result<Option<Stamp>> {
+        let transaction = self.session.transaction().ok_or_else(failed_block)?;
+        match transaction.txn.isolation() {
+            Isolation::ReadCommitted => Ok(Some(transaction.txn.stamp().await?)),
+            _ => Ok(None),
+        }
+    }
+
+    /// It goes on reading then.
+    async fn return_to(&mut self, time: Option<Stamp>) -> Result<()> {
+        if let (Some(time), Some(transaction)) = (time, self.session.transaction()) {
+            // If another time is due, it must not come later.
+            transaction.txn.stamp().await?;
+            transaction.txn.resume_statement(time);
+        }
+        Ok(())
+    }
+}
+
+impl Drop for Whole<'_> {
+    fn drop(&mut self) {
+        exchange(self.session, self.txn);
+    }
+}
+
+impl Routines for Host<'_> {
+    fn call<'a>(
+        &'a mut self,
+        call: &'a RoutineCall,
+        args: Vec<Value>,
+        txn: &'a mut Txn,
+    ) -> BoxFuture<'a, Result<Vec<Value>>> {
+        Box::pin(async move {
+            let mut whole = Whole::new(&mut *self.session, txn);
+            let time = whole.time().await?;
+            let values = whole.session.call_routine(call, args).await?;
+            whole.return_to(time).await?;
+            Ok(values)
+        })
+    }
+
+    fn fire<'a>(&'a mut self, firing: Firing<'a>, txn: &'a mut Txn) -> BoxFuture<'a, Result<Option<Row>>> {
+        Box::pin(async move {
+            let mut whole = Whole::new(&mut *self.session, txn);
+            let time = whole.time().await?;
+            let row = whole.session.fire_trigger(firing).await?;
+            whole.return_to(time).await?;
+            Ok(row)
+        })
+    }
+}
+
+/// Calls that an expression of a body makes.
+impl Caller for Session {
+    fn call<'a>(&'a mut self, call: &'a RoutineCall, args: Vec<Value>) -> BoxFuture<'a, Result<Vec<Value>>> {
+        self.call_routine(call, args)
+    }
+}

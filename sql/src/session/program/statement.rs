@@ -1,0 +1,362 @@
+//! What each statement of PL/pgSQL does, but for loops, cursors and RAISE.
+
+use std::sync::Arc;
+
+use super::{
+    block::{Flow, Returning},
+    frame::{Frame, Typed, asks_for_rows, record, shape_of},
+    inner::{Inner, Numbered, Ran, has_plan, only_expression, statements},
+};
+use crate::{
+    error::{Result, SqlError, SqlState},
+    expr::Expr,
+    plan::OutputColumn,
+    plpgsql::{
+        Sql,
+        syntax::{Action, Destination, Query},
+    },
+    session::Prepared,
+    types::{DataType, Row, Value, format_type},
+};
+
+impl Frame<'_> {
+    pub async fn statement(&mut self, action: &Action, returning: &Returning) -> Result<Flow> {
+        match action {
+            Action::Block(block) => return self.block(block, returning).await,
+            Action::Loop(repeated) => return self.repeat(repeated, returning).await,
+            Action::If { branches, otherwise } => {
+                for (condition, body) in branches {
+                    if self.condition(condition).await? {
+                        return self.statements(body, returning).await;
+                    }
+                }
+                return self.statements(otherwise, returning).await;
+            }
+            Action::Case { operand, branches, otherwise } => {
+                if let Some((variable, operand)) = operand {
+                    let value = self.value(operand).await?;
+                    self.slots[*variable].ty = DataType::ANY;
+                    self.set(*variable, value)?;
+                }
+                for (condition, body) in branches {
+                    if self.condition(condition).await? {
+                        return self.statements(body, returning).await;
+                    }
+                }
+                return match otherwise {
+                    Some(otherwise) => self.statements(otherwise, returning).await,
+                    None => {
+                        let error = SqlError::new(SqlState("20000"), "case not found");
+                        Err(error.hint("CASE statement is missing ELSE part."))
+                    }
+                };
+            }
+            Action::Exit { repeats, label, condition } => {
+                let leaves = match condition {
+                    Some(condition) => self.condition(condition).await?,
+                    None => true,
+                };
+                return Ok(if leaves { Flow::Leave(label.clone(), *repeats) } else { Flow::Next });
+            }
+            Action::Return(value) => return self.give_back(value.as_ref(), returning).await,
+            Action::ReturnNext(value) => self.give_one(value.as_ref(), returning).await?,
+            Action::ReturnQuery(query) => self.give_rows(query, returning).await?,
+            Action::Assign { target, value } => {
+                let value = self.value(value).await?;
+                self.assign(target, value).await?;
+            }
+            Action::Perform(query) => self.perform(query).await?,
+            Action::Sql { statement, into } => self.sql(statement, into.as_ref()).await?,
+            Action::Execute { text, using, into } => {
+                let ran = self.dynamic(text, using, into.as_ref().map_or(0, Destination::limit)).await?;
+                self.row_count = ran.affected();
+                if let Some(into) = into {
+                    self.put_into(into, ran, false).await?;
+                }
+            }
+            Action::Raise(raise) => self.raise(raise).await?,
+            Action::Assert { condition, message } => self.assert(condition, message.as_ref()).await?,
+            Action::Diagnostics { stacked, items } => self.diagnostics(*stacked, items).await?,
+            Action::Open { cursor, source } => self.open(*cursor, source).await?,
+            Action::Fetch { cursor, direction, into } => self.fetch(*cursor, *direction, into.as_ref()).await?,
+            Action::Close(cursor) => self.close(*cursor)?,
+            Action::Commit { chain } => self.session.end_within(true, *chain).await?,
+            Action::Rollback { chain } => self.session.end_within(false, *chain).await?,
+            Action::Null => {}
+        }
+        Ok(Flow::Next)
+    }
+
+    async fn perform(&mut self, query: &Sql) -> Result<()> {
+        let inner = self.plan(query, false).await.map_err(|error| error.in_query(&query.text))?;
+        let ran = self.run(&inner, 0).await.map_err(|error| error.in_statement("statement", &query.text))?;
+        self.row_count = ran.affected();
+        self.found(self.row_count > 0)
+    }
+
+    /// A statement of SQL as it stands.
+    async fn sql(&mut self, sql: &Sql, into: Option<&Destination>) -> Result<()> {
+        // Once planned, it need not be parsed to be known.
+        let is_planned = self.program.plans.lock()[sql.place].is_some();
+        if !is_planned && !statements(&sql.text)?.last().is_some_and(has_plan) {
+            return self.utility(sql).await;
+        }
+        let inner = self.plan(sql, false).await.map_err(|error| error.in_query(&sql.text))?;
+        let limit = match into {
+            Some(into) if asks_for_rows(&inner) => into.limit(),
+            _ => 0,
+        };
+        if into.is_none() && inner.columns.is_some() {
+            let error = SqlError::new(SqlState::SYNTAX_ERROR, "query has no destination for result data");
+            return Err(error.hint("If you want to discard the results of a SELECT, use PERFORM instead."));
+        }
+        let ran = self.run(&inner, limit).await.map_err(|error| error.in_statement("statement", &sql.text))?;
+        self.row_count = ran.affected();
+        self.found(self.row_count > 0)?;
+        match into {
+            Some(into) => self.put_into(into, ran, !asks_for_rows(&inner)).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Schema changes, settings, CALL: their names are never those of variables, but for the arguments of CALL.
+    async fn utility(&mut self, sql: &Sql) -> Result<()> {
+        let Some(statement) = statements(&sql.text)?.pop() else { return Ok(()) };
+        if let crate::parse::Body::Sql(syntax) = &statement.parsed.body
+            && let sqlparser::ast::Statement::Call(call) = &**syntax
+        {
+            return self.call_statement(sql, call).await;
+        }
+        let ran = self.session.run_utility(&statement).await;
+        let ran = ran.map_err(|error| error.in_statement("statement", &sql.text))?;
+        self.row_count = ran.affected();
+        Ok(())
+    }
+
+    /// Runs a text that was made up.
+    pub async fn dynamic(&mut self, text: &Sql, using: &[Sql], limit: usize) -> Result<Ran> {
+        let text = match self.value_as(text, DataType::TEXT).await? {
+            Value::Text(text) => text,
+            _ => return Err(SqlError::new(SqlState("22004"), "query string argument of EXECUTE is null")),
+        };
+        let (mut types, mut values) = (Vec::new(), Vec::new());
+        for parameter in using {
+            let typed = self.value(parameter).await?;
+            types.push(typed.ty);
+            values.push(typed.value);
+        }
+        let values: Arc<[Value]> = values.into();
+        let mut last = Ran::without_rows("");
+        for statement in statements(&text)? {
+            let ran = match has_plan(&statement) {
+                false => self.session.run_utility(&statement).await,
+                true => match self.plan_dynamic(&statement, &types).await {
+                    Ok(inner) => {
+                        self.session.begin_within()?;
+                        let limit = if asks_for_rows(&inner) { limit } else { 0 };
+                        self.session.run_within(&inner, Arc::clone(&values), limit).await
+                    }
+                    Err(error) => Err(error),
+                },
+            };
+            last = ran.map_err(|error| error.in_statement("statement", &text))?;
+        }
+        Ok(last)
+    }
+
+    /// Plans a statement that sees no variables but its parameters.
+    pub async fn plan_dynamic(&mut self, statement: &crate::session::Statement, types: &[DataType]) -> Result<Inner> {
+        let snapshot = self.session.snapshot().await?;
+        let (planned, columns) = self.session.plan_within(statement, &snapshot, &Numbered(types))?;
+        Ok(Inner {
+            expression: only_expression(&planned.statement),
+            prepared: Arc::new(Prepared::bare(statement)),
+            planned: Arc::new(planned),
+            columns,
+            sources: Vec::new(),
+            looked_into: Vec::new(),
+        })
+    }
+
+    /// INTO: the first row, or NULL.
+    async fn put_into(&mut self, into: &Destination, ran: Ran, is_change: bool) -> Result<()> {
+        if ran.columns.is_empty() {
+            return Err(SqlError::new(SqlState::SYNTAX_ERROR, "INTO used with a command that cannot return data"));
+        }
+        if ran.rows.len() > 1 && (into.strict || is_change) {
+            return Err(SqlError::new(SqlState("P0003"), "query returned more than one row")
+                .hint("Make sure the query returns a single row, or use LIMIT 1."));
+        }
+        if ran.rows.is_empty() && into.strict {
+            return Err(SqlError::new(SqlState("P0002"), "query returned no rows"));
+        }
+        let shape = shape_of(&ran.columns);
+        self.assign_row(&into.targets, ran.rows.into_iter().next(), &shape).await
+    }
+
+    async fn give_back(&mut self, value: Option<&Sql>, returning: &Returning) -> Result<Flow> {
+        let Some(value) = value else {
+            if !returning.set && !returning.outputs.is_empty() {
+                let output = self.output(returning);
+                self.returned.push(output);
+            }
+            return Ok(Flow::Return);
+        };
+        let refused = match () {
+            () if returning.set => Some(("RETURN cannot have a parameter in function returning set", true)),
+            () if returning.is_procedure => Some(("RETURN cannot have a parameter in a procedure", false)),
+            () if !returning.outputs.is_empty() => {
+                Some(("RETURN cannot have a parameter in function with OUT parameters", false))
+            }
+            () if returning.ty == DataType::VOID => {
+                Some(("RETURN cannot have a parameter in function returning void", false))
+            }
+            () => None,
+        };
+        if let Some((message, set)) = refused {
+            let error = SqlError::new(SqlState::DATATYPE_MISMATCH, message);
+            return Err(if set { error.hint("Use RETURN NEXT or RETURN QUERY.") } else { error });
+        }
+        let typed = self.value(value).await?;
+        let value = self.result(typed, returning)?;
+        self.returned.push(value);
+        Ok(Flow::Return)
+    }
+
+    /// A value as the function promises it.
+    fn result(&self, typed: Typed, returning: &Returning) -> Result<Value> {
+        if !returning.ty.is_record() {
+            return self.converted(typed.value, typed.ty, returning.ty, -1);
+        }
+        match (typed.value, &returning.shape) {
+            (Value::Record(given), Some(shape)) => {
+                let from = given.fields(typed.ty, self.eval.format());
+                Ok(record(self.reshaped(given.values, &from, shape)?, returning.ty, Some(shape)))
+            }
+            (value @ (Value::Record(_) | Value::Null), _) => Ok(value),
+            _ => {
+                let message = "cannot return non-composite value from function returning composite type";
+                Err(SqlError::new(SqlState::DATATYPE_MISMATCH, message))
+            }
+        }
+    }
+
+    fn push(&mut self, value: Value, returning: &Returning) -> Result<()> {
+        if !returning.set {
+            return Err(SqlError::new(SqlState::DATATYPE_MISMATCH, "cannot use RETURN NEXT in a non-SETOF function"));
+        }
+        self.memory.add_bytes(value.size_bytes())?;
+        self.returned.push(value);
+        Ok(())
+    }
+
+    async fn give_one(&mut self, value: Option<&Sql>, returning: &Returning) -> Result<()> {
+        let value = match value {
+            None => self.output(returning),
+            Some(value) => {
+                let typed = self.value(value).await?;
+                self.result(typed, returning)?
+            }
+        };
+        self.push(value, returning)
+    }
+
+    async fn give_rows(&mut self, query: &Query, returning: &Returning) -> Result<()> {
+        let ran = self.query(query).await?;
+        self.check_columns(&ran.columns, returning)?;
+        self.row_count = ran.rows.len() as i64;
+        self.found(!ran.rows.is_empty())?;
+        let shape = shape_of(&ran.columns);
+        for row in ran.rows {
+            self.step().await?;
+            let value = match returning.ty {
+                ty if ty.is_record() => record(row, ty, Some(&shape)),
+                _ => row.into_iter().next().unwrap_or_default(),
+            };
+            self.push(value, returning)?;
+        }
+        Ok(())
+    }
+
+    fn check_columns(&self, columns: &[OutputColumn], returning: &Returning) -> Result<()> {
+        let mismatch = |detail: String| {
+            let message = "structure of query does not match function result type";
+            Err(SqlError::new(SqlState::DATATYPE_MISMATCH, message).detail(detail))
+        };
+        let Some(shape) = &returning.shape else { return Ok(()) };
+        if columns.len() != shape.0.len() {
+            return mismatch(format!(
+                "Number of returned columns ({}) does not match expected column count ({}).",
+                columns.len(),
+                shape.0.len()
+            ));
+        }
+        let different = columns.iter().zip(&shape.0).position(|(column, wanted)| {
+            column.ty != wanted.ty && !matches!(wanted.ty, DataType::ANYELEMENT | DataType::ANYARRAY | DataType::RECORD)
+        });
+        match different {
+            Some(at) => mismatch(format!(
+                "Returned type {} does not match expected type {} in column {}.",
+                format_type(columns[at].ty, columns[at].typmod),
+                format_type(shape.0[at].ty, shape.0[at].typmod),
+                at + 1
+            )),
+            None => Ok(()),
+        }
+    }
+
+    /// All rows of a query: what is written while they are looked at must not be among them.
+    pub async fn query(&mut self, query: &Query) -> Result<Ran> {
+        match query {
+            Query::Static(sql) => {
+                let inner = self.plan(sql, false).await.map_err(|error| error.in_query(&sql.text))?;
+                self.run(&inner, 0).await.map_err(|error| error.in_statement("statement", &sql.text))
+            }
+            Query::Dynamic { text, using } => self.dynamic(text, using, 0).await,
+        }
+    }
+
+    /// CALL: the procedure's results go into the variables that stand in their places.
+    async fn call_statement(&mut self, sql: &Sql, call: &sqlparser::ast::Function) -> Result<()> {
+        let program = Arc::clone(&self.program);
+        let function = program.function()?;
+        let arguments = super::call::arguments(call)?;
+        let mut args = Vec::with_capacity(arguments.len());
+        for argument in &arguments {
+            let place = Sql { text: argument.to_string(), scope: sql.scope, place: sql.place };
+            // They share the statement's place: nothing is kept.
+            program.plans.lock()[sql.place] = None;
+            let typed = self.value(&place).await?;
+            args.push(Expr::constant(typed.value, typed.ty));
+        }
+        program.plans.lock()[sql.place] = None;
+        let (routine, row) = self.session.call_with(call, args).await?;
+        let places = routine.inputs().enumerate().filter(|(_, parameter)| parameter.mode.is_output());
+        let outputs: Row = match row {
+            Some(Value::Record(record)) => record.values,
+            Some(value) => vec![value],
+            None => return Ok(()),
+        };
+        for ((place, parameter), value) in places.zip(outputs) {
+            let Some(sqlparser::ast::Expr::Identifier(name)) = arguments.get(place) else {
+                let message = format!(
+                    "procedure parameter \"{}\" is an output parameter but corresponding argument is not writable",
+                    parameter.name
+                );
+                return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
+            };
+            let names = [crate::parse::fold(name)];
+            if let Some((variable, _)) = crate::plpgsql::find(&function.scopes, sql.scope, &names) {
+                self.set(variable, Typed { value, ty: parameter.ty })?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Destination {
+    /// Rows that it takes to tell whether there are too many.
+    fn limit(&self) -> usize {
+        if self.strict { 2 } else { 1 }
+    }
+}

@@ -1,0 +1,192 @@
+//! Temporary tables. They lie in a schema of the session's own, which goes with the session. While there is one, the session holds its
+//! lock: whoever can take that knows that the session's gateway has died, and clears the schema away.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use base::BoxFuture;
+use sqlparser::ast::{self, Statement as Ast};
+use txn::{Isolation, LockMode, Txn, TxnClient, WaitPolicy};
+
+use super::{Ending, Session, Startup, Step, database::Database, state::State};
+use crate::{
+    catalog::{
+        databases::DatabaseInfo,
+        snapshot::{TEMPORARY, TEMPORARY_PREFIX, temporary_number},
+        store,
+        system::roles::BOOTSTRAP_OID,
+    },
+    error::{Result, SqlError},
+    parse::Body,
+    session::{BOOTSTRAP_ROLE, ClientInfo, fold},
+};
+
+pub(super) struct Temporary {
+    pub schema: String,
+    /// Holds the lock.
+    lock: Txn,
+    /// What is to happen to a table with each commit.
+    on_commit: BTreeMap<String, OnCommit>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum OnCommit {
+    Drop,
+    DeleteRows,
+}
+
+impl Session {
+    /// Before a statement that makes something temporary: there is a name for where it goes.
+    pub(super) async fn have_temporary_schema(&mut self) -> Result<()> {
+        if self.temporary.is_some() {
+            return Ok(());
+        }
+        let number = self.database.sequences.oid().await?;
+        let Some(lock) = lock(&self.database.client, number).await? else {
+            return Err(SqlError::internal("somebody has this session's temporary schema"));
+        };
+        let schema = format!("{TEMPORARY_PREFIX}{number}");
+        self.temporary = Some(Temporary { schema, lock, on_commit: BTreeMap::new() });
+        self.view = None;
+        Ok(())
+    }
+
+    /// After `CREATE TEMPORARY TABLE`.
+    pub(super) fn note_on_commit(&mut self, body: &Body) {
+        let (Some(temporary), Body::Sql(syntax)) = (&mut self.temporary, body) else { return };
+        let Ast::CreateTable(create) = &**syntax else { return };
+        let Some(name) = create.name.0.last().and_then(|part| part.as_ident()) else { return };
+        let action = match create.on_commit {
+            Some(ast::OnCommit::Drop) => OnCommit::Drop,
+            Some(ast::OnCommit::DeleteRows) => OnCommit::DeleteRows,
+            Some(ast::OnCommit::PreserveRows) | None => {
+                temporary.on_commit.remove(&fold(name));
+                return;
+            }
+        };
+        temporary.on_commit.insert(fold(name), action);
+    }
+
+    /// Before a commit: what is to be done to temporary tables with it, and what constraints have put off.
+    pub(super) async fn prepare_commit(&mut self) -> Result<()> {
+        let actions = self.temporary.as_ref().map(|temporary| temporary.on_commit.clone()).unwrap_or_default();
+        if !actions.is_empty() && !self.transaction().is_none_or(|transaction| transaction.txn.is_read_only()) {
+            self.empty_temporary(actions).await?;
+        }
+        self.check_deferred(None).await
+    }
+
+    fn empty_temporary(&mut self, actions: BTreeMap<String, OnCommit>) -> BoxFuture<'_, Result<()>> {
+        Box::pin(self.empty_temporary_tables(actions))
+    }
+
+    async fn empty_temporary_tables(&mut self, actions: BTreeMap<String, OnCommit>) -> Result<()> {
+        let snapshot = self.snapshot().await?;
+        for (name, action) in actions {
+            let Some(temporary) = &mut self.temporary else { return Ok(()) };
+            let is_there = snapshot.named(&temporary.schema, &name).is_some();
+            if !is_there || action == OnCommit::Drop {
+                temporary.on_commit.remove(&name);
+            }
+            if is_there {
+                let verb = if action == OnCommit::Drop { "DROP TABLE" } else { "TRUNCATE" };
+                let text = format!("{verb} \"{}\".\"{}\" CASCADE", temporary.schema, name.replace('"', "\"\""));
+                for parsed in crate::parse::parse(&text)? {
+                    self.begin_statement(false)?;
+                    self.change_until_settled(&parsed).await?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Drops what is temporary, outside of any transaction.
+    pub(super) async fn drop_temporary(&mut self) {
+        let Some(Temporary { schema, lock, .. }) = self.temporary.take() else { return };
+        self.view = None;
+        if let Err(error) = drop_schema(&self.database, &self.activity.database, &schema).await {
+            tracing::debug!(%error, schema, "will be dropped later");
+        }
+        lock.rollback().await;
+    }
+
+    pub(super) fn is_idle(&self) -> bool {
+        matches!(self.state, State::Idle)
+    }
+}
+
+pub(super) fn discards_temporary(what: ast::DiscardObject) -> bool {
+    matches!(what, ast::DiscardObject::ALL | ast::DiscardObject::TEMP)
+}
+
+/// Whether the statement makes something temporary.
+pub(super) fn is_temporary(body: &Body) -> bool {
+    let Body::Sql(syntax) = body else { return false };
+    let names_it = |name: &ast::ObjectName| matches!(&name.0[..], [schema, _] if schema.as_ident().is_some_and(|schema| fold(schema) == TEMPORARY));
+    match &**syntax {
+        Ast::CreateTable(create) => create.temporary || names_it(&create.name),
+        Ast::CreateView(create) => create.temporary || names_it(&create.name),
+        Ast::CreateSequence { temporary, .. } => *temporary,
+        _ => false,
+    }
+}
+
+/// Drops the temporary schemas of sessions whose gateways have died.
+pub(crate) async fn drop_orphans(database: &Arc<Database>) -> Result<()> {
+    let Some(snapshot) = database.catalog.latest() else { return Ok(()) };
+    for info in snapshot.databases.iter() {
+        let view = database.catalog.seen_from(&snapshot, info)?;
+        for schema in view.schemas() {
+            let Some(number) = temporary_number(&schema.name) else { continue };
+            if let Some(lock) = lock(&database.client, number).await? {
+                let outcome = drop_schema(database, info, &schema.name).await;
+                lock.rollback().await;
+                outcome?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// `None`: somebody else has it.
+async fn lock(client: &TxnClient, number: u32) -> Result<Option<Txn>> {
+    let mut txn = client.begin_with(Isolation::ReadCommitted);
+    let key = store::temporary_key(number);
+    let locked = txn.lock_latest(&[key], LockMode::Update, WaitPolicy::SkipLocked).await?;
+    if locked.iter().all(|locked| locked.granted) {
+        return Ok(Some(txn));
+    }
+    txn.rollback().await;
+    Ok(None)
+}
+
+/// In a session of its own, which has the rights and none of the settings of the one that ends.
+fn drop_schema<'a>(
+    database: &'a Arc<Database>,
+    place: &'a Arc<DatabaseInfo>,
+    schema: &'a str,
+) -> BoxFuture<'a, Result<()>> {
+    Box::pin(async move {
+        let client = ClientInfo { superuser: true, ..ClientInfo::default() };
+        let startup = Startup {
+            role: BOOTSTRAP_OID,
+            user: BOOTSTRAP_ROLE.to_owned(),
+            database: Arc::clone(place),
+            client,
+            ..Startup::default()
+        };
+        let mut session = Session::new(Arc::clone(database), startup)?;
+        session.run_to_end(&format!("DROP SCHEMA IF EXISTS \"{schema}\" CASCADE")).await
+    })
+}
+
+impl Session {
+    /// Runs a text of our own whose rows nobody wants.
+    async fn run_to_end(&mut self, text: &str) -> Result<()> {
+        for statement in self.parse(text)? {
+            let prepared = self.prepare(&statement, &[]).await?;
+            let mut portal = self.bind(&prepared, Vec::new())?;
+            while !matches!(self.execute(&mut portal, 0, Ending::Commit).await?, Step::Complete(..) | Step::Empty) {}
+        }
+        Ok(())
+    }
+}
