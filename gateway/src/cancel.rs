@@ -6,6 +6,8 @@ use std::{collections::BTreeMap, sync::Arc};
 use parking_lot::Mutex;
 use sql::session::Canceller;
 
+use crate::socket::Socket;
+
 /// The sessions of this gateway that can be cancelled.
 #[derive(Default)]
 pub(crate) struct Registry {
@@ -21,7 +23,7 @@ struct Sessions {
 struct Entry {
     secret: i32,
     /// `None` until the session exists.
-    canceller: Option<Canceller>,
+    session: Option<(Canceller, Socket)>,
 }
 
 /// A place in the registry; given back when dropped.
@@ -41,14 +43,14 @@ impl Registry {
                 break sessions.last_pid;
             }
         };
-        sessions.by_pid.insert(pid, Entry { secret, canceller: None });
+        sessions.by_pid.insert(pid, Entry { secret, session: None });
         Registration { registry: self.clone(), pid, secret }
     }
 
     /// Cancels what the session runs, if the secret is right. The asker is not told what came of it.
     pub(crate) fn cancel(&self, pid: i32, secret: i32) {
         let canceller = match self.sessions.lock().by_pid.get(&pid) {
-            Some(entry) if entry.secret == secret => entry.canceller.clone(),
+            Some(entry) if entry.secret == secret => entry.session.as_ref().map(|(canceller, _)| canceller.clone()),
             Some(_) => {
                 tracing::warn!(pid, "wrong key in cancel request");
                 None
@@ -63,6 +65,14 @@ impl Registry {
         }
     }
 
+    /// Ends the sessions whose socket is `chosen`, also in the middle of a call that does not give way.
+    pub(crate) fn terminate(&self, chosen: impl Fn(&Socket) -> bool) {
+        let sessions = self.sessions.lock();
+        let attached = sessions.by_pid.values().filter_map(|entry| entry.session.as_ref());
+        let running = attached.filter(|(canceller, _)| !canceller.is_terminated());
+        running.filter(|(_, socket)| chosen(socket)).for_each(|(canceller, _)| canceller.terminate());
+    }
+
     /// Sessions that exist now.
     pub(crate) fn len(&self) -> usize {
         self.sessions.lock().by_pid.len()
@@ -70,9 +80,9 @@ impl Registry {
 }
 
 impl Registration {
-    pub(crate) fn attach(&self, canceller: Canceller) {
+    pub(crate) fn attach(&self, canceller: Canceller, socket: Socket) {
         if let Some(entry) = self.registry.sessions.lock().by_pid.get_mut(&self.pid) {
-            entry.canceller = Some(canceller);
+            entry.session = Some((canceller, socket));
         }
     }
 }

@@ -34,6 +34,7 @@ mod rows;
 mod scratch;
 mod sign_in;
 mod simple;
+mod socket;
 mod startup;
 mod tls;
 mod turns;

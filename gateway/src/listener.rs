@@ -23,10 +23,11 @@ use crate::{
     error::{End, error_response, state},
     pulse::Pulse,
     sign_in,
+    socket::Socket,
     startup::{self, Opening, Packet},
     tls::{Identity, Tls},
     turns::Turns,
-    wire::{Io, Wire},
+    wire::Wire,
 };
 
 /// Keepalive: a peer that vanished without a word is noticed after about two minutes.
@@ -109,6 +110,7 @@ impl Gateway {
         let turns = Arc::clone(&self.turns);
         let _pulse = Pulse::start(move || {
             turns.relieve();
+            sessions.terminate(Socket::has_hung_up);
             sessions.len() > 0
         });
         let mut stop = shutdown.clone();
@@ -121,7 +123,7 @@ impl Gateway {
                         prepare_socket(&stream);
                         let gateway = self.clone();
                         let shutdown = shutdown.clone();
-                        tasks.spawn(async move { gateway.welcome(Box::new(stream), peer, shutdown).await });
+                        tasks.spawn(async move { gateway.welcome(Socket::new(stream), peer, shutdown).await });
                     }
                     Err(error) => {
                         tracing::error!(%error, "cannot accept a connection");
@@ -131,6 +133,7 @@ impl Gateway {
             }
         }
         drop(listener);
+        self.registry.terminate(|_| true);
         let drained = timeout(self.options.drain_timeout, async { while tasks.join_next().await.is_some() {} }).await;
         if drained.is_err() {
             tracing::warn!(sessions = tasks.len(), "sessions were cut off at shutdown");
@@ -139,8 +142,9 @@ impl Gateway {
     }
 
     /// One connection from its first byte to its last.
-    pub async fn welcome(&self, io: Box<dyn Io>, peer: SocketAddr, shutdown: watch::Receiver<bool>) {
-        let mut wire = Wire::new(io, MESSAGE_BYTES_BEFORE_SIGN_IN.min(self.options.message_bytes_max));
+    async fn welcome(&self, socket: Socket, peer: SocketAddr, shutdown: watch::Receiver<bool>) {
+        let mut wire =
+            Wire::new(Box::new(socket.clone()), MESSAGE_BYTES_BEFORE_SIGN_IN.min(self.options.message_bytes_max));
         let Some(mut opening) = self.openings.enter(peer.ip()) else {
             // Only an address that has most places already comes here. A flood of it is not worth more words.
             if let Ok(_farewell) = self.farewells.try_acquire() {
@@ -154,7 +158,8 @@ impl Gateway {
             established = self.establish(&mut wire, peer, &shutdown) => established,
         };
         match established {
-            Ok(Some((session, _place, _registration))) => {
+            Ok(Some((session, _place, registration))) => {
+                registration.attach(session.canceller(), socket);
                 drop(opening);
                 Connection::new(wire, session, shutdown, Arc::clone(&self.turns)).run().await;
             }
@@ -225,7 +230,6 @@ impl Gateway {
             client,
         };
         let session = Session::new(self.database.clone(), startup).map_err(End::Fatal)?;
-        registration.attach(session.canceller());
         wire.put(&BackendKeyData::new(registration.pid, SecretKey::I32(registration.secret)))?;
         Ok((session, place, registration))
     }

@@ -21,7 +21,7 @@ const HEAVY: &[(&str, &str)] = &[
     ("window", "SELECT sum(a) OVER (ORDER BY a ROWS BETWEEN 9000 PRECEDING AND 9000 FOLLOWING) FROM k"),
 ];
 
-/// One call that is as long as a statement. It looks for its end by itself, but not for its client.
+/// One call that is as long as a statement.
 const ONE_CALL: (&str, &str) =
     ("one call", r"SELECT length(regexp_replace(repeat('a,', 20000000 + a), '(a)', '\1\1', 'g')) FROM k WHERE a = 1");
 
@@ -111,7 +111,7 @@ async fn statement_timeout_is_kept() {
 async fn a_client_that_vanishes_ends_its_statement() {
     let server = Server::start(&[]);
     let observer = prepared(&server).await;
-    for (name, text) in HEAVY {
+    for (name, text) in HEAVY.iter().chain([&ONE_CALL]) {
         let mut raw = Raw::session(server.addr);
         raw.send(&query(text));
         begun(&observer, text).await;
@@ -151,7 +151,7 @@ async fn a_client_that_does_not_read_holds_nothing_for_long() {
 
 #[tokio::test]
 async fn a_server_that_is_told_to_stop_stops() {
-    for (name, text) in [HEAVY[0], HEAVY[3], ("rows that nobody reads", LARGE)] {
+    for (name, text) in [HEAVY[0], HEAVY[3], ONE_CALL, ("rows that nobody reads", LARGE)] {
         let mut server = Server::start(&[]);
         let observer = prepared(&server).await;
         let mut raw = Raw::session(server.addr);
