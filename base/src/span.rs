@@ -25,8 +25,7 @@ impl Span {
     /// The span of one key only.
     pub fn point(key: impl Into<Bytes>) -> Span {
         let start = key.into();
-        let mut end = start.to_vec();
-        end.push(0);
+        let end = [&start[..], &[0]].concat();
         Span { start, end: end.into() }
     }
 

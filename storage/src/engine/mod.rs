@@ -7,6 +7,7 @@
 pub mod memory;
 pub mod rocks;
 
+use base::Span;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
@@ -85,6 +86,28 @@ pub trait Reader: Send + Sync {
 
     /// A cursor over `start <= key < end` (empty `end`: no bound), not yet positioned.
     fn cursor<'a>(&'a self, cf: ColumnFamily, start: &[u8], end: &[u8]) -> Result<Box<dyn Cursor + 'a>>;
+
+    /// Returns all entries of a span in key order, or `None` if that takes more than about `steps_max` steps or a few megabytes.
+    /// An engine that has to step over deleted entries counts those too.
+    fn few_entries(&self, cf: ColumnFamily, span: &Span, steps_max: usize) -> Result<Option<Vec<(Bytes, Bytes)>>> {
+        collect_few(&mut *self.cursor(cf, &span.start, &span.end)?, &span.start, steps_max)
+    }
+}
+
+/// The entries of a cursor from `start` on, unless they are too many.
+fn collect_few(cursor: &mut dyn Cursor, start: &[u8], count_max: usize) -> Result<Option<Vec<(Bytes, Bytes)>>> {
+    const BYTES_MAX: usize = 4 << 20;
+    let (mut entries, mut bytes) = (Vec::new(), 0);
+    cursor.seek(start)?;
+    while let Some(key) = cursor.key() {
+        bytes += key.len() + cursor.value().len();
+        if entries.len() == count_max || bytes > BYTES_MAX {
+            return Ok(None);
+        }
+        entries.push((Bytes::copy_from_slice(key), Bytes::copy_from_slice(cursor.value())));
+        cursor.next()?;
+    }
+    Ok(Some(entries))
 }
 
 /// A position in the order of keys. After any move, [`Cursor::key`] is `None` when there is no such key within the bounds.

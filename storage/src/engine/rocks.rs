@@ -5,14 +5,15 @@
 
 use std::{path::Path, sync::Arc};
 
+use base::Span;
 use bytes::Bytes;
 use rocksdb::{
-    BlockBasedOptions, Cache, ColumnFamilyDescriptor, DB, DBCompressionType, DBRawIterator, FlushOptions, Options,
-    Range, ReadOptions, Snapshot, WriteOptions,
+    BlockBasedOptions, Cache, ColumnFamilyDescriptor, DB, DBCompressionType, DBRawIterator, ErrorKind, FlushOptions,
+    Options, Range, ReadOptions, Snapshot, WriteOptions,
 };
 use self_cell::self_cell;
 
-use super::{ColumnFamily, Cursor, Engine, Reader, WriteBatch, WriteOp};
+use super::{ColumnFamily, Cursor, Engine, Reader, WriteBatch, WriteOp, collect_few};
 use crate::error::{Error, Result};
 
 /// Sizes of a [`RocksEngine`].
@@ -55,6 +56,8 @@ impl RocksEngine {
         let db = DB::open_cf_descriptors(&db_options, path, families).map_err(failed)?;
         let mut write_options = WriteOptions::default();
         write_options.disable_wal(true);
+        // Large batches are sorted: each key is looked for where the one before went.
+        write_options.set_memtable_insert_hint_per_batch(true);
         Ok(RocksEngine { db: Arc::new(db), write_options })
     }
 
@@ -120,6 +123,19 @@ impl Reader for RocksEngine {
         let family = family(&self.db, cf)?;
         let iterator = || self.db.raw_iterator_cf_opt(family, bounded(start, end));
         Ok(RocksCursor::boxed(start, end, iterator))
+    }
+
+    fn few_entries(&self, cf: ColumnFamily, span: &Span, steps_max: usize) -> Result<Option<Vec<(Bytes, Bytes)>>> {
+        let mut options = bounded(&span.start, &span.end);
+        options.set_max_skippable_internal_keys(steps_max as u64);
+        let family = family(&self.db, cf)?;
+        let mut cursor =
+            RocksCursor { iterator: (!span.is_empty()).then(|| self.db.raw_iterator_cf_opt(family, options)) };
+        let entries = collect_few(&mut cursor, &span.start, steps_max);
+        match cursor.iterator.and_then(|iterator| iterator.status().err()) {
+            Some(error) if error.kind() == ErrorKind::Incomplete => Ok(None),
+            _ => entries,
+        }
     }
 }
 

@@ -69,6 +69,8 @@ const BULK: u8 = 0x02;
 const TAG_INTENT: u8 = 1;
 const TAG_MARKER: u8 = 2;
 const TAG_EARLY: u8 = 3;
+/// Size of an early intent without its primary and its value.
+const EARLY_HEAD_BYTES_MAX: usize = 52;
 
 /// Separates a user key from the transaction id in a marker's key.
 const MARKER: u8 = 0x01;
@@ -208,7 +210,9 @@ impl Record {
             Record::Intent(Intent {
                 txn, begin_ts, write_ts, primary, value, early: Some(chunk), keeps_key, ..
             }) => {
-                let mut raw = vec![TAG_EARLY];
+                let mut raw =
+                    Vec::with_capacity(EARLY_HEAD_BYTES_MAX + primary.len() + value.as_ref().map_or(0, Bytes::len));
+                raw.push(TAG_EARLY);
                 raw.extend_from_slice(&txn.0.to_be_bytes());
                 raw.extend_from_slice(&write_ts.0.to_be_bytes());
                 raw.extend_from_slice(&chunk.to_be_bytes());

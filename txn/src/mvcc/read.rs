@@ -5,8 +5,8 @@ use bytes::Bytes;
 use storage::{ColumnFamily, Cursor, Reader, Result};
 
 use super::{
-    Intent, Record, Version, data_end, data_key, early_owner, meter::Meter, parse_data_key, put_after_versions,
-    put_data_key,
+    Intent, Record, TIMESTAMP_BYTES, Version, data_end, data_key, early_owner, meter::Meter, parse_data_key,
+    put_after_versions, put_data_key,
 };
 use crate::command::{Blocker, Key, Known};
 
@@ -28,6 +28,7 @@ impl Found {
 /// A cursor over the versions of single keys. One serves all keys of a command: making one costs as much as a seek.
 pub struct Versions<'r> {
     cursor: Box<dyn Cursor + 'r>,
+    /// The engine key of the last seek; empty before the first.
     probe: Vec<u8>,
 }
 
@@ -37,6 +38,7 @@ impl<'r> Versions<'r> {
         let mut end = Vec::with_capacity(highest.len() + 9);
         put_after_versions(&mut end, highest);
         let cursor = reader.cursor(ColumnFamily::Data, &data_key(lowest, Timestamp::MAX), &end)?;
+        end.clear();
         Ok(Versions { cursor, probe: end })
     }
 
@@ -49,8 +51,14 @@ impl<'r> Versions<'r> {
 
     /// The newest version of `key` at or below `ts`.
     pub fn seek(&mut self, key: &[u8], ts: Timestamp) -> Result<Option<Found>> {
+        // The cursor has passed only versions of the last key. So a greater key is at or ahead of it, often by one step.
+        let ascends = self.probe.split_last_chunk::<TIMESTAMP_BYTES>().is_some_and(|(last, _)| last < key);
         put_data_key(&mut self.probe, key, ts);
-        self.cursor.seek(&self.probe)?;
+        if !ascends {
+            self.cursor.seek(&self.probe)?;
+        } else if self.cursor.key().is_some_and(|raw| raw < &self.probe[..]) {
+            skip_to(&mut *self.cursor, &self.probe)?;
+        }
         self.found(key)
     }
 
@@ -274,9 +282,13 @@ pub fn compare(
 
 /// Moves forward to the first key at or after `bound`, which most often is the next one.
 pub fn skip_to(cursor: &mut dyn Cursor, bound: &[u8]) -> Result<()> {
-    cursor.next()?;
-    if cursor.key().is_some_and(|raw| raw < bound) {
-        cursor.seek(bound)?;
+    /// A seek costs more than so many steps.
+    const STEPS_MAX: usize = 4;
+    for _ in 0..STEPS_MAX {
+        cursor.next()?;
+        if cursor.key().is_none_or(|raw| raw >= bound) {
+            return Ok(());
+        }
     }
-    Ok(())
+    cursor.seek(bound)
 }

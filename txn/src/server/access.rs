@@ -6,6 +6,7 @@
 use base::Span;
 use storage::Access;
 
+use super::runs;
 use crate::command::{Command, Key, Prewrite, ReadBody};
 
 pub fn of(command: &Command) -> Vec<Access> {
@@ -46,6 +47,14 @@ fn of_prewrite(prewrite: &Prewrite) -> Vec<Access> {
     accesses
 }
 
-fn points<'k>(keys: impl IntoIterator<Item = &'k Key>, exclusive: bool) -> Vec<Access> {
-    keys.into_iter().map(|key| Access { span: Span::point(key.clone()), exclusive }).collect()
+/// One access for each key; for each run, where they are many.
+fn points<'k>(
+    keys: impl IntoIterator<Item = &'k Key, IntoIter: ExactSizeIterator + Clone>,
+    exclusive: bool,
+) -> Vec<Access> {
+    let keys = keys.into_iter();
+    match runs::of(keys.clone()) {
+        Some(runs) => runs.iter().map(|run| Access { span: run.span(), exclusive }).collect(),
+        None => keys.map(|key| Access { span: Span::point(key.clone()), exclusive }).collect(),
+    }
 }

@@ -28,6 +28,7 @@ mod lock_search;
 pub mod locking;
 pub mod reading;
 pub mod record;
+mod runs;
 mod scanning;
 mod span_lock;
 pub mod wait;
@@ -42,8 +43,8 @@ use storage::{
 };
 
 use self::{
-    cache::TimestampCache, deadlock::Detector, early::Told, lock::LockTable, record::Liveness, span_lock::SpanLocks,
-    wait::Waits,
+    cache::TimestampCache, deadlock::Detector, early::Told, lock::LockTable, record::Liveness, runs::Prefetched,
+    span_lock::SpanLocks, wait::Waits,
 };
 use crate::{
     command::{self, Command, Key, Pushdown},
@@ -282,7 +283,9 @@ impl Evaluate for Evaluator {
         if self.horizon.is_none() {
             self.horizon = Some(gc::horizon(reader, &context.descriptor.span.start)?);
         }
-        let outcome = self.dispatch(token, decode(command)?, context, reader);
+        let command = decode(command)?;
+        let reader = Prefetched::new(reader, &command)?;
+        let outcome = self.dispatch(token, command, context, &reader);
         match &outcome {
             Ok(Outcome::Blocked) => {}
             Ok(_) => drop(self.waits.end(token)),
