@@ -3,9 +3,13 @@
 //! It is a hint. The truth about a range is each replica's own descriptor; a request with a stale epoch is answered with
 //! that, and whoever asked heals.
 
-use std::collections::BTreeMap;
+use std::{
+    collections::BTreeMap,
+    ops::Bound::{Excluded, Included, Unbounded},
+};
 
-use base::{NodeId, RangeId};
+use base::{NodeId, Span};
+use bytes::Bytes;
 
 use crate::{
     engine::{ColumnFamily, Reader},
@@ -16,7 +20,8 @@ use crate::{
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClusterMap {
-    ranges: BTreeMap<RangeId, (Descriptor, Option<NodeId>)>,
+    /// By their first key, which never changes.
+    ranges: BTreeMap<Bytes, (Descriptor, Option<NodeId>)>,
 }
 
 impl ClusterMap {
@@ -37,51 +42,39 @@ impl ClusterMap {
 
     /// Notes a range, unless something newer is known of it.
     pub fn put(&mut self, descriptor: Descriptor, leader: Option<NodeId>) {
-        match self.ranges.get_mut(&descriptor.id) {
+        match self.ranges.get_mut(&descriptor.span.start) {
             Some((known, _)) if known.epoch > descriptor.epoch => {}
             Some(entry) => *entry = (descriptor, leader.or(entry.1)),
             None => {
-                self.ranges.insert(descriptor.id, (descriptor, leader));
+                self.ranges.insert(descriptor.span.start.clone(), (descriptor, leader));
             }
         }
     }
 
     /// Whether the map already says this, or something newer.
     pub fn is_known(&self, descriptor: &Descriptor, leader: NodeId) -> bool {
-        self.ranges.get(&descriptor.id).is_some_and(|(known, known_leader)| {
+        self.ranges.get(&descriptor.span.start).is_some_and(|(known, known_leader)| {
             known.epoch > descriptor.epoch || (known == descriptor && *known_leader == Some(leader))
         })
     }
 
-    /// At most `limit` ranges in key order, from the one that holds `key` on.
-    pub fn lookup(&self, key: &[u8], limit: usize) -> Vec<(Descriptor, Option<NodeId>)> {
-        let mut found: Vec<_> = self
-            .ranges
-            .values()
-            .filter(|(descriptor, _)| descriptor.span.end.is_empty() || key < &descriptor.span.end[..])
-            .cloned()
-            .collect();
-        found.sort_by(|(a, _), (b, _)| (&a.span.start, b.epoch).cmp(&(&b.span.start, a.epoch)));
-        found.truncate(limit);
-        found
+    /// The ranges that share a key with the span, and their leaders, in key order.
+    pub fn overlapping(&self, span: &Span) -> impl Iterator<Item = &(Descriptor, Option<NodeId>)> {
+        around(&self.ranges, span).filter(|(descriptor, _)| descriptor.span.overlaps(span))
     }
+}
 
-    /// The ranges that share a key with the span.
-    pub fn overlapping(&self, span: &base::Span) -> Vec<Descriptor> {
-        let mut found: Vec<_> = self
-            .ranges
-            .values()
-            .map(|(descriptor, _)| descriptor.clone())
-            .filter(|descriptor| descriptor.span.overlaps(span))
-            .collect();
-        found.sort_by(|a, b| a.span.start.cmp(&b.span.start));
-        found
-    }
+/// The entries, keyed by the first key of a range, that may overlap `span`: the last that begins no later, and those that begin
+/// inside.
+pub fn around<'m, V>(by_start: &'m BTreeMap<Bytes, V>, span: &Span) -> impl Iterator<Item = &'m V> {
+    let before = by_start.range::<[u8], _>((Unbounded, Included(&span.start[..]))).next_back();
+    let after = by_start.range::<[u8], _>((Excluded(&span.start[..]), Unbounded));
+    before.into_iter().chain(after.take_while(|(start, _)| span.contains(start))).map(|(_, value)| value)
 }
 
 #[cfg(test)]
 mod tests {
-    use base::Span;
+    use base::RangeId;
 
     use super::*;
 
@@ -98,10 +91,10 @@ mod tests {
         map.put(range(3, 2, "m", ""), None);
         assert!(map.is_known(&range(2, 2, "a", "m"), NodeId(1)));
         assert!(map.is_known(&range(2, 1, "a", ""), NodeId(9)), "something newer is known");
-        let ids = |key: &str, limit| map.lookup(key.as_bytes(), limit).iter().map(|(d, _)| d.id.0).collect::<Vec<_>>();
-        assert_eq!(ids("b", 10), [2, 3]);
-        assert_eq!(ids("m", 10), [3]);
-        assert_eq!(ids("a", 1), [2]);
-        assert_eq!(map.overlapping(&Span::new("l", "n")).len(), 2);
+        let ids = |start, end| map.overlapping(&Span::new(start, end)).map(|(d, _)| d.id.0).collect::<Vec<_>>();
+        assert_eq!(ids("b", ""), [2, 3]);
+        assert_eq!(ids("m", ""), [3]);
+        assert_eq!(ids("a", "m"), [2]);
+        assert_eq!(ids("l", "n"), [2, 3]);
     }
 }

@@ -176,3 +176,16 @@ pub struct Reply {
     /// late: the shell sends `NotLeader { hint: None, maybe_applied: false }` instead.
     pub valid_until: Option<Monotonic>,
 }
+
+impl RequestBody {
+    /// The range that the request names, if any.
+    pub(crate) fn range(&self) -> Option<RangeId> {
+        match self {
+            RequestBody::Evaluate { range, .. }
+            | RequestBody::ReadClosed { range, .. }
+            | RequestBody::Split { range, .. }
+            | RequestBody::TransferLeader { range, .. } => Some(*range),
+            _ => None,
+        }
+    }
+}

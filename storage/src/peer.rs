@@ -58,6 +58,16 @@ pub enum PeerMessage {
         incarnation: u64,
         recognition: Recognition,
     },
+    /// The leader of `term` sends no more heartbeats; its log ends at `index`. See `store::quiescence`.
+    Sleep {
+        range: RangeId,
+        term: u64,
+        index: u64,
+    },
+    /// A follower is awake and expects heartbeats.
+    Wake {
+        range: RangeId,
+    },
 }
 
 /// One Raft message with what leases need.

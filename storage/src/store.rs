@@ -10,6 +10,7 @@ mod housekeeping;
 mod introductions;
 pub mod options;
 pub(crate) mod output;
+mod quiescence;
 mod requests;
 mod snapshots;
 
@@ -20,6 +21,7 @@ use std::{
 };
 
 use base::{Monotonic, NodeId, RangeId, Rng};
+use bytes::Bytes;
 
 pub use options::{Faults, Options};
 
@@ -46,6 +48,7 @@ use crate::{
         housekeeping::Housekeeping,
         introductions::Introductions,
         output::{Context, Output, SplitApplied, Upcall},
+        quiescence::Quiescence,
         snapshots::Snapshots,
     },
 };
@@ -59,6 +62,9 @@ pub struct Store {
     factory: EvaluateFactory,
     rng: Rng,
     replicas: BTreeMap<RangeId, Replica>,
+    /// Initialised replicas by their first key, which never changes.
+    by_start: BTreeMap<Bytes, RangeId>,
+    quiescence: Quiescence,
     oracle: Oracle,
     liveness: Liveness,
     events: Events,
@@ -69,6 +75,8 @@ pub struct Store {
     out: Output,
     /// Replicas that may have something ready.
     dirty: BTreeSet<RangeId>,
+    /// Replicas with log records or a snapshot on the way to the disk.
+    unsynced: BTreeSet<RangeId>,
     clock: Clock,
     failed: Option<String>,
 }
@@ -94,6 +102,7 @@ pub struct ReplicaStatus {
     pub log_first: u64,
     pub log_last: u64,
     pub requests: usize,
+    pub is_asleep: bool,
 }
 
 /// Splits the borrow of a store: a context for calls of its replicas.
@@ -124,6 +133,8 @@ impl Store {
             engine,
             factory,
             replicas: BTreeMap::new(),
+            by_start: BTreeMap::new(),
+            quiescence: Quiescence::default(),
             oracle: Oracle::default(),
             liveness: Liveness::default(),
             events: Events::default(),
@@ -132,6 +143,7 @@ impl Store {
             introductions,
             out: Output { sequence: 1, ..Output::default() },
             dirty: BTreeSet::new(),
+            unsynced: BTreeSet::new(),
             clock: Clock { now, wall_ms: 0, opened_at: now },
             failed: None,
             rng,
@@ -171,7 +183,7 @@ impl Store {
     }
 
     pub fn status(&self) -> Vec<ReplicaStatus> {
-        self.replicas.values().map(replica_status).collect()
+        self.replicas.values().map(|replica| replica_status(replica, self.quiescence.is_asleep(replica.id()))).collect()
     }
 
     /// What has happened since the start, by name.
@@ -182,17 +194,19 @@ impl Store {
     fn handle(&mut self, event: Event) -> Result<()> {
         match event {
             Event::Tick => self.tick(),
-            Event::Request { client, request } => self.request(client, request),
+            Event::Request { client, request } => {
+                self.admit(client, request).map_or(Ok(()), |request| self.request(client, request))
+            }
             Event::ClientGone { client } => {
-                let ranges: Vec<RangeId> = self.replicas.keys().copied().collect();
+                let ranges: Vec<RangeId> = self.quiescence.awake().collect();
                 ranges.into_iter().try_for_each(|range| self.with(range, |replica, cx| replica.client_gone(client, cx)))
             }
             Event::Peer { from, message } => self.peer(from, &message),
             Event::Persisted { sequence } => {
                 self.persisted_introductions(sequence);
                 let cx = context!(self);
-                for (range, replica) in &mut self.replicas {
-                    if replica.persisted(sequence, cx) {
+                for range in &self.unsynced {
+                    if self.replicas.get_mut(range).is_some_and(|replica| replica.persisted(sequence, cx)) {
                         self.dirty.insert(*range);
                     }
                 }
@@ -207,6 +221,11 @@ impl Store {
         let Some(replica) = self.replicas.get_mut(&range) else { return Ok(()) };
         self.dirty.insert(range);
         call(replica, context!(self))
+    }
+
+    /// The replicas that do not sleep.
+    fn awake(&self) -> impl Iterator<Item = &Replica> {
+        self.quiescence.awake().filter_map(|range| self.replicas.get(&range))
     }
 
     fn peer(&mut self, from: NodeId, message: &[u8]) -> Result<()> {
@@ -247,6 +266,14 @@ impl Store {
             }
             PeerMessage::Introduction { nonce, introduction } => self.introduced(from, nonce, introduction),
             PeerMessage::Recognition { incarnation, recognition } => self.recognised(from, incarnation, recognition),
+            PeerMessage::Sleep { range, term, index } => {
+                self.leader_sleeps(from, range, (term, index));
+                Ok(())
+            }
+            PeerMessage::Wake { range } => {
+                self.wake(range);
+                Ok(())
+            }
         }
     }
 
@@ -257,6 +284,10 @@ impl Store {
                 return Ok(());
             }
             self.create_unknown(range)?;
+        }
+        // An echo answers one of the leader's last heartbeats, and is no news.
+        if envelope.echo.is_none() && self.quiescence.is_asleep(range) {
+            self.wake(range);
         }
         self.with(range, |replica, cx| replica.step(from, envelope, cx))
     }
@@ -297,8 +328,17 @@ impl Store {
         }
         self.out.log.extend(record);
         self.replicas.insert(range, replica);
-        self.dirty.insert(range);
+        self.enlist(range);
         Ok(())
+    }
+
+    /// Registers a replica that is new, or has learned its span.
+    fn enlist(&mut self, range: RangeId) {
+        if let Some(descriptor) = self.replicas.get(&range).and_then(Replica::descriptor) {
+            self.by_start.insert(descriptor.span.start.clone(), range);
+        }
+        self.quiescence.touch(range, self.clock.now);
+        self.dirty.insert(range);
     }
 
     /// Lets everything that follows from the events happen, until nothing more does.
@@ -306,9 +346,7 @@ impl Store {
         self.campaign_alone()?;
         loop {
             while let Some(range) = self.dirty.pop_first() {
-                if let Some(replica) = self.replicas.get_mut(&range) {
-                    while replica.process_ready(context!(self))? {}
-                }
+                self.look_after(range)?;
             }
             while let Some(upcall) = self.out.upcalls.pop_front() {
                 self.upcall(upcall)?;
@@ -318,6 +356,21 @@ impl Store {
                 return Ok(());
             }
         }
+    }
+
+    /// Carries out what a replica has ready, and notes what it waits for then.
+    fn look_after(&mut self, range: RangeId) -> Result<()> {
+        let Some(replica) = self.replicas.get_mut(&range) else { return Ok(()) };
+        while replica.process_ready(context!(self))? {}
+        if replica.waits_for_disk() {
+            self.unsynced.insert(range);
+        } else {
+            self.unsynced.remove(&range);
+        }
+        if self.quiescence.is_asleep(range) && !replica.is_at_rest() {
+            self.wake(range);
+        }
+        self.end_renewal(range)
     }
 
     fn upcall(&mut self, upcall: Upcall) -> Result<()> {
@@ -365,7 +418,7 @@ impl Store {
         if split.campaign {
             self.with(range, |child, cx| child.campaign(cx))?;
         }
-        self.dirty.insert(range);
+        self.enlist(range);
         Ok(())
     }
 
@@ -378,8 +431,8 @@ impl Store {
         if self.options.nodes.len() > 1 {
             return Ok(());
         }
-        let idle: Vec<RangeId> =
-            self.replicas.iter().filter(|(_, replica)| !replica.is_leader()).map(|(range, _)| *range).collect();
+        let dirty = self.dirty.iter().filter_map(|range| self.replicas.get(range));
+        let idle: Vec<RangeId> = dirty.filter(|replica| !replica.is_leader()).map(Replica::id).collect();
         idle.into_iter().try_for_each(|range| self.with(range, |replica, cx| replica.campaign(cx)))
     }
 
@@ -453,7 +506,7 @@ fn bootstrap(options: &Options, engine: &dyn Engine, states: &mut BTreeMap<Range
     engine.write(&batch)
 }
 
-fn replica_status(replica: &Replica) -> ReplicaStatus {
+fn replica_status(replica: &Replica, is_asleep: bool) -> ReplicaStatus {
     ReplicaStatus {
         range: replica.id(),
         descriptor: replica.descriptor().cloned(),
@@ -465,5 +518,6 @@ fn replica_status(replica: &Replica) -> ReplicaStatus {
         log_first: replica.log().truncated().0 + 1,
         log_last: replica.log().last(),
         requests: replica.requests_len(),
+        is_asleep,
     }
 }

@@ -180,9 +180,10 @@ impl Script {
                     }
                 }
                 let role = if replica.is_leader { "leads, " } else { "" };
+                let asleep = if replica.is_asleep { "asleep, " } else { "" };
                 let what = match replica.descriptor {
                     Some(_) => format!(
-                        "{role}term {}, applied {}, log {}..{}",
+                        "{asleep}{role}term {}, applied {}, log {}..{}",
                         replica.term, replica.applied, replica.log_first, replica.log_last
                     ),
                     None => format!("uninitialised, term {}", replica.term),

@@ -191,6 +191,7 @@ impl Run {
         let liking = *rng.pick(&LIKINGS).expect("not empty");
         let mut world = World::new(seed, 3, |options| {
             options.faults = faults;
+            options.sleep_after = Some(Duration::from_millis(100));
             if small_log {
                 options.log_bytes_max = 4 << 10;
             }

@@ -170,6 +170,8 @@ fn node(id: NodeId, ids: &[NodeId], planted: Option<Planted>, close_after: Durat
     options.split_bytes = 256 << 10;
     options.log_bytes_max = 32 << 10;
     options.snapshot_chunk_bytes = 1 << 10;
+    // Each node has its own: ranges sleep between two requests, during a fault, or seldom.
+    options.sleep_after = Some(Duration::from_millis([50, 400, 2000][rng.clone().below(3) as usize]));
     options.mark_interval = Duration::from_millis(500);
     options.faults = Planted::in_storage(planted);
     let pushdown: Arc<dyn txn::Pushdown> = Arc::new(sql::pushdown::Compiler);

@@ -10,6 +10,7 @@ pub mod inbound;
 pub mod latch;
 pub mod lease;
 pub mod log;
+mod outbound;
 pub(crate) mod panics;
 pub mod propose;
 pub mod replica;

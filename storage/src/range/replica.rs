@@ -29,6 +29,7 @@ use crate::{
         heritage::Heritage,
         lease::Echo,
         log::Log,
+        outbound::cut,
         propose::{Leading, Phase},
         snapshot::Restore,
     },
@@ -41,8 +42,6 @@ use crate::{
 
 /// Entries of one append message, in bytes.
 const MESSAGE_BYTES_MAX: u64 = 1 << 20;
-/// Above this an append message is cut; one entry may still be larger.
-const APPEND_BYTES_MAX: u64 = 4 << 20;
 /// Committed entries applied in one write, in bytes.
 const APPLY_BYTES_MAX: u64 = 16 << 20;
 /// Entries proposed and not committed, in bytes; above it proposals are refused.
@@ -285,6 +284,37 @@ impl Replica {
         }
         for message in messages {
             self.send(message, cx);
+        }
+    }
+
+    /// Returns true while log records or a snapshot of this replica are on their way to the disk.
+    pub fn waits_for_disk(&self) -> bool {
+        !self.is_persisted() || self.restore.is_some()
+    }
+
+    /// Returns true if the whole log is applied and nothing is under way: no request, election, transfer or lagging follower.
+    pub fn is_at_rest(&self) -> bool {
+        let raft = &self.raw.raft;
+        let last = raft.raft_log.last_index();
+        let is_agreed = match raft.state {
+            StateRole::Leader => {
+                raft.lead_transferee.is_none() && raft.prs().iter().all(|(_, progress)| progress.matched == last)
+            }
+            StateRole::Follower => raft.leader_id != raft::INVALID_ID,
+            StateRole::PreCandidate | StateRole::Candidate => false,
+        };
+        is_agreed
+            && self.applied_index() == last
+            && self.requests_len() == 0
+            && self.amnesia.is_none()
+            && !self.waits_for_disk()
+    }
+
+    /// Sends heartbeats now; the answers renew the lease. Followers get a whole election timeout to show that they are there.
+    pub fn renew_lease(&mut self) {
+        if self.is_leader() {
+            self.raw.raft.election_elapsed = 0;
+            self.raw.ping();
         }
     }
 
@@ -537,58 +567,4 @@ fn raw_node(options: &Options, log: Log, state: Option<&ReplicaState>) -> Result
 /// election timeout, which periodic checks may meet every time.)
 fn follows(progress: &raft::Progress) -> bool {
     progress.state == raft::ProgressState::Replicate
-}
-
-/// `raft` gathers all entries of a step into one message, however many they are. Cuts it where it becomes too large for
-/// the transport.
-fn cut(mut message: Message) -> Vec<Message> {
-    let total: u64 = message.entries.iter().map(|entry| entry.data.len() as u64).sum();
-    if message.entries.len() < 2 || total <= APPEND_BYTES_MAX {
-        return vec![message];
-    }
-    let entries = message.take_entries();
-    let mut messages = Vec::new();
-    let mut part = message.clone();
-    let mut bytes = 0;
-    for entry in entries {
-        bytes += entry.data.len() as u64;
-        if let Some(last) = part.entries.last().filter(|_| bytes > APPEND_BYTES_MAX) {
-            let mut next = message.clone();
-            (next.index, next.log_term) = (last.index, last.term);
-            bytes = entry.data.len() as u64;
-            messages.push(std::mem::replace(&mut part, next));
-        }
-        part.mut_entries().push(entry);
-    }
-    messages.push(part);
-    messages
-}
-
-#[cfg(test)]
-mod tests {
-    use raft::eraftpb::Entry;
-
-    use super::*;
-
-    #[test]
-    fn a_large_append_is_cut_into_a_chain() {
-        let mut message = Message::default();
-        message.set_msg_type(MessageType::MsgAppend);
-        (message.index, message.log_term) = (10, 2);
-        for index in 11..=20 {
-            let mut entry = Entry::default();
-            (entry.index, entry.term) = (index, 3);
-            entry.data = vec![0; APPEND_BYTES_MAX as usize / 3].into();
-            message.mut_entries().push(entry);
-        }
-        let parts = cut(message);
-        assert_eq!(parts.len(), 4);
-        let (mut index, mut term) = (10, 2);
-        for part in &parts {
-            assert_eq!((part.index, part.log_term), (index, term));
-            let last = part.entries.last().unwrap();
-            (index, term) = (last.index, last.term);
-        }
-        assert_eq!(index, 20);
-    }
 }

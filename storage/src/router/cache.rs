@@ -8,7 +8,7 @@ use std::{
 use base::{NodeId, RangeId};
 use bytes::Bytes;
 
-use crate::{cluster::Route, range::Descriptor};
+use crate::{cluster::Route, map, range::Descriptor};
 
 /// Descriptors by their first key, never overlapping, and the presumed leaders of ranges.
 pub struct RangeCache {
@@ -52,8 +52,8 @@ impl RangeCache {
     /// Takes up a descriptor and drops all that overlap it; unless one of those is newer. (A range that comes out of others
     /// has a greater epoch than they had, so epochs can be compared wherever ranges overlap.)
     pub fn insert(&mut self, descriptor: Descriptor) {
-        let overlapping: Vec<Bytes> = self.overlapping(&descriptor).map(|(start, _)| start.clone()).collect();
-        if self.overlapping(&descriptor).any(|(_, known)| known.epoch > descriptor.epoch) {
+        let overlapping: Vec<Bytes> = self.overlapping(&descriptor).map(|known| known.span.start.clone()).collect();
+        if self.overlapping(&descriptor).any(|known| known.epoch > descriptor.epoch) {
             return;
         }
         for start in overlapping {
@@ -65,12 +65,8 @@ impl RangeCache {
         }
     }
 
-    fn overlapping<'a>(&'a self, descriptor: &'a Descriptor) -> impl Iterator<Item = (&'a Bytes, &'a Descriptor)> {
-        let span = &descriptor.span;
-        let before = self.ranges.range::<[u8], _>((Unbounded, Included(&span.start[..]))).next_back();
-        let after = self.ranges.range::<[u8], _>((Excluded(&span.start[..]), Unbounded));
-        let after = after.take_while(move |(start, _)| span.end.is_empty() || **start < span.end);
-        before.into_iter().chain(after).filter(move |(_, known)| known.span.overlaps(span))
+    fn overlapping(&self, descriptor: &Descriptor) -> impl Iterator<Item = &Descriptor> {
+        map::around(&self.ranges, &descriptor.span).filter(|known| known.span.overlaps(&descriptor.span))
     }
 
     pub fn remove(&mut self, range: RangeId) {

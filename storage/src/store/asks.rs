@@ -87,7 +87,7 @@ impl Store {
     pub(super) fn ask_to_close(&mut self) {
         self.asks.open.retain(|_, open| !matches!(open.purpose, Purpose::Close));
         let wanted = self.options.close_after.is_some();
-        if wanted && self.replicas.values().any(|replica| replica.wants_closing(self.clock.now)) {
+        if wanted && self.awake().any(|replica| replica.wants_closing(self.clock.now)) {
             self.ask(Purpose::Close);
         }
     }
@@ -96,8 +96,7 @@ impl Store {
         let Some(behind) = self.options.close_after else { return Ok(()) };
         let behind = Timestamp::from_millis(behind.as_millis() as u64);
         let timestamp = Timestamp(now.0.saturating_sub(behind.0));
-        let leading: Vec<RangeId> =
-            self.replicas.iter().filter(|(_, replica)| replica.is_leader()).map(|(range, _)| *range).collect();
+        let leading: Vec<RangeId> = self.awake().filter(|replica| replica.is_leader()).map(Replica::id).collect();
         for range in leading {
             self.with(range, |replica, cx| {
                 replica.close(timestamp, cx);

@@ -110,7 +110,8 @@ impl Store {
             self.housekeeping.next_tick = now + tick;
         }
         self.housekeeping.ticks += 1;
-        let ranges: Vec<RangeId> = self.replicas.keys().copied().collect();
+        self.tick_quiescence();
+        let ranges: Vec<RangeId> = self.quiescence.awake().collect();
         for range in &ranges {
             self.with(*range, |replica, cx| replica.tick(cx))?;
         }
@@ -163,8 +164,10 @@ impl Store {
         } else {
             self.note(EventKind::NodeStarted, None, None);
         }
-        for replica in self.replicas.values_mut() {
-            replica.sample_heat(self.clock.wall_ms);
+        for range in self.quiescence.awake() {
+            if let Some(replica) = self.replicas.get_mut(&range) {
+                replica.sample_heat(self.clock.wall_ms);
+            }
         }
     }
 
@@ -190,12 +193,11 @@ impl Store {
     /// Tells the system range about the ranges that are led here and are not in the map as they are.
     fn report_map(&mut self) {
         let node = self.options.node;
-        let Some(map) = self.replicas.get(&SYSTEM_RANGE).and_then(Replica::system).map(|state| &state.map) else {
+        let Some(map) = self.cluster_map() else {
             return;
         };
         let reports: Vec<Descriptor> = self
-            .replicas
-            .values()
+            .awake()
             .filter(|replica| replica.is_leader())
             .filter_map(Replica::descriptor)
             .filter(|descriptor| !map.is_known(descriptor, node))
@@ -333,11 +335,11 @@ impl Store {
             Some(flushing) => flushing.sequence - 1,
             None => self.housekeeping.flush_sequence,
         };
-        let ranges: Vec<RangeId> = self.replicas.keys().copied().collect();
+        let ranges: Vec<RangeId> = self.unsynced.iter().copied().collect();
         for range in ranges {
             let Some(replica) = self.replicas.get_mut(&range) else { continue };
             if replica.finish_restore(flushed, context!(self))? {
-                self.dirty.insert(range);
+                self.enlist(range);
             }
         }
         Ok(())

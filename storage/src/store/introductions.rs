@@ -314,6 +314,8 @@ impl Store {
         // Nothing that earlier incarnations have sent is taken up from here on.
         (other.met, other.introduced, other.recognition) = (None, None, None);
         other.votes = introduction.standing == Standing::Member;
+        // It leads nothing any more, and does not know who does.
+        self.wake_led_by(|_, _| true);
         let trusting = self.options.faults.trust_own_memory;
         if introduction.standing != Standing::Newcomer && !trusting && self.has_forgotten(from, &introduction) {
             self.out.messages.push((

@@ -33,6 +33,9 @@ pub struct Options {
     /// So far behind the oracle leaders close timestamps, once a second: whoever commits later than this after its timestamp was
     /// handed out must fetch another, and followers answer reads that are older than this. `None`: followers answer nothing.
     pub close_after: Option<Duration>,
+    /// Time without a request after which a range falls asleep (`store::quiescence`); `None`: never. Long enough for an
+    /// evaluator to have dropped its caches.
+    pub sleep_after: Option<Duration>,
     /// How often the other nodes are given something to remember this one's storage by: an older copy of the disk is found out
     /// when it is older than that.
     pub mark_interval: Duration,
@@ -57,6 +60,7 @@ impl Options {
             snapshot_chunk_bytes: 512 << 10,
             spread_leaders: true,
             close_after: Some(Duration::from_secs(3)),
+            sleep_after: Some(Duration::from_secs(25)),
             mark_interval: Duration::from_secs(60),
             accept_lost_writes: false,
             faults: Faults::default(),

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use base::{Monotonic, NodeId, RangeId};
+use base::{Monotonic, NodeId, RangeId, Span};
 use bytes::Bytes;
 
 use crate::{
     cluster::{FenceOp, Follower, NodeStatus, PeerView, REPLICA_VIEWS_MAX, RangeStatus, ReplicaView},
     error::Result,
-    map::ClusterMap,
+    map::{self, ClusterMap},
     message::{ClientId, Request, RequestBody, ResponseBody},
     oracle::{SystemCommand, Waiting},
     range::{Descriptor, SYSTEM_RANGE, admin, panics, propose, replica::Replica},
@@ -44,7 +44,7 @@ impl Store {
             }
             RequestBody::Fence { op } => self.fence(target, op),
             RequestBody::Lookup { key, limit } => {
-                let found = self.known_ranges().lookup(&key, limit.clamp(1, LOOKUP_MAX) as usize);
+                let found = self.known_ranges(&Span::new(key, Bytes::new()), limit.clamp(1, LOOKUP_MAX) as usize);
                 self.out.reply(target, ResponseBody::Descriptors(found), None);
             }
             RequestBody::Split { range, key } => self.split(target, range, key, deadline)?,
@@ -60,7 +60,7 @@ impl Store {
                         Ok(())
                     })?;
                 } else {
-                    self.out.range_changed(target, base::Span::all());
+                    self.out.range_changed(target, Span::all());
                 }
             }
             RequestBody::LocalRanges => {
@@ -189,7 +189,7 @@ impl Store {
 
     fn split(&mut self, target: Target, range: RangeId, key: Bytes, deadline: Monotonic) -> Result<()> {
         let Some(replica) = self.replicas.get(&range) else {
-            self.out.range_changed(target, base::Span::point(key));
+            self.out.range_changed(target, Span::point(key));
             return Ok(());
         };
         let hint = replica.leader_hint();
@@ -200,7 +200,7 @@ impl Store {
             }
             Some(descriptor) if descriptor.span.start == key => self.out.reply(target, ResponseBody::Done, None),
             Some(descriptor) if !descriptor.span.contains(&key) => {
-                self.out.range_changed(target, base::Span::point(key));
+                self.out.range_changed(target, Span::point(key));
             }
             Some(descriptor) if admin::split(descriptor, &key, RangeId(u64::MAX)).is_none() => {
                 self.out.reply(target, ResponseBody::Refused(format!("{range} cannot be split")), None);
@@ -211,27 +211,31 @@ impl Store {
         Ok(())
     }
 
-    /// What this node knows about ranges: the map, overruled by its own replicas.
-    pub(super) fn known_ranges(&self) -> ClusterMap {
-        let system = self.replicas.get(&SYSTEM_RANGE).and_then(Replica::system);
-        let mut map = system.map(|state| state.map.clone()).unwrap_or_default();
-        for replica in self.replicas.values() {
+    pub(super) fn cluster_map(&self) -> Option<&ClusterMap> {
+        self.replicas.get(&SYSTEM_RANGE).and_then(Replica::system).map(|state| &state.map)
+    }
+
+    /// The first `limit` ranges that overlap `span`, with their leaders: the cluster's map, overruled by this node's replicas.
+    fn known_ranges(&self, span: &Span, limit: usize) -> Vec<(Descriptor, Option<NodeId>)> {
+        let mut known = ClusterMap::default();
+        // One more of each source: the first may turn out to end before the span.
+        for (descriptor, leader) in self.cluster_map().into_iter().flat_map(|map| map.overlapping(span)).take(limit + 1)
+        {
+            known.put(descriptor.clone(), *leader);
+        }
+        for replica in map::around(&self.by_start, span).take(limit + 1).filter_map(|range| self.replicas.get(range)) {
             if let Some(descriptor) = replica.descriptor() {
-                map.put(descriptor.clone(), replica.leader_hint());
+                known.put(descriptor.clone(), replica.leader_hint());
             }
         }
-        map
+        known.overlapping(span).take(limit).cloned().collect()
     }
 
     /// Answers the requests of this step whose route was wrong.
     pub(super) fn answer_range_changed(&mut self) {
-        if self.out.range_changed.is_empty() {
-            return;
-        }
-        let map = self.known_ranges();
         for (client, id, span) in std::mem::take(&mut self.out.range_changed) {
-            let known: Vec<Descriptor> = map.overlapping(&span);
-            self.out.reply(Target::Client { client, id }, ResponseBody::RangeChanged(known), None);
+            let known = self.known_ranges(&span, LOOKUP_MAX as usize).into_iter().map(|(descriptor, _)| descriptor);
+            self.out.reply(Target::Client { client, id }, ResponseBody::RangeChanged(known.collect()), None);
         }
     }
 
@@ -254,6 +258,7 @@ impl Store {
 
     fn node_status(&self) -> NodeStatus {
         let counters = self.out.counters.iter().map(|(name, value)| ((*name).to_owned(), *value));
+        let asleep = ("ranges_asleep".to_owned(), (self.replicas.len() - self.quiescence.awake().count()) as u64);
         NodeStatus {
             id: self.options.node,
             // The core does not know where it runs; the shell fills this in.
@@ -261,7 +266,7 @@ impl Store {
             live: true,
             ranges: self.replicas.len() as u64,
             leaders: self.leaders_len(),
-            counters: counters.chain(self.introduction_counters()).collect(),
+            counters: counters.chain(self.introduction_counters()).chain([asleep]).collect(),
             gauges: Vec::new(),
             replicas: self.replicas.values().take(REPLICA_VIEWS_MAX).map(replica_view).collect(),
             peers: self.peer_views(),
@@ -286,7 +291,8 @@ impl Store {
     }
 
     pub(super) fn leaders_len(&self) -> u64 {
-        self.replicas.values().filter(|replica| replica.is_leader()).count() as u64
+        let awake = self.awake().filter(|replica| replica.is_leader()).count();
+        (awake + self.quiescence.asleep_under(self.options.node)) as u64
     }
 }
 
