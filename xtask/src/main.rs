@@ -47,6 +47,8 @@ enum Chore {
     Failover(bench::failover::Arguments),
     /// Update one row from few and from many sessions: the rate may hardly differ
     HotRow(bench::hot_row::Arguments),
+    /// Measure work of great size: many rows, tables, ranges, cores
+    Scale(bench::scale::Arguments),
 }
 
 fn main() -> Result<()> {
@@ -54,7 +56,9 @@ fn main() -> Result<()> {
         Chore::Tidy => tidy::run(),
         Chore::Ci => run(Command::new("./test").current_dir(root()?)),
         Chore::Sim { arguments } => {
-            run(cargo(&["run", "--quiet", "--package", "locus-jepsen", "--bin", "locus-sim", "--"])?.args(arguments))
+            // With `--package` dependencies would have other features than for the tests, and be compiled again.
+            run(&mut cargo(&["build", "--quiet", "--workspace", "--bin", "locus-sim"])?)?;
+            run(Command::new(std::env::current_exe()?.with_file_name("locus-sim")).args(arguments))
         }
         // A program of its own: what it needs would make every other chore wait for its compilation.
         Chore::Web { arguments } => run(cargo(&["run", "--quiet", "--package", "xtask-web", "--"])?.args(arguments)),
@@ -64,6 +68,7 @@ fn main() -> Result<()> {
         Chore::Hostile(arguments) => hostile::run(&arguments),
         Chore::Failover(arguments) => bench::failover::run(&arguments),
         Chore::HotRow(arguments) => bench::hot_row::run(&arguments),
+        Chore::Scale(arguments) => bench::scale::run(&arguments),
     }
 }
 

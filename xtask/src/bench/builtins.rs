@@ -5,7 +5,7 @@ use std::process::Command;
 
 use anyhow::{Result, ensure};
 
-use super::{Cleanup, System, locus, pgbench, postgres};
+use super::{Scratch, System, locus, pgbench, postgres};
 
 #[derive(clap::Args)]
 pub struct Arguments {
@@ -24,9 +24,7 @@ const SCRIPTS: [&str; 3] = ["tpcb-like", "simple-update", "select-only"];
 const MODES: [&str; 3] = ["simple", "extended", "prepared"];
 
 pub fn run(arguments: &Arguments) -> Result<()> {
-    let directory = std::env::temp_dir().join(format!("locus-pgbench-{}", std::process::id()));
-    std::fs::create_dir_all(&directory)?;
-    let _cleanup = Cleanup(directory.clone());
+    let directory = Scratch::new("pgbench")?;
     let cluster = locus::Cluster::start(&directory, false)?;
     eprintln!("loading at scale {}", arguments.scale);
     pgbench::initialise(&cluster.url(), arguments.scale)?;

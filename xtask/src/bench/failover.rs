@@ -10,7 +10,7 @@ use std::{
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 
-use super::{Cleanup, locus, pgbench, postgres};
+use super::{Scratch, locus, pgbench, postgres};
 
 #[derive(clap::Args)]
 pub struct Arguments {
@@ -30,9 +30,7 @@ struct Demo {
 }
 
 pub fn run(arguments: &Arguments) -> Result<()> {
-    let directory = std::env::temp_dir().join(format!("locus-failover-{}", std::process::id()));
-    fs::create_dir_all(&directory)?;
-    let _cleanup = Cleanup(directory.clone());
+    let directory = Scratch::new("failover")?;
     let program = locus::build()?;
     let demo = Demo { program, data: directory.join("data"), report: directory.join("demo.json") };
     demo.start()?;
@@ -137,8 +135,7 @@ fn check_books(url: &str, acknowledged: u64) -> Result<()> {
     let text = "SELECT (SELECT sum(abalance) FROM pgbench_accounts), (SELECT sum(tbalance) FROM pgbench_tellers), \
                 (SELECT sum(bbalance) FROM pgbench_branches), (SELECT coalesce(sum(delta), 0) FROM pgbench_history), \
                 (SELECT count(*) FROM pgbench_history)";
-    let mut psql = Command::new(postgres::program("psql")?);
-    let answer = pgbench::output(psql.args(["--no-psqlrc", "-At", url, "-c", text]))?;
+    let answer = postgres::psql(url, text)?;
     let numbers: Vec<i64> = answer.trim().split('|').map(str::parse).collect::<Result<_, _>>()?;
     let [accounts, tellers, branches, history, rows] = numbers[..] else {
         anyhow::bail!("unexpected answer {answer}");

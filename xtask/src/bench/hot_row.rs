@@ -5,7 +5,10 @@ use std::{fs, path::Path, process::Command};
 
 use anyhow::{Result, ensure};
 
-use super::{Cleanup, System, locus, pgbench, postgres};
+use super::{
+    Scratch, System, locus, pgbench,
+    postgres::{self, psql},
+};
 
 #[derive(clap::Args)]
 pub struct Arguments {
@@ -31,9 +34,7 @@ const SCRIPTS: [(&str, &str); 3] = [
 ];
 
 pub fn run(arguments: &Arguments) -> Result<()> {
-    let directory = std::env::temp_dir().join(format!("locus-hot-row-{}", std::process::id()));
-    fs::create_dir_all(&directory)?;
-    let _cleanup = Cleanup(directory.clone());
+    let directory = Scratch::new("hot-row")?;
     let cluster = locus::Cluster::start(&directory, arguments.single)?;
     psql(&cluster.url(), "CREATE TABLE hot (id int PRIMARY KEY, n int); INSERT INTO hot VALUES (1, 0), (2, 0)")?;
     println!("{:<15} {:>9} {:>14} {:>12} {:>8}", "transactions", "sessions", "a second", "latency ms", "retried");
@@ -77,8 +78,4 @@ fn measure(url: &str, name: &str, script: &Path, sessions: u32, seconds: u32) ->
 
 fn count(url: &str) -> Result<u64> {
     Ok(psql(url, "SELECT n FROM hot WHERE id = 1")?.trim().parse()?)
-}
-
-fn psql(url: &str, text: &str) -> Result<String> {
-    pgbench::output(Command::new(postgres::program("psql")?).args(["--no-psqlrc", "-qAt", url, "-c", text]))
 }

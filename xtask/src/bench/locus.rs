@@ -105,7 +105,7 @@ pub fn build() -> Result<PathBuf> {
 }
 
 /// User and system time of one process.
-fn cpu_seconds(pid: u32) -> f64 {
+pub fn cpu_seconds(pid: u32) -> f64 {
     let Ok(stat) = fs::read_to_string(format!("/proc/{pid}/stat")) else { return 0.0 };
     // The command name may hold spaces; fields are counted from behind its closing parenthesis.
     let Some((_, rest)) = stat.rsplit_once(')') else { return 0.0 };
@@ -128,4 +128,11 @@ pub fn cpu_seconds_of_family(root: u32) -> f64 {
     parents.sort_unstable();
     while parents.iter().any(|(pid, parent)| family.contains(parent) && family.insert(*pid)) {}
     family.into_iter().map(cpu_seconds).sum()
+}
+
+/// The most resident memory that a process has had; `None` when the process has ended.
+pub fn peak_mib(pid: u32) -> Option<u64> {
+    let status = fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
+    let kib = status.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
+    kib.trim().trim_end_matches(" kB").parse::<u64>().ok().map(|kib| kib / 1024)
 }

@@ -7,8 +7,12 @@ pub mod hot_row;
 pub mod locus;
 pub mod pgbench;
 pub mod postgres;
+pub mod scale;
 
-use std::path::PathBuf;
+use std::{
+    ops::Deref,
+    path::{Path, PathBuf},
+};
 
 use anyhow::{Context, Result};
 use clap::ValueEnum;
@@ -72,9 +76,7 @@ pub trait System {
 }
 
 pub fn run(arguments: &Arguments) -> Result<()> {
-    let directory = std::env::temp_dir().join(format!("locus-bench-{}", std::process::id()));
-    std::fs::create_dir_all(&directory)?;
-    let _cleanup = Cleanup(directory.clone());
+    let directory = Scratch::new("bench")?;
     let postgres = postgres::Cluster::start(&directory, arguments.against == Against::Sync)?;
     let locus = locus::Cluster::start(&directory, arguments.single)?;
     let systems: [&dyn System; 2] = [&locus, &postgres];
@@ -95,7 +97,7 @@ pub fn run(arguments: &Arguments) -> Result<()> {
     Ok(())
 }
 
-fn kv_script(directory: &std::path::Path, arguments: &Arguments) -> Result<PathBuf> {
+fn kv_script(directory: &Path, arguments: &Arguments) -> Result<PathBuf> {
     let path = directory.join("kv.sql");
     let accounts = arguments.scale * 100_000;
     let text = format!(
@@ -142,10 +144,26 @@ fn print(arguments: &Arguments, systems: [&dyn System; 2], rounds: &[Vec<Measure
     println!("ratio (Locus / PostgreSQL, median of the pairs of rounds): {ratio:.3}");
 }
 
-/// Removes the directory at the end. Servers stop before, as they are dropped first.
-pub struct Cleanup(pub PathBuf);
+/// The directory of a run, removed at its end. Servers stop before, as they are dropped first.
+pub struct Scratch(PathBuf);
 
-impl Drop for Cleanup {
+impl Scratch {
+    pub fn new(name: &str) -> Result<Scratch> {
+        let directory = std::env::temp_dir().join(format!("locus-{name}-{}", std::process::id()));
+        std::fs::create_dir_all(&directory)?;
+        Ok(Scratch(directory))
+    }
+}
+
+impl Deref for Scratch {
+    type Target = Path;
+
+    fn deref(&self) -> &Path {
+        &self.0
+    }
+}
+
+impl Drop for Scratch {
     fn drop(&mut self) {
         let _ = std::fs::remove_dir_all(&self.0);
     }

@@ -64,8 +64,12 @@ pub fn start(url: &str, clients: u32, seconds: u32) -> Result<Child> {
     let mut command = limited(&super::postgres::program("pgbench")?, seconds + 60);
     let (clients, seconds) = (clients.to_string(), seconds.to_string());
     command.args(["--no-vacuum", "--jobs=2", "--max-tries=1000", "--protocol=prepared", "--client", &clients]);
-    command.args(["--progress=1", "--time", &seconds, url]).stdout(Stdio::piped()).stderr(Stdio::piped());
-    Ok(command.spawn()?)
+    spawn(command.args(["--progress=1", "--time", &seconds, url]))
+}
+
+/// Starts pgbench so that [`finish`] can read what it prints.
+pub fn spawn(command: &mut Command) -> Result<Child> {
+    Ok(command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?)
 }
 
 /// What a run in the background has done.

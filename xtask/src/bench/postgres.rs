@@ -59,8 +59,7 @@ impl Cluster {
     }
 
     fn query(&self, server: usize, text: &str) -> Result<String> {
-        let url = self.servers[server].url();
-        output(Command::new(program("psql")?).args(["--no-psqlrc", "-At", &url, "-c", text]))
+        psql(&self.servers[server].url(), text)
     }
 }
 
@@ -158,4 +157,9 @@ fn is_root() -> bool {
 /// A port that is free now; nothing else on the machine is likely to take it in the next second.
 pub fn free_port() -> Result<u16> {
     Ok(TcpListener::bind("127.0.0.1:0")?.local_addr()?.port())
+}
+
+/// Runs statements that must succeed, on any server, and returns their rows as text.
+pub fn psql(url: &str, text: &str) -> Result<String> {
+    output(Command::new(program("psql")?).args(["--no-psqlrc", "-qAt", url, "-c", text]))
 }

@@ -13,11 +13,11 @@ mod session;
 mod values;
 mod watch;
 
-use std::{collections::BTreeMap, fs, sync::atomic::AtomicBool, time::Duration};
+use std::{collections::BTreeMap, sync::atomic::AtomicBool, time::Duration};
 
 use anyhow::{Context, Result, ensure};
 
-use crate::bench::{Cleanup, System, locus, pgbench};
+use crate::bench::{Scratch, System, locus, pgbench, postgres::psql};
 use grammar::Grammar;
 use session::{Report, Session};
 use watch::Watch;
@@ -48,13 +48,11 @@ pub struct Arguments {
 }
 
 pub fn run(arguments: &Arguments) -> Result<()> {
-    let directory = std::env::temp_dir().join(format!("locus-hostile-{}", std::process::id()));
-    fs::create_dir_all(&directory)?;
-    let _cleanup = Cleanup(directory.clone());
+    let directory = Scratch::new("hostile")?;
     let cluster = locus::Cluster::start(&directory, arguments.single)?;
     let url = cluster.url();
     pgbench::initialise(&url, 1)?;
-    session::execute(&url, grammar::SETUP).context("the tables of the run")?;
+    psql(&url, grammar::SETUP).context("the tables of the run")?;
     let grammar = Grammar::read(&url)?;
     eprintln!("{} functions, {} sessions, {} s", grammar.functions(), arguments.sessions, arguments.seconds);
 

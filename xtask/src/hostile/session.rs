@@ -145,12 +145,6 @@ fn short(statements: &[String], number: usize) -> String {
     if cut < text.len() { format!("{}… ({} bytes)", &text[..cut], text.len()) } else { text }
 }
 
-/// Runs a script that must succeed.
-pub fn execute(url: &str, script: &str) -> Result<()> {
-    let mut psql = Command::new(postgres::program("psql")?);
-    pgbench::output(psql.args(["--no-psqlrc", "-q", "-v", "ON_ERROR_STOP=1", url, "-c", script])).map(drop)
-}
-
 /// The rows of a query, as text.
 pub fn rows(url: &str, query: &str) -> Result<Vec<Vec<String>>> {
     let mut psql = pgbench::limited(&postgres::program("psql")?, 30);

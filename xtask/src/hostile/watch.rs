@@ -2,7 +2,6 @@
 
 use std::{
     collections::BTreeMap,
-    fs,
     sync::atomic::{AtomicBool, AtomicU64, Ordering},
     time::Duration,
 };
@@ -10,7 +9,7 @@ use std::{
 use anyhow::{Result, ensure};
 
 use super::session;
-use crate::bench::failover;
+use crate::bench::{failover, locus};
 
 pub struct Watch {
     pids: Vec<u32>,
@@ -37,7 +36,7 @@ impl Watch {
         let mut ended: Vec<u32> = Vec::new();
         while !stop.load(Ordering::Relaxed) {
             for pid in &self.pids {
-                match resident_mib(*pid) {
+                match locus::peak_mib(*pid) {
                     Some(mib) => drop(self.peak_mib.fetch_max(mib, Ordering::Relaxed)),
                     None if !ended.contains(pid) => ended.push(*pid),
                     None => {}
@@ -66,11 +65,4 @@ impl Watch {
 fn terms(url: &str) -> Result<BTreeMap<String, String>> {
     let rows = session::rows(url, "SELECT range_id, term FROM locus.ranges")?;
     Ok(rows.into_iter().filter_map(|row| Some((row.first()?.clone(), row.get(1)?.clone()))).collect())
-}
-
-/// Resident memory; `None` when the process has ended.
-fn resident_mib(pid: u32) -> Option<u64> {
-    let status = fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
-    let kib = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;
-    kib.trim().trim_end_matches(" kB").parse::<u64>().ok().map(|kib| kib / 1024)
 }
