@@ -2,7 +2,7 @@
 
 use bytes::{Buf, Bytes};
 use pgwire::messages::startup::NegotiateProtocolVersion;
-use sql::{SqlError, SqlState, settings::ONE_TIME_CODE};
+use sql::{SqlError, SqlState, parse::ONE_TIME_CODE};
 
 use crate::{
     error::{End, state},

@@ -12,7 +12,10 @@ use auth::privilege::{self, Object, PUBLIC, Privileges, RoleId};
 use base::TableId;
 
 use crate::{
-    catalog::{ColumnId, DatabaseInfo, Index, Relation, RelationKind, Snapshot, change::kind_word, system},
+    catalog::{
+        ColumnId, DatabaseInfo, Index, Relation, RelationKind, Snapshot, View,
+        system::{self, kind_word},
+    },
     error::{Result, SqlError, SqlState},
 };
 
@@ -103,7 +106,11 @@ impl Needs {
             let acting = match of {
                 None if superuser => continue,
                 None => role,
-                Some(view) => snapshot.get(*view).map_or(PUBLIC, |view| roles.oid(&view.owner)),
+                Some(view) => match snapshot.get(*view) {
+                    Some(view) if view.view().is_some_and(|view| view.is_on(View::SECURITY_INVOKER)) => role,
+                    Some(view) => roles.oid(&view.owner),
+                    None => PUBLIC,
+                },
             };
             need.check(snapshot, acting)?;
         }

@@ -18,10 +18,11 @@ use self::{
 };
 use crate::{
     catalog::{Column, Relation},
+    environment::Environment,
     error::{Result, SqlError, SqlState},
     exec::{self, Inserter, routine::Routines},
     plan::{self, OutputColumn},
-    session::{Canceller, Environment},
+    shared::Canceller,
     types::{Row, Value, decode_binary, decode_text, to_text},
 };
 
@@ -207,6 +208,8 @@ impl CopyIn {
 /// COPY TO STDOUT.
 pub struct CopyOut {
     pub(crate) serial: u64,
+    /// OIDs of the relations that it reads.
+    pub(crate) relations: Vec<u32>,
     cursor: exec::Cursor,
     columns: Vec<OutputColumn>,
     writer: Writer,
@@ -220,6 +223,7 @@ pub struct CopyOut {
 impl CopyOut {
     pub(crate) fn new(
         serial: u64,
+        relations: Vec<u32>,
         cursor: exec::Cursor,
         columns: Vec<OutputColumn>,
         options: Options,
@@ -229,7 +233,7 @@ impl CopyOut {
         let binary = options.binary;
         let writer = Writer::new(options, &names);
         let (header_due, has_ended) = (true, false);
-        CopyOut { serial, cursor, columns, writer, binary, header_due, has_ended, environment, rows: 0 }
+        CopyOut { serial, relations, cursor, columns, writer, binary, header_due, has_ended, environment, rows: 0 }
     }
 
     /// The next lines; `None` at the end.

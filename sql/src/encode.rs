@@ -20,35 +20,20 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    catalog::descriptor::{Column, ColumnId, Index, IndexColumn, IndexKind, Table},
+    catalog::{
+        descriptor::{Column, ColumnId, Index, IndexColumn, IndexKind, Table},
+        records::{TABLES, index_prefix, table_prefix},
+    },
     error::{Result, SqlError},
     types::{DataType, Value},
 };
 
-#[path = "encode_key.rs"]
+pub mod inverted;
 pub mod key;
-#[path = "encode_value.rs"]
 mod value;
-
-/// First byte of the keys of tables; below are the system's (`storage::range::SYSTEM_END`).
-const TABLES: u8 = 0x10;
 
 /// The length of what every key begins with: which index it is of.
 pub const PREFIX_BYTES: usize = 9;
-
-/// The prefix of an index's keys. No key by itself: those are made by [`IndexLayout`] and `catalog::records`.
-pub(crate) fn index_prefix(table: TableId, index: IndexId) -> Vec<u8> {
-    let mut prefix = table_prefix(table);
-    prefix.extend_from_slice(&index.0.to_be_bytes());
-    prefix
-}
-
-fn table_prefix(table: TableId) -> Vec<u8> {
-    let mut prefix = Vec::with_capacity(32);
-    prefix.push(TABLES);
-    prefix.extend_from_slice(&table.0.to_be_bytes());
-    prefix
-}
 
 /// All keys of an index.
 pub fn index_span(table: TableId, index: IndexId) -> Span {
@@ -86,6 +71,12 @@ pub struct IndexLayout {
     /// Of a partial index: the slot that says whether a row has an entry. Whoever reads entries need not know.
     #[serde(skip)]
     predicate: Option<usize>,
+    /// Of an inverted index: where its terms come from. `columns` has the term alone then.
+    #[serde(skip)]
+    parts: Vec<inverted::Part>,
+    /// `NULLS NOT DISTINCT`.
+    #[serde(skip)]
+    nulls_are_equal: bool,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -94,6 +85,12 @@ pub struct KeyColumn {
     pub ty: DataType,
     pub descending: bool,
     pub nulls_first: bool,
+}
+
+impl KeyColumn {
+    fn plain(slot: usize, ty: DataType) -> KeyColumn {
+        KeyColumn { slot, ty, descending: false, nulls_first: false }
+    }
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -106,6 +103,8 @@ struct StoredColumn {
 
 /// The hidden row id is stored under the one id that no column has.
 const HIDDEN_COLUMN: u16 = 0;
+/// The term of an inverted index stands in no slot of a row.
+const TERM_SLOT: usize = usize::MAX;
 
 impl IndexLayout {
     pub fn new(id: TableId, table: &Table, index: &Index) -> Result<IndexLayout> {
@@ -114,10 +113,19 @@ impl IndexLayout {
         let hidden = primary_index.hidden_row_id;
         let width = table.columns.len() + usize::from(hidden);
         let (expressions, predicate) = computed_slots(table, index, width);
-        let columns = match primary && hidden {
+        let mut columns = match primary && hidden {
             true => vec![hidden_column(width)],
             false => key_columns(table, &index.columns, &expressions)?,
         };
+        let options = table.index_options(index);
+        let mut parts = Vec::new();
+        if options.method.is_inverted() {
+            for (position, KeyColumn { slot, ty, .. }) in columns.drain(..).enumerate() {
+                let by_trigrams = options.classes.get(&position).is_some_and(|class| class.ends_with("_trgm_ops"));
+                parts.push(inverted::Part { position: position as u8, slot, ty, by_trigrams });
+            }
+            columns.push(KeyColumn::plain(TERM_SLOT, DataType::BYTEA));
+        }
         let rest = match (primary, hidden) {
             (true, _) => Vec::new(),
             (false, true) => vec![hidden_column(width)],
@@ -138,6 +146,8 @@ impl IndexLayout {
             width,
             hidden,
             predicate,
+            parts,
+            nulls_are_equal: options.nulls_are_equal,
         };
         layout.stored = layout.stored_columns(table, index)?;
         Ok(layout)
@@ -225,19 +235,50 @@ impl IndexLayout {
     }
 
     fn has_null(&self, row: &[Value]) -> bool {
-        self.columns.iter().any(|part| row.get(part.slot).is_none_or(Value::is_null))
+        !self.nulls_are_equal && self.columns.iter().any(|part| row.get(part.slot).is_none_or(Value::is_null))
     }
 
-    /// The key of a row's entry.
-    pub fn encode_key(&self, row: &[Value]) -> Result<Bytes> {
-        let mut out = self.prefix.clone();
-        for part in &self.columns {
-            key::put(&mut out, self.at(row, part.slot)?, part)?;
+    /// The columns of an inverted index; none for an ordered one.
+    pub fn inverted_parts(&self) -> &[inverted::Part] {
+        &self.parts
+    }
+
+    /// The keys of all entries of a complete row, in order: one at most, unless the index is inverted.
+    pub fn entry_keys(&self, row: &[Value]) -> Result<Vec<Bytes>> {
+        if !self.has_entry(row)? {
+            return Ok(Vec::new());
         }
-        if !self.primary && (!self.unique || self.has_null(row)) {
-            for part in &self.rest {
-                key::put(&mut out, self.at(row, part.slot)?, part)?;
+        if self.parts.is_empty() {
+            return Ok(vec![self.encode_key(row)?]);
+        }
+        let (mut keys, mut rest) = (Vec::new(), Vec::new());
+        self.put_columns(&mut rest, &self.rest, row)?;
+        for part in &self.parts {
+            for term in part.terms(self.at(row, part.slot)?)? {
+                keys.push([&self.prefix_key(&[Value::Bytea(term.into())])?[..], &rest].concat().into());
             }
+        }
+        Ok(keys)
+    }
+
+    /// The entries of an inverted index that have a term.
+    pub fn term_span(&self, wanted: inverted::Wanted) -> Result<Span> {
+        let (end, term) = (Value::Bytea(prefix_end(&wanted.term)), Value::Bytea(wanted.term.into()));
+        let upper = if wanted.is_prefix { Bound::Excluded(&end) } else { Bound::Included(&term) };
+        self.range_span(&[], Bound::Included(&term), upper)
+    }
+
+    fn put_columns(&self, out: &mut Vec<u8>, columns: &[KeyColumn], row: &[Value]) -> Result<()> {
+        columns.iter().try_for_each(|part| key::put(out, self.at(row, part.slot)?, part))
+    }
+
+    /// The key of a row's entry in an ordered index.
+    pub fn encode_key(&self, row: &[Value]) -> Result<Bytes> {
+        let mut out = Vec::with_capacity(PREFIX_BYTES + 10 * (self.columns.len() + self.rest.len()));
+        out.extend_from_slice(&self.prefix);
+        self.put_columns(&mut out, &self.columns, row)?;
+        if !self.primary && (!self.unique || self.has_null(row)) {
+            self.put_columns(&mut out, &self.rest, row)?;
         }
         Ok(out.into())
     }
@@ -389,7 +430,7 @@ fn corrupt(what: &str) -> SqlError {
 }
 
 fn hidden_column(width: usize) -> KeyColumn {
-    KeyColumn { slot: width - 1, ty: DataType::INT8, descending: false, nulls_first: false }
+    KeyColumn::plain(width - 1, DataType::INT8)
 }
 
 /// Where a complete row has what this index computes: its expressions with their types, and its predicate.

@@ -269,10 +269,10 @@ impl SqlError {
             .any(|text| text.contains("\"#"))
     }
 
-    pub(crate) fn with_type_names(mut self, options: &crate::types::FormatOptions) -> SqlError {
+    pub(crate) fn map_texts(mut self, change: impl Fn(String) -> String) -> SqlError {
         let texts = [Some(&mut self.0.message), self.0.detail.as_mut(), self.0.hint.as_mut()];
         for text in texts.into_iter().flatten() {
-            *text = options.with_type_names(std::mem::take(text));
+            *text = change(std::mem::take(text));
         }
         self
     }
@@ -354,5 +354,21 @@ impl From<txn::Error> for SqlError {
         };
         result.0.cause = Some(error);
         result
+    }
+}
+
+#[derive(Clone, Debug)]
+pub struct Notice {
+    pub severity: &'static str,
+    pub error: SqlError,
+}
+
+impl Notice {
+    /// The memory that it takes.
+    pub(crate) fn size_bytes(&self) -> usize {
+        let Fields { message, detail, hint, context, schema, table, column, data_type, constraint, .. } =
+            &*self.error.0;
+        let texts = [detail, hint, context, schema, table, column, data_type, constraint].into_iter().flatten();
+        size_of::<Fields>() + message.len() + texts.map(String::len).sum::<usize>()
     }
 }

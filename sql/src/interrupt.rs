@@ -11,15 +11,10 @@ use std::{
 
 use base::{Monotonic, Runtime};
 
-use crate::{
-    error::{Result, SqlError, SqlState},
-    types::Value,
-};
+use crate::error::{Result, SqlError, SqlState};
 
 /// Questions between two looks at the clock.
 const STRIDE: u32 = 64;
-/// A call over so much may take a millisecond.
-const LARGE_BYTES: usize = 256 << 10;
 
 thread_local! {
     static CURRENT: RefCell<Option<Watch>> = const { RefCell::new(None) };
@@ -71,28 +66,17 @@ pub(crate) fn check() -> Result<()> {
     })
 }
 
-/// Whether a call over this value may take long.
-pub(crate) fn is_large(value: &Value) -> bool {
-    match value {
-        Value::Text(text) => text.len() > LARGE_BYTES,
-        Value::Bytea(bytes) => bytes.len() > LARGE_BYTES,
-        Value::Jsonb(jsonb) => jsonb.as_bytes().len() > LARGE_BYTES,
-        Value::Described(value) => value.size_bytes() > LARGE_BYTES,
-        _ => false,
-    }
-}
-
 /// Makes a call. Others who would wait for this thread get another one if it `is_long`.
-pub(crate) fn call(is_long: bool, mut work: impl FnMut() -> Result<Value>) -> Result<Value> {
+pub(crate) fn call<T>(is_long: bool, mut work: impl FnMut() -> Result<T>) -> Result<T> {
     if !is_long {
         return work();
     }
     let Some(runtime) = CURRENT.with_borrow(|current| Some(Arc::clone(&current.as_ref()?.runtime))) else {
         return work();
     };
-    let mut result = Ok(Value::Null);
-    runtime.run_long(&mut || result = work());
-    result
+    let mut result = None;
+    runtime.run_long(&mut || result = Some(work()));
+    result.unwrap_or_else(work)
 }
 
 pub(crate) fn cancelled(reason: &str) -> SqlError {

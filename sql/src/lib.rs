@@ -6,8 +6,10 @@
 //! 2. [`session::Session::prepare`] binds names and types against the catalog (`bind`), giving a [`plan::Plan`].
 //! 3. `optimize` rewrites it by rules and costs; `plan::display` shows it (EXPLAIN and golden files).
 //! 4. [`session::Session::execute`] runs it (`exec`) over `txn::Txn`; rows come in batches. Schema changes go to
-//!    `catalog::change`.
+//!    `ddl`.
 //! 5. Outside a transaction block the session commits, retrying the statement where nothing has left yet.
+//!
+//! Modules lie on floors and name only their own floor and those below (`FLOORS` in `xtask/src/tidy/floors.rs`).
 //!
 //! **Invariant**: sees storage through `txn::Txn` only; no wire, no runtime, no clock but `base::Runtime`.
 
@@ -15,24 +17,29 @@ mod access;
 pub mod bind;
 pub mod catalog;
 pub mod copy;
+mod ddl;
 pub mod encode;
+mod environment;
 pub mod error;
 pub mod exec;
 pub mod expr;
 mod interrupt;
-pub mod notification;
+mod names;
 pub mod optimize;
 pub mod parse;
 pub mod plan;
 pub mod plpgsql;
+mod posix;
 pub mod pushdown;
 pub mod scratch;
 mod search;
 pub mod security;
 pub mod session;
 pub mod settings;
+mod shared;
 pub mod stack;
 pub mod types;
+mod views;
 
 pub use error::{Result, SqlError, SqlState};
 pub use session::{Database, Session};

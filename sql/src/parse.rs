@@ -6,6 +6,7 @@ mod conflict;
 mod cursor;
 pub mod databases;
 pub(crate) mod depth;
+mod exclusion;
 mod grants;
 mod identity;
 mod like;
@@ -16,17 +17,30 @@ mod rescue;
 mod reserved;
 pub mod roles;
 pub mod routine;
+mod spellings;
 mod strings;
 mod subscripts;
 pub(crate) mod table;
 mod transaction;
 pub mod trigger;
 pub mod types;
+pub(crate) mod walk;
 
 use std::sync::Arc;
 
+use sqlparser::{
+    ast,
+    dialect::PostgreSqlDialect,
+    parser::{Parser, ParserError},
+    tokenizer::{Location, Token, TokenWithSpan, Tokenizer},
+};
+
+use crate::error::{Result, SqlError, SqlState};
+
 pub use comment::{Comment, Commented};
 pub use conflict::ConflictTarget;
+pub use cursor::Motion;
+pub use exclusion::Exclusion;
 pub use identity::{AlterIdentity, IdentityChange, TableOperation};
 pub use like::{Like, Part};
 pub(crate) use locking::{strength, strength_marker};
@@ -37,18 +51,6 @@ pub(crate) use subscripts::ASSIGNED_PART;
 pub use table::TableChange;
 pub use transaction::{Level, Mode, TransactionStatement};
 pub use trigger::{Event, Timing};
-
-use sqlparser::{
-    ast,
-    dialect::PostgreSqlDialect,
-    parser::{Parser, ParserError},
-    tokenizer::{Location, Token, TokenWithSpan, Tokenizer},
-};
-
-use crate::{
-    error::{Result, SqlError, SqlState},
-    settings::ONE_TIME_CODE,
-};
 
 /// One statement of a text.
 #[derive(Clone, Debug)]
@@ -128,7 +130,7 @@ pub(crate) fn weight(text: &str) -> usize {
             [b'/', b'*', ..] => Some(b"*/"),
             _ => None,
         };
-        if !first.is_ascii_whitespace() && !(is_word && in_word) {
+        if !(first.is_ascii_whitespace() || is_word && in_word) {
             bytes += if *first == b';' { STATEMENT } else { TOKEN };
         }
         in_word = is_word;
@@ -183,11 +185,6 @@ pub fn parse_expression(text: &str) -> Result<ast::Expr> {
             token => Err(near(text, &token)),
         }
     })
-}
-
-/// An identifier as it counts: its ASCII letters are small unless it is quoted.
-pub(crate) fn fold(ident: &ast::Ident) -> String {
-    if ident.quote_style.is_some() { ident.value.clone() } else { ident.value.to_ascii_lowercase() }
 }
 
 /// Character position, from 1, of a place in a text; `None` when the parser did not record one.
@@ -335,6 +332,9 @@ fn near(text: &str, token: &TokenWithSpan) -> SqlError {
     SqlError::new(SqlState::SYNTAX_ERROR, format!("syntax error at or near \"{word}\""))
         .at(source.position(token.span.start))
 }
+
+/// What a one-time code is called in the start-up packet. It is not a setting: nothing keeps it.
+pub const ONE_TIME_CODE: &str = "locus.otp";
 
 #[cfg(test)]
 #[path = "parse_test.rs"]

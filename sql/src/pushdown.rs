@@ -18,10 +18,10 @@ use crate::{
     encode::IndexLayout,
     error::{Result, SqlError, SqlState},
     expr::{
-        EvalContext, Expr, SessionView,
+        EvalContext, Expr,
         aggregate::{AggregateCall, State},
     },
-    types::{Row, Value},
+    types::{Row, SessionView, Value},
 };
 
 /// What a range leader does with the rows of a scan. Expressions see storage rows (see `encode`); they must be frozen and

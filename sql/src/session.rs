@@ -12,32 +12,27 @@
 //!
 //! What a transaction is like (isolation level, read-only) is in `modes`, queries of the past in `past`.
 
-mod activity;
-mod advisory;
+mod background;
 mod change;
 mod conflict;
-mod conflict_statistics;
 mod constraints;
 mod control;
 mod copying;
 mod cursor;
-mod database;
-mod environment;
 mod identity;
 mod indexing;
 mod interface;
 mod listen;
 mod listing;
 mod modes;
+mod named;
 mod past;
 mod portal;
 mod prepare;
-mod presence;
 mod program;
 mod repeat;
 mod run;
 mod state;
-mod statistics;
 mod table_lock;
 mod temporary;
 mod transcript;
@@ -49,42 +44,40 @@ mod view;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use base::Monotonic;
+use cursor::NamedCursor;
 use parking_lot::Mutex;
-
-pub(crate) use crate::parse::fold;
-pub(crate) use activity::Activity;
-pub use activity::Canceller;
-pub use advisory::AdvisoryLocks;
-use conflict_statistics::Conflict;
-pub(crate) use database::may_succeed_later;
-pub use database::{BOOTSTRAP_ROLE, Database, Faults, Options};
-pub(crate) use environment::Environment;
-pub use interface::{ClientInfo, Ending, Notice, Progress, Startup, Step, TransactionStatus};
-pub(crate) use listen::Signals;
-pub(crate) use listing::Listing;
-pub(crate) use past::FOLLOWER_LAG_MICROS;
-pub use portal::{Portal, Prepared, Statement};
 use portal::{Run, TextCache};
-pub(crate) use program::{routine_prelude, trigger_prelude};
-pub(crate) use run::POSTGRES_EPOCH_MICROS;
-use state::{Failed, NamedCursor, Phase, State, Transaction};
-pub(crate) use statistics::without_secrets;
+use state::{Failed, Phase, State, Transaction};
 use temporary::Temporary;
-pub(crate) use temporary::drop_orphans;
 use transcript::{Digester, UNREPEATABLE_ERROR};
-pub(crate) use utility::object_name;
 use utility::severity_rank;
 use view::View;
 
 use crate::{
-    catalog::{SessionCatalog, functions::SessionFunctions, sequence::SequenceMemory},
+    catalog::SessionCatalog,
     error::{Result, SqlError, SqlState},
     exec::DiskQuota,
-    notification::Listener,
     parse::weight,
     settings::{self, Settings},
+    shared::{
+        activity::Activity, advisory::AdvisoryLocks, conflict_statistics::Conflict, notification::Listener,
+        sequence::SequenceMemory,
+    },
     types::{DataType, FormatOptions, Value},
+    views::{
+        functions::{PendingSetting, SessionFunctions},
+        session_objects::Statements,
+    },
 };
+
+pub use crate::{
+    catalog::role::BOOTSTRAP_ROLE,
+    error::Notice,
+    shared::{Canceller, Database, Faults, Options},
+    types::ClientInfo,
+};
+pub use interface::{Ending, Progress, Startup, Step, TransactionStatus};
+pub use portal::{Portal, Prepared, Statement};
 
 /// Texts kept with their syntax trees, and statements kept with their plans.
 const CACHED_TEXTS: usize = 256;
@@ -112,7 +105,7 @@ pub struct Session {
     /// Made by SQL's PREPARE.
     named: BTreeMap<String, Arc<Prepared>>,
     /// These, and the ones that the protocol has named.
-    listed: listing::Statements,
+    listed: Statements,
     locks: Arc<AdvisoryLocks>,
     /// Once it has made something temporary.
     temporary: Option<Temporary>,
@@ -134,14 +127,6 @@ pub struct Session {
     pending_settings: Arc<Mutex<Vec<PendingSetting>>>,
     /// Functions of users.
     programs: program::Programs,
-}
-
-/// `set_config(name, value, is_local)`: applied after the evaluation that called it.
-#[derive(Clone, Debug)]
-pub(crate) struct PendingSetting {
-    pub name: String,
-    pub value: Option<String>,
-    pub local: bool,
 }
 
 impl Session {
@@ -528,7 +513,7 @@ impl Session {
         activity.state_change = Some(now);
         activity.transaction_start = match &self.state {
             State::Implicit(transaction) | State::Open(transaction) => {
-                Some(transaction.micros + crate::session::run::POSTGRES_EPOCH_MICROS)
+                Some(transaction.micros + crate::types::datetime::POSTGRES_EPOCH_MICROS)
             }
             State::Idle | State::Failed(_) => None,
         };

@@ -8,10 +8,10 @@ use sql::{
     DataType, Result, Row, SqlError, Value,
     bind::{self, BindOptions},
     catalog::SessionCatalog,
-    expr::{EvalContext, SessionView, aggregate::State},
+    expr::{EvalContext, aggregate::State},
     parse,
     plan::{Plan, Statement},
-    types::{format_type, to_text},
+    types::{SessionView, format_type, to_text},
 };
 
 fn session() -> SessionView {

@@ -37,6 +37,7 @@ async fn transactions_of_any_size_commit_while_others_write() {
         CREATE TABLE beside (n int); INSERT INTO beside VALUES (0)";
     client.batch_execute(tables).await.unwrap();
     let stop = Arc::new(AtomicBool::new(false));
+    #[allow(clippy::disallowed_methods)]
     let beside = tokio::spawn(write_rows(Arc::clone(&stop)));
 
     client.batch_execute("BEGIN").await.unwrap();

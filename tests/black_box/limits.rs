@@ -26,6 +26,25 @@ async fn a_value_that_is_too_large_is_called_so() {
 }
 
 #[tokio::test]
+async fn short_statements_cannot_ask_for_all_memory_or_time() {
+    let server = Server::start(&[]);
+    let client = connect(&server.url).await;
+    for text in [
+        "SELECT length(array_fill(repeat('x', 1000000), ARRAY[4000])::text)",
+        "SELECT length(array_replace(array_fill('a'::text, ARRAY[4000]), 'a', repeat('x', 1000000))::text)",
+        "DO $$DECLARE q tsquery := repeat('a', 1000); BEGIN LOOP q := q && q; END LOOP; END$$",
+        "SELECT count(set_config('my.n' || g, repeat('x', 1000000), false)) FROM generate_series(1, 4000) g",
+        "DO $$BEGIN FOR i IN 1..4000 LOOP PERFORM set_config('my.n' || i, repeat('x', 1000000), true); END LOOP; END$$",
+    ] {
+        assert_eq!(state(&client.batch_execute(text).await.expect_err(text)), "54000", "{text}");
+    }
+    let doubled = (0..40)
+        .fold("generate_series(1, 2::int8) x".to_owned(), |inner, _| format!("(SELECT x + x AS x FROM {inner}) s"));
+    assert_eq!(one(&client, &format!("SELECT count(*) FROM {doubled} WHERE x > 0")).await, "2");
+    assert_eq!(one(&client, "SELECT btrim(repeat('a', 3000000), repeat('b', 3000000) || 'a')").await, "");
+}
+
+#[tokio::test]
 async fn a_text_that_would_take_too_much_is_refused_before_it_is_parsed() {
     let server = Server::start(&[]);
     let client = connect(&server.url).await;

@@ -1,6 +1,7 @@
 //! `cargo xtask …`: the one door for everything beyond cargo.
 
 mod bench;
+mod differ;
 mod dist;
 mod hostile;
 mod tidy;
@@ -43,6 +44,8 @@ enum Chore {
     Pgbench(bench::builtins::Arguments),
     /// Send wrong, deep, huge and expensive statements beside pgbench, which must not notice
     Hostile(hostile::Arguments),
+    /// Run SQL scripts on PostgreSQL and on Locus, and compare the answers
+    Differ(differ::Arguments),
     /// Kill nodes under pgbench, then check that nothing acknowledged is lost
     Failover(bench::failover::Arguments),
     /// Update one row from few and from many sessions: the rate may hardly differ
@@ -66,6 +69,7 @@ fn main() -> Result<()> {
         Chore::Bench(arguments) => bench::run(&arguments),
         Chore::Pgbench(arguments) => bench::builtins::run(&arguments),
         Chore::Hostile(arguments) => hostile::run(&arguments),
+        Chore::Differ(arguments) => differ::run(&arguments),
         Chore::Failover(arguments) => bench::failover::run(&arguments),
         Chore::HotRow(arguments) => bench::hot_row::run(&arguments),
         Chore::Scale(arguments) => bench::scale::run(&arguments),

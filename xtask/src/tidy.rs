@@ -1,5 +1,7 @@
 //! Rules that the compiler does not check.
 
+mod floors;
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     env, fs,
@@ -35,11 +37,13 @@ pub fn run() -> Result<()> {
         arrows(&root, directory, allowed, &mut complaints)?;
     }
     features(&root, &mut complaints)?;
+    profiles(&root, &mut complaints)?;
     let mut files = Vec::new();
     rust_files(&root, &mut files)?;
     for file in &files {
         let text = fs::read_to_string(file).with_context(|| format!("{}", file.display()))?;
         let name = file.strip_prefix(&root).unwrap_or(file);
+        complaints.extend(floors::check(name, &text));
         let lines = text.lines().count();
         if lines > LINES_MAX {
             complaints.push(format!("{}: {lines} lines; above {LINES_MAX} it holds two ideas", name.display()));
@@ -59,10 +63,26 @@ pub fn run() -> Result<()> {
     bail!("{} complaints", complaints.len())
 }
 
+fn manifest(directory: &Path) -> Result<BTreeMap<String, toml::Value>> {
+    let path = directory.join("Cargo.toml");
+    Ok(toml::from_str(&fs::read_to_string(&path).with_context(|| format!("{}", path.display()))?)?)
+}
+
+/// A crate of ours that `[profile.dev.package]` leaves out would be tested without its assertions.
+fn profiles(root: &Path, complaints: &mut Vec<String>) -> Result<()> {
+    let workspace = manifest(root)?;
+    for (directory, _) in ARROWS {
+        let own = manifest(&root.join(directory))?;
+        let name = own["package"]["name"].as_str().context("a package without a name")?;
+        if workspace["profile"]["dev"]["package"].get(name).is_none() {
+            complaints.push(format!("Cargo.toml: `{name}` is missing under [profile.dev.package]"));
+        }
+    }
+    Ok(())
+}
+
 fn arrows(root: &Path, directory: &str, allowed: &[&str], complaints: &mut Vec<String>) -> Result<()> {
-    let path = root.join(directory).join("Cargo.toml");
-    let text = fs::read_to_string(&path).with_context(|| format!("{}", path.display()))?;
-    let manifest: BTreeMap<String, toml::Value> = toml::from_str(&text)?;
+    let manifest = manifest(&root.join(directory))?;
     for section in ["dependencies", "dev-dependencies", "build-dependencies"] {
         let Some(dependencies) = manifest.get(section).and_then(toml::Value::as_table) else { continue };
         for name in dependencies.keys() {

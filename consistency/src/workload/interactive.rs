@@ -212,10 +212,10 @@ async fn think(block: &mut Block<'_>) {
 }
 
 fn in_one_line(answer: &Answer) -> String {
-    answer.rows.first().map(shown).unwrap_or_default()
+    answer.rows.first().map(|row| shown(row)).unwrap_or_default()
 }
 
-fn shown(row: &Vec<Option<String>>) -> String {
+fn shown(row: &[Option<String>]) -> String {
     let fields: Vec<&str> = row.iter().map(|field| field.as_deref().unwrap_or("NULL")).collect();
     format!("({})", fields.join(", "))
 }

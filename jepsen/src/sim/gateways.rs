@@ -11,7 +11,7 @@ use futures::{
 use parking_lot::Mutex;
 use sql::{
     Database, Row, Session, SqlError, Value,
-    catalog::system::roles::BOOTSTRAP_OID,
+    catalog::role::BOOTSTRAP_OID,
     session::{Ending, Prepared, Startup, Step},
 };
 use txn::TxnClient;

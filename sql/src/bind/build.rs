@@ -3,13 +3,20 @@
 use super::collect::Marker;
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::{
-        Expr,
-        cast::{self, CastContext},
-        function,
-    },
-    types::{DataType, Value},
+    expr::{Expr, cast, function},
+    types::{DataType, Value, convert::CastContext},
 };
+
+/// The two ends of an operand of OVERLAPS, whose second field may be a length.
+fn period(mut fields: Vec<Expr>) -> Result<Vec<Expr>> {
+    if let [start, end] = &mut fields[..]
+        && end.ty() == DataType::INTERVAL
+    {
+        check_copies(start, 2)?;
+        *end = function::operator("+", Some(start.clone()), end.clone())?;
+    }
+    Ok(fields)
+}
 
 /// An operator between two values or two rows.
 pub(super) fn compare(name: &str, left: Expr, right: Expr) -> Result<Expr> {
@@ -25,6 +32,7 @@ pub(super) fn compare(name: &str, left: Expr, right: Expr) -> Result<Expr> {
             Ok(if name == "=" { Expr::And(tests?) } else { Expr::Or(tests?) })
         }
         "<" | "<=" | ">" | ">=" => row_order(name, &left, &right),
+        "OVERLAPS" => function::call("overlaps", None, [period(left)?, period(right)?].concat()),
         _ => Err(SqlError::unsupported(format!("operator {name} between rows"))),
     }
 }
@@ -86,22 +94,6 @@ fn row_order(name: &str, left: &[Expr], right: &[Expr]) -> Result<Expr> {
 
 pub(super) fn negate(expr: Expr, negated: bool) -> Expr {
     if negated { Expr::Not(Box::new(expr)) } else { expr }
-}
-
-/// All must hold; nested conjunctions are flattened, none is true.
-pub(crate) fn conjunction(parts: impl Iterator<Item = Expr>) -> Expr {
-    let mut flat = Vec::new();
-    for part in parts {
-        match part {
-            Expr::And(inner) => flat.extend(inner),
-            other => flat.push(other),
-        }
-    }
-    match flat.len() {
-        0 => Expr::boolean(true),
-        1 => flat.remove(0),
-        _ => Expr::And(flat),
-    }
 }
 
 pub(super) fn text(value: &str) -> Expr {

@@ -4,21 +4,17 @@ use sqlparser::ast::{self, Spanned};
 
 use super::{
     build::{check_copies, marked, settle, unify},
+    citext,
     collect::Marker,
     expr::{Clause, ExprBinder},
-    scope::{fold, missing_table, qualified},
+    named,
+    scope::{missing_table, qualified},
 };
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::{
-        Expr, aggregate,
-        cast::{self, CastContext},
-        function,
-    },
-    plan::{
-        Frame, FrameBound, FrameUnit, SequenceCall, SequenceFunction, SetFunction, SortKey, WindowCall, WindowFunction,
-    },
-    types::DataType,
+    expr::{Expr, aggregate, cast, function},
+    plan::{SequenceCall, SequenceFunction, SetFunction, SortKey, WindowFunction},
+    types::{DataType, convert::CastContext},
 };
 
 /// Functions that SQL writes without parentheses and the parser takes for columns.
@@ -71,17 +67,29 @@ impl ExprBinder<'_> {
         if let Some(expr) = self.routine_call(call, schema, &name)? {
             return Ok(expr);
         }
-        let args = plain_args(call)?;
-        if let Some(function) = SequenceFunction::by_name(&name)
+        if let Ok(args) = plain_args(call)
+            && let Some(expr) = self.special_call(schema, &name, &args)?
+        {
+            return Ok(expr);
+        }
+        let (names, args) = self.named_arguments(call)?;
+        let schema = schema.filter(|schema| !self.binder.catalog.holds_extension(schema));
+        let expr = citext::call(&name, schema, named::by_position(&name, &names, args)?)?;
+        self.set_returning(expr)
+    }
+
+    /// Binds what looks like a call but is no function of the registry; `None` for all others.
+    fn special_call(&mut self, schema: Option<&str>, name: &str, args: &[&ast::Expr]) -> Result<Option<Expr>> {
+        if let Some(function) = SequenceFunction::by_name(name)
             && matches!(schema, None | Some("pg_catalog"))
         {
-            return self.sequence_call(function, &args);
+            return self.sequence_call(function, args).map(Some);
         }
-        match name.as_str() {
+        Ok(Some(match name {
             "coalesce" => {
-                let bound = self.choosing("COALESCE", |this| this.exprs_of(&args))?;
-                let (args, ty) = unify("COALESCE", bound).map_err(|error| self.at_literal(error, &args, None))?;
-                return Ok(Expr::Coalesce { args, ty });
+                let bound = self.choosing("COALESCE", |this| this.exprs_of(args))?;
+                let (args, ty) = unify("COALESCE", bound).map_err(|error| self.at_literal(error, args, None))?;
+                Expr::Coalesce { args, ty }
             }
             "nullif" if args.len() == 2 => {
                 let (left, right) = (self.expr(args[0])?, self.expr(args[1])?);
@@ -89,21 +97,18 @@ impl ExprBinder<'_> {
                 let test = function::operator("=", Some(left.clone()), right)?;
                 let left = settle(left)?;
                 let ty = left.ty();
-                return Ok(Expr::Case { branches: vec![(test, Expr::null(ty))], otherwise: Some(Box::new(left)), ty });
+                Expr::Case { branches: vec![(test, Expr::null(ty))], otherwise: Some(Box::new(left)), ty }
             }
             "greatest" | "least" => {
-                let (args, _) = self.exprs_of(&args).and_then(|args| unify(&name.to_uppercase(), args))?;
-                return function::call(&name, None, args);
+                let (args, _) = self.exprs_of(args).and_then(|args| unify(&name.to_uppercase(), args))?;
+                function::call(name, None, args)?
             }
             "row" => {
                 let args: Result<Vec<Expr>> = args.iter().map(|arg| self.known(arg)).collect();
-                return Ok(Expr::row(args?));
+                Expr::row(args?)
             }
-            _ => {}
-        }
-        let args = self.exprs_of(&args)?;
-        let expr = function::call(&name, schema, args)?;
-        self.set_returning(expr)
+            _ => return Ok(None),
+        }))
     }
 
     fn exprs_of(&mut self, args: &[&ast::Expr]) -> Result<Vec<Expr>> {
@@ -202,7 +207,7 @@ impl ExprBinder<'_> {
         Ok(marked(Marker::Aggregate(index), ty))
     }
 
-    fn bind_aggregate(
+    pub(super) fn bind_aggregate(
         &mut self,
         call: &ast::Function,
         schema: Option<&str>,
@@ -255,148 +260,6 @@ impl ExprBinder<'_> {
     /// ORDER BY inside an aggregate or a window: expressions only.
     pub(super) fn sort_keys(&mut self, keys: &[ast::OrderByExpr]) -> Result<Vec<SortKey>> {
         keys.iter().map(|key| sort_key(self.known(&key.expr)?, &key.options)).collect()
-    }
-
-    fn window_call(
-        &mut self,
-        call: &ast::Function,
-        schema: Option<&str>,
-        name: &str,
-        over: &ast::WindowType,
-    ) -> Result<Expr> {
-        if !self.clause.allows_windows() {
-            let message = match self.clause {
-                Clause::Window => "window function calls cannot be nested".to_owned(),
-                Clause::Aggregate => "aggregate function calls cannot contain window function calls".to_owned(),
-                other => format!("window functions are not allowed in {}", other.name()),
-            };
-            return Err(SqlError::new(SqlState("42P20"), message));
-        }
-        let spec = self.window_spec(over)?;
-        let bound = self.within(Clause::Window, |this| this.bind_window(call, schema, name, &spec))?;
-        let ty = bound.ty;
-        self.collected.windows.push(bound);
-        Ok(marked(Marker::Window(self.collected.windows.len() - 1), ty))
-    }
-
-    /// The definition behind OVER, with a named window it builds on merged in.
-    fn window_spec(&self, over: &ast::WindowType) -> Result<ast::WindowSpec> {
-        let named = |name: &ast::Ident| {
-            let wanted = fold(name);
-            let found = self.windows.iter().find(|definition| fold(&definition.0) == wanted);
-            found.ok_or_else(|| {
-                SqlError::new(SqlState::UNDEFINED_OBJECT, format!("window \"{wanted}\" does not exist"))
-                    .at(self.binder.position(name.span.start))
-            })
-        };
-        let mut spec = match over {
-            ast::WindowType::WindowSpec(spec) => spec.clone(),
-            ast::WindowType::NamedWindow(name) => match &named(name)?.1 {
-                ast::NamedWindowExpr::WindowSpec(spec) => spec.clone(),
-                ast::NamedWindowExpr::NamedWindow(_) => return Err(SqlError::unsupported("a chain of named windows")),
-            },
-        };
-        if let Some(name) = spec.window_name.take() {
-            let ast::NamedWindowExpr::WindowSpec(base) = &named(&name)?.1 else {
-                return Err(SqlError::unsupported("a chain of named windows"));
-            };
-            spec.partition_by = base.partition_by.clone();
-            if spec.order_by.is_empty() {
-                spec.order_by = base.order_by.clone();
-            }
-        }
-        Ok(spec)
-    }
-
-    fn bind_window(
-        &mut self,
-        call: &ast::Function,
-        schema: Option<&str>,
-        name: &str,
-        spec: &ast::WindowSpec,
-    ) -> Result<WindowCall> {
-        let partition_by = self.known_list(&spec.partition_by)?;
-        let order_by = self.sort_keys(&spec.order_by)?;
-        let frame = self.frame(spec)?;
-        let filter = None;
-        if aggregate::is_aggregate(name) {
-            // Other aggregates may stand in its arguments: those are computed before.
-            let bound = self.bind_aggregate(call, schema, name, Clause::Window)?;
-            let ty = bound.ty;
-            let function = WindowFunction::Aggregate(Box::new(bound));
-            return Ok(WindowCall { function, args: Vec::new(), filter, partition_by, order_by, frame, ty });
-        }
-        let Some(function) = WindowFunction::by_name(name) else {
-            let message = format!("OVER specified, but {name} is not a window function nor an aggregate function");
-            return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message));
-        };
-        let mut args: Vec<Expr> = plain_args(call)?.into_iter().map(|arg| self.known(arg)).collect::<Result<_>>()?;
-        use WindowFunction as W;
-        let integer = |arg: &mut Expr| -> Result<()> {
-            let taken = std::mem::replace(arg, Expr::boolean(false));
-            *arg = cast::coerce(taken, DataType::INT4, -1, CastContext::Implicit)?;
-            Ok(())
-        };
-        let ty = match (&function, args.len()) {
-            (W::RowNumber | W::Rank | W::DenseRank, 0) => DataType::INT8,
-            (W::PercentRank | W::CumeDist, 0) => DataType::FLOAT8,
-            (W::Ntile, 1) => {
-                integer(&mut args[0])?;
-                DataType::INT4
-            }
-            (W::FirstValue | W::LastValue, 1) | (W::Lag | W::Lead, 1) => args[0].ty(),
-            (W::NthValue, 2) | (W::Lag | W::Lead, 2) => {
-                integer(&mut args[1])?;
-                args[0].ty()
-            }
-            (W::Lag | W::Lead, 3) => {
-                integer(&mut args[1])?;
-                let ty = args[0].ty();
-                let default = args.pop().unwrap_or(Expr::null(ty));
-                args.push(cast::coerce(default, ty, -1, CastContext::Implicit)?);
-                ty
-            }
-            _ => return function::call(name, schema, args).and(Err(SqlError::internal("window function"))),
-        };
-        Ok(WindowCall { function, args, filter, partition_by, order_by, frame, ty })
-    }
-
-    fn frame(&mut self, spec: &ast::WindowSpec) -> Result<Frame> {
-        let Some(frame) = &spec.window_frame else {
-            return Ok(Frame {
-                unit: FrameUnit::Range,
-                start: FrameBound::UnboundedPreceding,
-                end: FrameBound::CurrentRow,
-            });
-        };
-        let unit = match frame.units {
-            ast::WindowFrameUnits::Rows => FrameUnit::Rows,
-            ast::WindowFrameUnits::Range => FrameUnit::Range,
-            ast::WindowFrameUnits::Groups => FrameUnit::Groups,
-        };
-        let start = self.frame_bound(&frame.start_bound, unit)?;
-        let end = match &frame.end_bound {
-            Some(bound) => self.frame_bound(bound, unit)?,
-            None => FrameBound::CurrentRow,
-        };
-        Ok(Frame { unit, start, end })
-    }
-
-    fn frame_bound(&mut self, bound: &ast::WindowFrameBound, unit: FrameUnit) -> Result<FrameBound> {
-        let mut offset = |syntax: &ast::Expr| {
-            if unit == FrameUnit::Range {
-                return Err(SqlError::unsupported("RANGE with an offset"));
-            }
-            let expr = self.expr(syntax)?;
-            cast::coerce(expr, DataType::INT8, -1, CastContext::Implicit)
-        };
-        Ok(match bound {
-            ast::WindowFrameBound::CurrentRow => FrameBound::CurrentRow,
-            ast::WindowFrameBound::Preceding(None) => FrameBound::UnboundedPreceding,
-            ast::WindowFrameBound::Following(None) => FrameBound::UnboundedFollowing,
-            ast::WindowFrameBound::Preceding(Some(syntax)) => FrameBound::Preceding(offset(syntax)?),
-            ast::WindowFrameBound::Following(Some(syntax)) => FrameBound::Following(offset(syntax)?),
-        })
     }
 }
 

@@ -11,21 +11,19 @@ use super::{
     computed::no_arbiter,
     expr::{Clause, ExprBinder},
     from::{Ctes, Item, Surroundings},
-    scope::{Names, Scope, ScopeTable, fold, name_parts},
+    scope::{Names, Scope, ScopeTable, name_parts},
     target::unique_index,
 };
 use crate::{
     catalog::{Column, ColumnId, Identity, Relation, Table},
     error::{Result, SqlError, SqlState},
-    expr::{
-        Expr,
-        cast::{self, CastContext},
-    },
+    expr::{Expr, cast},
+    names::fold,
     plan::{
         Change, ConflictAction, Delete, Insert, Join, JoinKind, Mark, OnConflict, OutputColumn, Plan, Returning,
         Statement, Update, table_of,
     },
-    types::DataType,
+    types::{DataType, convert::CastContext},
 };
 
 /// In place of a column's position: its default counts.
@@ -122,7 +120,7 @@ impl Binder<'_> {
         Ok(positions)
     }
 
-    fn target_column(&self, relation: &Arc<Relation>, name: &ast::ObjectName) -> Result<usize> {
+    pub(super) fn target_column(&self, relation: &Arc<Relation>, name: &ast::ObjectName) -> Result<usize> {
         let column = name_parts(name)?.pop().unwrap_or_default();
         table_of(relation).columns.iter().position(|candidate| candidate.name == column).ok_or_else(|| {
             let message = format!("column \"{column}\" of relation \"{}\" does not exist", relation.name);
@@ -323,97 +321,6 @@ impl Binder<'_> {
         Ok(OnConflict { index, action: ConflictAction::Update { assignments, filter } })
     }
 
-    fn assignments(
-        &self,
-        assignments: &[ast::Assignment],
-        relation: &Arc<Relation>,
-        expressions: &mut ExprBinder<'_>,
-    ) -> Result<Vec<(usize, Expr)>> {
-        let mut bound: Vec<(usize, Expr)> = Vec::with_capacity(assignments.len());
-        for assignment in assignments {
-            match &assignment.target {
-                ast::AssignmentTarget::ColumnName(name) => {
-                    self.assign(&mut bound, relation, name, &assignment.value, expressions)?;
-                }
-                ast::AssignmentTarget::Tuple(names) => {
-                    let mut value = &assignment.value;
-                    while let ast::Expr::Nested(inner) = value {
-                        value = inner;
-                    }
-                    let values = match value {
-                        ast::Expr::Tuple(values) => values,
-                        other if names.len() == 1 => std::slice::from_ref(other),
-                        _ => return Err(SqlError::unsupported("a multiple-column assignment from a subquery")),
-                    };
-                    if values.len() != names.len() {
-                        let message = "number of columns does not match number of values";
-                        return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
-                    }
-                    for (name, value) in names.iter().zip(values) {
-                        self.assign(&mut bound, relation, name, value, expressions)?;
-                    }
-                }
-            }
-        }
-        Ok(bound)
-    }
-
-    fn assign(
-        &self,
-        bound: &mut Vec<(usize, Expr)>,
-        relation: &Arc<Relation>,
-        name: &ast::ObjectName,
-        value: &ast::Expr,
-        expressions: &mut ExprBinder<'_>,
-    ) -> Result<()> {
-        let field = self.assigned_field(relation, &name_parts(name)?);
-        let position = match &field {
-            Some((position, _)) => *position,
-            None => self.target_column(relation, name)?,
-        };
-        if field.is_none() && self.assign_part(bound, (relation, position), value, expressions)? {
-            return Ok(());
-        }
-        let column = &table_of(relation).columns[position];
-        self.need_column(relation, Privileges::UPDATE, column.id);
-        if let Some((_, field)) = &field {
-            // Several fields of one column may be set.
-            let earlier = bound.iter().position(|(assigned, _)| *assigned == position);
-            let before = match earlier {
-                Some(earlier) => bound.remove(earlier).1,
-                None => expressions.expr(&ast::Expr::Identifier(ast::Ident::with_quote('"', &column.name)))?,
-            };
-            let new = self.with_field(before, &column.name, field, expressions.expr(value)?);
-            let new = new.map_err(|error| error.at(self.position(name.span().start)))?;
-            bound.push((position, expressions.with_literals(new, value)?));
-            return Ok(());
-        }
-        if bound.iter().any(|(assigned, _)| *assigned == position) {
-            let message = format!("multiple assignments to same column \"{}\"", column.name);
-            return Err(SqlError::new(SqlState::SYNTAX_ERROR, message).at(self.position(name.span().start)));
-        }
-        let expr = if is_default(value) {
-            self.default(table_of(relation), column, expressions)?
-        } else if column.identity == Some(Identity::Always) || is_generated(table_of(relation), column) {
-            let message = format!("column \"{}\" can only be updated to DEFAULT", column.name);
-            let how = if column.identity.is_some() {
-                "an identity column defined as GENERATED ALWAYS"
-            } else {
-                "a generated column"
-            };
-            return Err(
-                SqlError::new(SqlState("428C9"), message).detail(format!("Column \"{}\" is {how}.", column.name))
-            );
-        } else {
-            let expr = expressions.expr(value)?;
-            let expr = cast::coerce_assignment(expr, &column.name, column.ty, column.typmod)
-                .map_err(|error| error.at(expressions.start(value)))?;
-            expressions.with_literals(expr, value)?
-        };
-        bound.push((position, expr));
-        Ok(())
-    }
-
     pub(super) fn update(&self, update: &ast::Update, ctes: Ctes) -> Result<Output> {
         if !update.table.joins.is_empty() || update.limit.is_some() || !update.order_by.is_empty() {
             return Err(SqlError::unsupported("this form of UPDATE"));
@@ -526,12 +433,12 @@ fn changed_mark(scope: &Scope) -> Result<Mark> {
     key.map(|(_, mark)| mark).ok_or_else(|| SqlError::internal("a changed table without keys"))
 }
 
-fn is_default(syntax: &ast::Expr) -> bool {
+pub(super) fn is_default(syntax: &ast::Expr) -> bool {
     matches!(syntax, ast::Expr::Identifier(ident)
         if ident.quote_style.is_none() && ident.value.eq_ignore_ascii_case("default"))
 }
 
-fn is_generated(table: &Table, column: &Column) -> bool {
+pub(super) fn is_generated(table: &Table, column: &Column) -> bool {
     table.details.generated.contains_key(&column.id)
 }
 

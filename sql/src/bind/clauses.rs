@@ -11,12 +11,13 @@ use super::{
     collect::Marker,
     expr::{Clause, ExprBinder},
     output::{SelectItem, is_marker},
-    scope::{Scope, fold, qualified},
+    scope::{Scope, qualified},
     sets::{self, GroupBy},
 };
 use crate::{
     error::{Result, SqlError, SqlState},
     expr::Expr,
+    names::fold,
     parse,
     plan::{OutputColumn, Plan, RowLock, SortKey, layouts},
     types::DataType,

@@ -3,13 +3,10 @@
 use super::{build::common, expr::ExprBinder, select::Bound};
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::{
-        Expr,
-        cast::{self, CastContext},
-    },
+    expr::{Expr, cast},
     parse::depth::by_halves,
     plan::{Plan, SetOp},
-    types::DataType,
+    types::{DataType, convert::CastContext},
 };
 
 /// Rows of expressions; where some need subqueries or sequences below them, each row is a query of its own.

@@ -55,7 +55,7 @@ fn equality(ty: DataType) -> Result<()> {
 
 fn has_operator(name: &str, ty: DataType, what: &str) -> Result<()> {
     let lacks = matches!(ty.element().unwrap_or(ty), DataType::JSON | DataType::JSONPATH);
-    if lacks && resolve_operator(name, Some(ty), ty).is_err() || lacks && ty.is_array() {
+    if lacks && (ty.is_array() || resolve_operator(name, Some(ty), ty).is_err()) {
         let message = format!("could not identify {what} operator for type {ty}");
         return Err(SqlError::new(SqlState::UNDEFINED_FUNCTION, message));
     }

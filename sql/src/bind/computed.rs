@@ -11,14 +11,10 @@ use super::{
 use crate::{
     catalog::{CatalogView, ColumnId, Relation, Table},
     error::{Result, SqlError, SqlState},
-    expr::{
-        Expr,
-        cast::{self, CastContext},
-    },
-    optimize::implied,
+    expr::{Expr, cast, implied::implied},
     parse::{self, ConflictTarget},
     plan::table_of,
-    types::DataType,
+    types::{DataType, convert::CastContext},
 };
 
 /// Binds an expression over the columns of a table, for an index.

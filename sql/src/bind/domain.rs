@@ -3,12 +3,9 @@
 use super::{Binder, expr::ExprBinder, scope::Scope};
 use crate::{
     error::{Result, SqlError},
-    expr::{
-        DomainChecks, Expr,
-        cast::{self, CastContext},
-    },
+    expr::{DomainChecks, Expr, cast},
     plan::OutputColumn,
-    types::{DataType, user::Domain},
+    types::{DataType, convert::CastContext, user::Domain},
 };
 
 impl Binder<'_> {
@@ -38,7 +35,7 @@ impl Binder<'_> {
             let definition = types.user_type(domain).and_then(|found| found.domain()).ok_or_else(lost)?;
             checks.not_null |= definition.not_null;
             let bound = definition.checks.iter().map(|check| {
-                let condition = self.check(&check.expression, &scope)?;
+                let condition = self.expansions.expand(|| self.check(&check.expression, &scope))?;
                 Ok((check.name.clone(), condition.fold()))
             });
             // Those of the domain beneath come first.

@@ -6,7 +6,7 @@ use sqlparser::ast::{self, BinaryOperator, Expr as Syntax, Spanned, UnaryOperato
 
 use super::{
     Binder,
-    build::{bit_string, check_copies, compare, conjunction, negate, number, settle, unify, unknown_text},
+    build::{bit_string, check_copies, compare, negate, number, settle, unify, unknown_text},
     collect::{Collected, Marker},
     from::Ctes,
     output::is_marker,
@@ -14,14 +14,9 @@ use super::{
 };
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::{
-        Expr,
-        cast::{self, CastContext},
-        function,
-        functions::record,
-    },
+    expr::{Expr, cast, function, functions::record, predicates::conjunction},
     plan::ApplyKind,
-    types::{DataType, parse_type_name},
+    types::{DataType, convert::CastContext, parse_type_name},
 };
 
 /// Where an expression stands: decides what it may hold.

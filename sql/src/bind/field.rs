@@ -4,16 +4,12 @@ use std::sync::Arc;
 
 use sqlparser::ast::{self, Expr as Syntax};
 
-use super::{
-    Binder,
-    build::check_copies,
-    expr::ExprBinder,
-    scope::{column_and_rest, fold},
-};
+use super::{Binder, build::check_copies, expr::ExprBinder, scope::column_and_rest};
 use crate::{
     catalog::Relation,
     error::{Result, SqlError, SqlState},
     expr::{Expr, cast, functions::record},
+    names::fold,
     plan::table_of,
     types::{DataType, user::Attribute},
 };

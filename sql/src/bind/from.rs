@@ -7,23 +7,21 @@ use sqlparser::ast::{self, Spanned, TableFactor};
 
 use super::{
     Binder,
-    build::{common, compare, conjunction},
+    build::{common, compare},
     collect::lower_outer,
     condition::apply_filtered,
     expr::{Clause, ExprBinder},
-    scope::{Names, Scope, ScopeColumn, fold, qualified},
+    scope::{Names, Scope, ScopeColumn, qualified},
     table_function::defined_columns,
 };
 use crate::{
     catalog::{Relation, RelationKind, system},
     error::{Result, SqlError, SqlState},
-    expr::{
-        Expr,
-        cast::{self, CastContext},
-    },
+    expr::{Expr, cast, predicates::conjunction},
+    names::fold,
     parse,
     plan::{ApplyKind, Join, JoinKind, OutputColumn, Plan, Scan, SetFunction, table_of},
-    types::DataType,
+    types::{DataType, convert::CastContext},
 };
 
 /// The common table expressions in sight, innermost first.

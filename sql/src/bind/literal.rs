@@ -8,16 +8,17 @@ use sqlparser::ast::{self, Expr as Syntax, Spanned};
 use super::{Binder, expr::ExprBinder};
 use crate::{
     error::Result,
-    expr::{Expr, cast},
-    types::{DataType, FormatOptions, Value, decode_text},
+    expr::Expr,
+    parse::walk,
+    types::{DataType, FormatOptions, Value, decode_text, typmod::apply_typmod},
 };
 
 impl Binder<'_> {
     /// Reads what is such a literal; the text of one that cannot be read comes with the error.
-    fn read(&self, expr: &mut Expr) -> std::result::Result<(), (crate::SqlError, Arc<str>)> {
+    fn read(&self, expr: &mut Expr) -> std::result::Result<(), (crate::error::SqlError, Arc<str>)> {
         let Some((text, ty, typmod)) = unread(expr) else { return Ok(()) };
         let options = FormatOptions { types: self.catalog.user_types(), ..FormatOptions::default() };
-        let value = decode_text(&text, ty, -1, &options).and_then(|value| cast::apply_typmod(value, ty, typmod, true));
+        let value = decode_text(&text, ty, -1, &options).and_then(|value| apply_typmod(value, ty, typmod, true));
         *expr = Expr::constant(value.map_err(|error| (error, text))?, ty);
         Ok(())
     }
@@ -49,7 +50,7 @@ impl ExprBinder<'_> {
     }
 
     fn place_of(&self, literal: &str, syntax: &Syntax) -> Option<u32> {
-        let found = ast::visit_expressions(syntax, |part| match part {
+        let found = walk::expressions(syntax, |part| match part {
             Syntax::Value(value) if matches!(&value.value, ast::Value::SingleQuotedString(text) if text == literal) => {
                 ControlFlow::Break(value.span.start)
             }

@@ -5,9 +5,11 @@
 //! (what expressions need of the plan below them: subqueries, aggregates), `literal`, `from` (tables and joins), `select`, `grouping`,
 //! `view` (what names mean in a view), `change` (INSERT, UPDATE, DELETE), `target` (constraints).
 
+mod assignment;
 mod build;
 mod call;
 mod change;
+mod citext;
 mod clauses;
 mod collect;
 mod columns;
@@ -15,11 +17,13 @@ mod comparable;
 mod computed;
 mod condition;
 mod domain;
+mod expansions;
 mod expr;
 mod field;
 mod from;
 mod grouping;
 mod literal;
+mod named;
 mod names;
 mod output;
 mod routine;
@@ -31,10 +35,12 @@ mod subscript;
 mod table_function;
 mod target;
 mod view;
+mod window;
 
 use std::{
     cell::{Cell, RefCell},
     collections::{BTreeMap, BTreeSet},
+    rc::Rc,
     sync::Arc,
 };
 
@@ -42,29 +48,30 @@ use auth::privilege::Privileges;
 use base::TableId;
 use sqlparser::{ast, tokenizer::Location};
 
-pub(crate) use self::{
-    build::conjunction,
-    scope::shift_columns,
-    select::is_change,
-    view::{named_relations, object_literals},
-};
-pub use self::{computed::bind_index_expression, view::Mention};
 use self::{
+    expansions::Expansions,
     expr::{Clause, ExprBinder},
     scope::{Names, Scope},
-};
-pub use self::{
-    names::{Precedence, Variables},
-    routine::{Arguments, bind_argument, bind_call, body_text, result_columns},
 };
 use crate::{
     access::{Needs, OnBehalf},
     catalog::{self, CatalogView, ColumnId, Relation, RelationKind},
     error::{Result, SqlError, SqlState},
-    expr::{Expr, cast::CastContext},
+    expr::Expr,
     parse::{self, depth::LEVELS_MAX},
     plan::{self, ExplainOptions, Mark, OutputColumn, Plan, Statement},
-    types::DataType,
+    types::{DataType, convert::CastContext},
+};
+
+pub use self::{computed::bind_index_expression, view::Mention};
+pub use self::{
+    names::Variables,
+    routine::{Arguments, bind_argument, bind_call, body_text, result_columns},
+};
+pub(crate) use self::{
+    scope::shift_columns,
+    select::is_change,
+    view::{named_relations, unread_literals},
 };
 
 /// What binding depends on besides the catalog.
@@ -310,8 +317,7 @@ pub(crate) struct Binder<'a> {
     mentions: RefCell<Vec<Mention>>,
     next_cte: Cell<u32>,
     next_mark: Cell<Mark>,
-    /// Views within views.
-    view_depth: Cell<u32>,
+    expansions: Rc<Expansions>,
     /// A view is being made: others in it are not looked into.
     is_definition: Cell<bool>,
     /// Queries within each other, those of views included.
@@ -329,7 +335,6 @@ pub(crate) struct Binder<'a> {
     inlining: Cell<u32>,
 }
 
-const VIEW_DEPTH_MAX: u32 = 32;
 const QUERY_DEPTH_MAX: usize = 1000;
 /// Tables of one FROM clause, and subqueries and sequence calls of one clause: each puts a node on top of the others that passes all
 /// their columns on, so that planning takes time with the cube of their number.
@@ -346,7 +351,7 @@ impl<'a> Binder<'a> {
             mentions: RefCell::default(),
             next_cte: Cell::new(1),
             next_mark: Cell::new(1),
-            view_depth: Cell::new(0),
+            expansions: Rc::default(),
             is_definition: Cell::new(false),
             query_depth: Cell::new(0),
             needs: RefCell::default(),

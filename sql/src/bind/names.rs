@@ -3,14 +3,12 @@
 
 use sqlparser::ast;
 
-use super::{
-    call,
-    expr::ExprBinder,
-    scope::{Found, fold},
-};
+use super::{call, expr::ExprBinder, scope::Found};
 use crate::{
     error::{Result, SqlError, SqlState},
     expr::Expr,
+    names::fold,
+    plpgsql::syntax::Precedence,
 };
 
 /// Names besides those of columns: parameters and variables of the function whose body is bound.
@@ -19,15 +17,6 @@ pub trait Variables {
     fn find(&self, names: &[String]) -> Result<Option<Expr>>;
 
     fn precedence(&self) -> Precedence;
-}
-
-/// What counts where a name is both a variable and a column.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Precedence {
-    Column,
-    Variable,
-    #[default]
-    Neither,
 }
 
 impl ExprBinder<'_> {

@@ -5,11 +5,12 @@ use sqlparser::ast::{self, SetExpr, Spanned};
 use super::{
     collect::{Marker, renumber, resolve},
     expr::ExprBinder,
-    scope::{column_and_rest, fold, qualified},
+    scope::{column_and_rest, qualified},
 };
 use crate::{
     error::{Result, SqlError, SqlState},
     expr::Expr,
+    names::fold,
     plan::{OutputColumn, Plan},
     types::{name::split_qualified, parse_type_name, registry, user::Attribute},
 };
@@ -158,12 +159,12 @@ fn figure_name(syntax: &ast::Expr) -> Option<String> {
         }
         E::Function(function) => qualified(&function.name).ok()?.1,
         E::Cast { expr, data_type, .. } => {
-            return figure_name(expr).or_else(|| type_name(data_type));
+            return figure_name(expr).filter(|_| !has_weak_name(expr)).or_else(|| type_name(data_type));
         }
         E::TypedString(typed) => return type_name(&typed.data_type),
         E::Interval(_) => "interval".to_owned(),
         E::Case { else_result, .. } => {
-            let named = else_result.as_deref().and_then(figure_name);
+            let named = else_result.as_deref().filter(|result| !has_weak_name(result)).and_then(figure_name);
             named.unwrap_or_else(|| "case".to_owned())
         }
         E::Exists { negated: false, .. } => "exists".to_owned(),
@@ -181,6 +182,8 @@ fn figure_name(syntax: &ast::Expr) -> Option<String> {
         E::Ceil { .. } => "ceil".to_owned(),
         E::Floor { .. } => "floor".to_owned(),
         E::Position { .. } => "position".to_owned(),
+        E::Substring { shorthand: true, .. } => "substr".to_owned(),
+        E::BinaryOp { op: ast::BinaryOperator::Overlaps, .. } => "overlaps".to_owned(),
         E::Substring { .. } => "substring".to_owned(),
         E::Overlay { .. } => "overlay".to_owned(),
         E::AtTimeZone { .. } => "timezone".to_owned(),
@@ -192,6 +195,18 @@ fn figure_name(syntax: &ast::Expr) -> Option<String> {
         E::Value(ast::ValueWithSpan { value: ast::Value::Boolean(_), .. }) => "bool".to_owned(),
         _ => return None,
     })
+}
+
+/// Whether an expression is named only after a type or a keyword. Such a name gives way to that of a cast or a CASE around it.
+fn has_weak_name(syntax: &ast::Expr) -> bool {
+    use ast::Expr as E;
+    match syntax {
+        E::Nested(inner) | E::Collate { expr: inner, .. } | E::Cast { expr: inner, .. } => has_weak_name(inner),
+        E::Case { else_result, .. } => else_result.as_deref().is_none_or(has_weak_name),
+        E::TypedString(_) | E::Interval(_) | E::Value(_) => true,
+        E::Subquery(_) => false,
+        other => figure_name(other).is_none(),
+    }
 }
 
 fn type_name(ty: &ast::DataType) -> Option<String> {

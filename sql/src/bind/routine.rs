@@ -1,15 +1,15 @@
 //! Calls of functions of users. Which one is meant is decided together with the built-in ones; a function that is one expression
 //! is replaced by it, and all others stay calls ([`Expr::Routine`]), which the executor makes in the statement's transaction.
 
-use std::sync::Arc;
+use std::{rc::Rc, sync::Arc};
 
 use sqlparser::ast::{self, SetExpr};
 
 use super::{
     Binder,
     expr::{Clause, ExprBinder},
-    names::{Precedence, Variables},
-    scope::{Names, Scope, fold},
+    names::Variables,
+    scope::{Names, Scope},
 };
 use crate::{
     catalog::{
@@ -18,14 +18,14 @@ use crate::{
     },
     error::{Result, SqlError, SqlState},
     expr::{
-        Expr, FunctionId, RoutineCall,
-        cast::{self, CastContext},
-        function,
+        Expr, FunctionId, RoutineCall, cast, function,
         resolve::{self, Selection},
     },
+    names::fold,
     parse,
     plan::OutputColumn,
-    types::DataType,
+    plpgsql::syntax::Precedence,
+    types::{DataType, convert::CastContext},
 };
 
 /// Functions that are replaced by their expressions within each other.
@@ -137,7 +137,7 @@ impl ExprBinder<'_> {
             && !self.binder.catalog.routines(schema, name).is_empty()
     }
 
-    fn named_arguments(&mut self, call: &ast::Function) -> Result<(Vec<Option<String>>, Vec<Expr>)> {
+    pub(super) fn named_arguments(&mut self, call: &ast::Function) -> Result<(Vec<Option<String>>, Vec<Expr>)> {
         let ast::FunctionArguments::List(list) = &call.args else { return Ok((Vec::new(), Vec::new())) };
         let (mut names, mut args) = (Vec::new(), Vec::new());
         for arg in &list.args {
@@ -237,7 +237,7 @@ impl Binder<'_> {
             }
             (None, Some(default)) => {
                 let syntax = parse::parse_expression(default)?;
-                let default = self.without_needs(|| expressions.expr(&syntax))?;
+                let default = self.expansions.expand(|| self.without_needs(|| expressions.expr(&syntax)))?;
                 if !expressions.collected.is_empty() {
                     return Err(SqlError::unsupported("a subquery or a sequence in the default of a parameter"));
                 }
@@ -285,9 +285,11 @@ impl Binder<'_> {
         let mut binder = Binder::new(self.catalog, "", Vec::new());
         binder.variables = Some(&arguments);
         binder.inlining.set(depth + 1);
+        binder.expansions = Rc::clone(&self.expansions);
         let scope = Scope::default();
         let mut expressions = ExprBinder::new(&binder, Names { scope: &scope, up: None }, None, Clause::Values);
-        let expr = expressions.expr(&syntax).ok().filter(|_| expressions.collected.is_empty())?;
+        let expr =
+            self.expansions.expand(|| expressions.expr(&syntax)).ok().filter(|_| expressions.collected.is_empty())?;
         let expr = cast::coerce(expr, ty, -1, CastContext::Assignment).ok()?;
         let mut used = vec![0usize; args.len()];
         expr.walk(&mut |part| {

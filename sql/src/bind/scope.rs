@@ -5,11 +5,11 @@ use std::sync::Arc;
 use sqlparser::ast::{self, Expr as Syntax, ObjectName, ObjectNamePart};
 
 use super::NODES_MAX;
-pub(super) use crate::parse::fold;
 use crate::{
     catalog::{Relation, RelationKind, types::row_type as row_type_of},
     error::{Result, SqlError, SqlState},
     expr::{Expr, functions::record},
+    names::fold,
     plan::{Mark, OutputColumn},
     types::{DataType, RowType, Value, user::Attribute},
 };
@@ -271,12 +271,23 @@ impl<'n> Names<'n> {
                 {
                     return Some(value.clone());
                 }
+                let is_padding = Expr::And(fields.iter().map(|field| Expr::IsNull(Box::new(field.clone()))).collect());
                 let row = Expr::Row { fields, row_type: Arc::new(RowType(row_type)) };
                 let relation = names.scope.tables[index].relation.as_deref();
-                return match relation.and_then(row_type_of) {
-                    Some(ty) => record::of_type(row, ty).ok(),
-                    None => Some(row),
+                let row = match relation.and_then(row_type_of) {
+                    Some(ty) => record::of_type(row, ty).ok()?,
+                    None => row,
                 };
+                if !names.scope.tables[index].nullable {
+                    return Some(row);
+                }
+                // The row that an outer join did not find is NULL. A row of nothing but NULLs cannot be told from it.
+                let ty = row.ty();
+                return Some(Expr::Case {
+                    branches: vec![(is_padding, Expr::null(ty))],
+                    otherwise: Some(Box::new(row)),
+                    ty,
+                });
             }
             level = names.up;
             depth += 1;

@@ -2,7 +2,6 @@
 
 use std::{ops::ControlFlow, rc::Rc};
 
-use auth::privilege::Privileges;
 use sqlparser::ast::{self, SetExpr, Spanned};
 
 use super::{
@@ -13,17 +12,15 @@ use super::{
     columns::{coerce_column, coerce_in_place, flat_union, set_operation, values_plan},
     expr::{Clause, ExprBinder},
     from::{CteEnv, Ctes, Item, Surroundings},
-    scope::{Names, Scope, fold},
+    scope::{Names, Scope},
 };
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::{
-        Expr,
-        cast::{self, CastContext},
-    },
-    parse::depth::LEVELS_MAX,
+    expr::{Expr, cast},
+    names::fold,
+    parse::{depth::LEVELS_MAX, walk},
     plan::{OutputColumn, Plan, RowLock, SetOp, SortKey, Statement},
-    types::DataType,
+    types::{DataType, convert::CastContext},
 };
 
 /// A bound query: its columns are the first of the plan's; literals and parameters may still be of unknown type.
@@ -51,14 +48,7 @@ impl Binder<'_> {
 
     /// A query whose columns all have types: what is unknown becomes text.
     pub(super) fn settled_query(&self, query: &ast::Query, up: Option<&Names<'_>>, ctes: &Ctes) -> Result<Bound> {
-        let (mut plan, mut columns) = self.query(query, up, ctes)?;
-        for (index, column) in columns.iter_mut().enumerate() {
-            if column.ty == DataType::UNKNOWN {
-                plan = coerce_column(plan, index, DataType::TEXT, -1, CastContext::Implicit)?;
-                column.ty = DataType::TEXT;
-            }
-        }
-        Ok((plan, columns))
+        self.settle_bound(self.query(query, up, ctes)?)
     }
 
     pub(super) fn query(&self, query: &ast::Query, up: Option<&Names<'_>>, ctes: &Ctes) -> Result<Bound> {
@@ -173,7 +163,13 @@ impl Binder<'_> {
             }
         }
         let distinct = *set_quantifier != ast::SetQuantifier::All;
-        let is_read = reads(&step, id);
+        let is_read = match reads(&step, id) {
+            count @ (0 | 1) => count == 1,
+            _ => {
+                let message = format!("recursive reference to query \"{name}\" must not appear more than once");
+                return Err(SqlError::new(SqlState("42P19"), message));
+            }
+        };
         let (initial, step) = (Box::new(initial), Box::new(step));
         let plan = match is_read {
             true => Plan::Recursive { id, name: name.to_owned(), initial, step, distinct },
@@ -359,25 +355,6 @@ impl Binder<'_> {
             SetExpr::Query(query) => self.query(query, up, ctes),
             SetExpr::Values(values) => self.values(values, up, ctes),
             SetExpr::SetOperation { .. } => self.set_operations(body, up, ctes),
-            SetExpr::Table(table) => {
-                let name = table.table_name.clone().unwrap_or_default();
-                let mut parts: Vec<ast::Ident> = table.schema_name.iter().map(ast::Ident::new).collect();
-                parts.push(ast::Ident::new(name));
-                let relation = self.relation(&ast::ObjectName::from(parts))?;
-                self.need(&relation, Privileges::SELECT);
-                let Item { plan, scope } = self.relation_item(&relation, None, false)?;
-                scope.columns.iter().for_each(|column| self.uses(column.origin));
-                let columns = scope.columns.into_iter();
-                let columns = columns
-                    .map(|column| OutputColumn {
-                        ty: column.expr.ty(),
-                        name: column.name,
-                        typmod: column.typmod,
-                        origin: column.origin,
-                    })
-                    .collect();
-                Ok((plan, columns))
-            }
             _ => Err(SqlError::unsupported("a data-modifying statement here")),
         }
     }
@@ -582,16 +559,16 @@ fn defined(mut plan: Plan, definitions: Vec<(u32, String, Plan)>) -> Plan {
 
 /// Whether a query names a relation, be it this one or another of the same name.
 fn names(query: &SetExpr, name: &str) -> bool {
-    let found = ast::visit_relations(query, |relation| match &relation.0[..] {
+    let found = walk::relations(query, |relation| match &relation.0[..] {
         [ast::ObjectNamePart::Identifier(ident)] if fold(ident) == name => ControlFlow::Break(()),
         _ => ControlFlow::Continue(()),
     });
     found.is_break()
 }
 
-/// Whether a plan reads a common table expression.
-fn reads(plan: &Plan, id: u32) -> bool {
-    let mut found = matches!(plan, Plan::CteScan { id: read, .. } if *read == id);
-    plan.for_each_child(&mut |child, _| found = found || reads(child, id));
+/// Counts the scans of a common table expression in a plan.
+fn reads(plan: &Plan, id: u32) -> usize {
+    let mut found = usize::from(matches!(plan, Plan::CteScan { id: read, .. } if *read == id));
+    plan.for_each_child(&mut |child, _| found += reads(child, id));
     found
 }

@@ -9,14 +9,10 @@ use super::{Binder, call::plain_args, expr::ExprBinder};
 use crate::{
     catalog::{Column, Relation},
     error::{Result, SqlError, SqlState},
-    expr::{
-        Expr,
-        cast::{self, CastContext},
-        function,
-    },
+    expr::{Expr, cast, function},
     parse::ASSIGNED_PART,
     plan::table_of,
-    types::{DataType, Value},
+    types::{DataType, Value, convert::CastContext},
 };
 
 impl ExprBinder<'_> {
@@ -98,16 +94,9 @@ impl Binder<'_> {
         let column = &table_of(relation).columns[position];
         self.need_column(relation, Privileges::UPDATE, column.id);
         let at = self.position(value.span().start);
-        if column.ty != DataType::JSONB {
-            return Err(match column.ty.is_array() {
-                true => SqlError::unsupported("assignment to an element of an array"),
-                false => {
-                    let message =
-                        format!("cannot subscript type {} because it does not support subscripting", column.ty);
-                    mismatch(message)
-                }
-            }
-            .at(at));
+        if column.ty != DataType::JSONB && !column.ty.is_array() {
+            let message = format!("cannot subscript type {} because it does not support subscripting", column.ty);
+            return Err(mismatch(message).at(at));
         }
         let before = assigned.iter().position(|(other, _)| *other == position);
         let base = match before {
@@ -128,21 +117,30 @@ impl Binder<'_> {
 }
 
 const ASSIGN: &str = "jsonb_subscript_assign";
+const ASSIGN_ELEMENT: &str = "array_subscript_assign";
 
 /// Whether an assignment before this one was to a part as well.
 pub(super) fn is_part(expr: &Expr) -> bool {
-    matches!(expr, Expr::Call { function, .. } if function::get(*function).name == ASSIGN)
+    matches!(expr, Expr::Call { function, .. } if [ASSIGN, ASSIGN_ELEMENT].contains(&function::get(*function).name))
 }
 
 fn changed(base: Expr, column: &Column, value: Expr, subscripts: Vec<Expr>) -> Result<Expr> {
-    let ty = value.ty();
-    if !cast::can_cast(ty, DataType::JSONB, CastContext::Assignment) {
+    let (ty, wanted) = (value.ty(), column.ty.element().unwrap_or(column.ty));
+    if !cast::can_cast(ty, wanted, CastContext::Assignment) {
         let name = &column.name;
         let message =
-            format!("subscripted assignment to \"{name}\" requires type jsonb but expression is of type {ty}");
+            format!("subscripted assignment to \"{name}\" requires type {wanted} but expression is of type {ty}");
         return Err(mismatch(message).hint("You will need to rewrite or cast the expression."));
     }
-    let value = cast::coerce(value, DataType::JSONB, -1, CastContext::Assignment)?;
+    let value = cast::coerce(value, wanted, column.typmod, CastContext::Assignment)?;
+    if column.ty.is_array() {
+        let subscripts = subscripts.into_iter().map(|at| cast::coerce(at, DataType::INT4, -1, CastContext::Assignment));
+        return function::call(
+            ASSIGN_ELEMENT,
+            None,
+            [Ok(base), Ok(value)].into_iter().chain(subscripts).collect::<Result<_>>()?,
+        );
+    }
     // Where there was nothing, the first subscript decides what there will be.
     let counts = subscripts.first().is_some_and(|first| first.ty() == DataType::INT4);
     let empty = Expr::constant(Value::text(if counts { "[]" } else { "{}" }), DataType::UNKNOWN);

@@ -4,16 +4,11 @@ use std::sync::Arc;
 
 use sqlparser::ast;
 
-use super::{
-    Binder,
-    call::plain_args,
-    expr::ExprBinder,
-    routine::result_columns,
-    scope::{fold, qualified},
-};
+use super::{Binder, call::plain_args, expr::ExprBinder, routine::result_columns, scope::qualified};
 use crate::{
     error::{Result, SqlError, SqlState},
     expr::{Expr, function, functions},
+    names::fold,
     plan::{OutputColumn, SetFunction},
     types::{DataType, RowType, user::Attribute},
 };

@@ -104,7 +104,7 @@ impl Binder<'_> {
     fn triggers(&self, relation: &Arc<Relation>) -> Result<Vec<TriggerCall>> {
         let mut calls = Vec::new();
         for trigger in self.catalog.triggers(relation.id) {
-            if !matches!(trigger.enabled, 'O' | 'A') {
+            if trigger.enabled == 'D' {
                 continue;
             }
             self.routines.borrow_mut().insert(trigger.function);
@@ -213,7 +213,8 @@ fn incoming_key(table: &Table, referencing: &Arc<Relation>, key: &ForeignKey) ->
     // The index with the longest prefix made of these columns.
     let mut best: Option<(usize, Vec<usize>)> = None;
     for (position, index) in child.indexes.iter().enumerate() {
-        if index.hidden_row_id || !index.is_whole() || child.details.predicates.contains_key(&index.oid) {
+        let is_partial = child.details.predicates.contains_key(&index.oid);
+        if index.hidden_row_id || !index.is_whole() || is_partial || child.index_options(index).method.is_inverted() {
             continue;
         }
         let prefix: Vec<usize> =

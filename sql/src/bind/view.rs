@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use sqlparser::ast;
 
-use super::{Binder, VIEW_DEPTH_MAX, from::Item, scope::Scope};
+use super::{Binder, from::Item, scope::Scope};
 use crate::{
     catalog::{
         Relation, View,
@@ -16,9 +16,9 @@ use crate::{
     },
     error::{Result, SqlError, SqlState},
     expr::Expr,
-    interrupt, parse,
+    parse,
     plan::{Plan, Statement},
-    types::{DataType, Value, registry},
+    types::{DataType, Value},
 };
 
 /// A relation that a statement has named, as it was written.
@@ -32,16 +32,10 @@ pub struct Mention {
 impl Binder<'_> {
     /// All rows of a view.
     pub(super) fn view_item(&self, relation: &Arc<Relation>, view: &View, alias: Option<&str>) -> Result<Item> {
-        // Few views in few views may name millions of tables.
-        interrupt::check()?;
         if self.is_definition.get() {
             let types = view.columns.iter().map(|column| column.ty).collect();
             let plan = Plan::Values { rows: Vec::new(), types };
             return Ok(Item { plan, scope: Scope::of_relation(relation, alias, None) });
-        }
-        let depth = self.view_depth.get();
-        if depth >= VIEW_DEPTH_MAX {
-            return Err(SqlError::new(SqlState::STATEMENT_TOO_COMPLEX, "views are nested too deeply"));
         }
         let parsed = parse::parse(&view.query)?;
         let [parse::Parsed { body: parse::Body::Sql(statement), .. }] = &parsed[..] else {
@@ -50,16 +44,18 @@ impl Binder<'_> {
         let ast::Statement::Query(query) = &**statement else {
             return Err(SqlError::internal(format!("view {} is not a query", relation.name)));
         };
-        self.view_depth.set(depth + 1);
         let before = self.view.replace(Some(Arc::clone(relation)));
-        let bound = self.settled_query(query, None, &None);
+        let bound = self.expansions.expand(|| self.settled_query(query, None, &None));
         self.view.replace(before);
-        self.view_depth.set(depth);
         let (mut plan, columns) = bound?;
         if columns.len() < view.columns.len() {
             return Err(SqlError::internal(format!("view {} has lost columns", relation.name)));
         }
         settle_objects(&mut plan, &view.meanings.objects);
+        if view.is_on(View::SECURITY_BARRIER) {
+            // No condition moves below a LIMIT, so none of the reader's sees a row that the view hides.
+            plan = Plan::Limit { input: Box::new(plan), limit: None, offset: None };
+        }
         Ok(Item { plan, scope: Scope::of_relation(relation, alias, None) })
     }
 
@@ -108,23 +104,11 @@ pub fn named_relations(mentions: Vec<Mention>) -> Vec<NamedRelation> {
     named
 }
 
-/// The literals that name objects (`'s'::regclass`): the types and the texts.
-pub fn object_literals(statement: &mut Statement) -> Vec<(DataType, String)> {
+/// Lists [`Expr::unread_literals`] for all expressions of a statement.
+pub fn unread_literals(statement: &mut Statement) -> Vec<(DataType, String)> {
     let mut found = Vec::new();
-    super::statement_exprs(statement, &mut |expr| {
-        expr.walk(&mut |part| found.extend(object_literal(part).map(|(ty, text)| (ty, text.to_owned()))));
-    });
+    super::statement_exprs(statement, &mut |expr| found.extend(expr.unread_literals()));
     found
-}
-
-fn object_literal(expr: &Expr) -> Option<(DataType, &str)> {
-    match expr {
-        Expr::Cast { expr, to, .. } if registry::is_oid_like(*to) && *to != DataType::OID => match &**expr {
-            Expr::Const { value: Value::Text(text), ty: DataType::UNKNOWN } => Some((*to, &**text)),
-            _ => None,
-        },
-        _ => None,
-    }
 }
 
 fn settle_objects(plan: &mut Plan, objects: &[NamedObject]) {
@@ -132,7 +116,8 @@ fn settle_objects(plan: &mut Plan, objects: &[NamedObject]) {
         return;
     }
     let settle = |expr: Expr| {
-        let known = object_literal(&expr)
+        let known = expr
+            .unread_literal()
             .and_then(|(ty, text)| objects.iter().find(|object| object.ty == ty && object.name == text));
         match known {
             Some(object) => Expr::constant(Value::Oid(object.oid), object.ty),

@@ -13,13 +13,10 @@ use serde::{Deserialize, Serialize};
 use super::{
     Schema, Snapshot,
     comment::{Comment, Subject, class},
+    role::{BOOTSTRAP_OID, BOOTSTRAP_ROLE},
     store::Stored,
-    system::roles::BOOTSTRAP_OID,
 };
-use crate::{
-    error::{SqlError, SqlState},
-    session::BOOTSTRAP_ROLE,
-};
+use crate::error::{SqlError, SqlState};
 
 /// The one that a cluster begins with. Earlier versions had no other.
 pub const FIRST: u32 = 16000;

@@ -2,17 +2,19 @@
 
 use std::{collections::BTreeSet, ops::ControlFlow};
 
-use sqlparser::ast::{self, TableFactor, VisitMut, VisitorMut};
+use sqlparser::ast::{self, TableFactor};
 
 use super::{
     Relation, SessionCatalog, View,
-    deparse::quote_identifier,
     descriptor::NamedRelation,
     snapshot::{Named, Snapshot},
 };
 use crate::{
-    parse::{self, Body},
-    session::{fold, object_name},
+    names::{fold, object_name, quote_identifier},
+    parse::{
+        self, Body,
+        walk::{WalkerMut, walk_mut},
+    },
     types::user::with_names,
 };
 
@@ -24,7 +26,7 @@ pub fn view_definition(catalog: &SessionCatalog, view: &View) -> String {
     });
     let rewritten = renamed.then(|| parse_query(&view.query)).flatten().map(|mut query| {
         let mut renaming = Renaming { snapshot: &catalog.snapshot, view, queries: BTreeSet::new() };
-        let _ = query.visit(&mut renaming);
+        let _ = walk_mut(&mut query, &mut renaming);
         query.to_string()
     });
     with_names(&rewritten.unwrap_or_else(|| view.query.clone()), catalog).into_owned()
@@ -47,9 +49,7 @@ struct Renaming<'a> {
     queries: BTreeSet<String>,
 }
 
-impl VisitorMut for Renaming<'_> {
-    type Break = ();
-
+impl WalkerMut for Renaming<'_> {
     fn pre_visit_query(&mut self, query: &mut ast::Query) -> ControlFlow<()> {
         let named = query.with.iter().flat_map(|with| &with.cte_tables);
         self.queries.extend(named.map(|query| fold(&query.alias.name)));

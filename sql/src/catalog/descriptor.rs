@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use auth::privilege::{Acl, Object};
 use base::{IndexId, TableId};
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 
 use super::details::{TableDetails, or_default};
 use crate::types::DataType;
@@ -121,7 +121,7 @@ pub enum IndexKind {
     Primary,
     /// Holds primary keys (and INCLUDEd columns).
     Secondary,
-    /// As `Secondary`, but not all rows have their entries yet: writers keep it, and nobody reads it (`catalog::build`).
+    /// As `Secondary`, but not all rows have their entries yet: writers keep it, and nobody reads it (`ddl::build`).
     Building,
 }
 
@@ -197,8 +197,22 @@ pub struct View {
     /// The defining query's text, as it was written.
     pub query: String,
     /// What the names in it stand for.
-    #[serde(deserialize_with = "known_meanings")]
+    #[serde(deserialize_with = "or_default")]
     pub meanings: Meanings,
+    /// The options of `WITH (…)`, each "true" or "false".
+    #[serde(deserialize_with = "or_default")]
+    pub options: BTreeMap<String, String>,
+}
+
+impl View {
+    /// The option that has the view's conditions evaluated before those of its reader.
+    pub const SECURITY_BARRIER: &str = "security_barrier";
+    /// The option that has the view read with its reader's privileges instead of its owner's.
+    pub const SECURITY_INVOKER: &str = "security_invoker";
+
+    pub fn is_on(&self, option: &str) -> bool {
+        self.options.get(option).is_some_and(|value| value == "true")
+    }
 }
 
 /// What the names in a text meant when it was written, and mean as long as it is kept: neither the reader's search path nor a
@@ -225,11 +239,6 @@ pub struct NamedObject {
     pub ty: DataType,
     pub name: String,
     pub oid: u32,
-}
-
-/// A view's descriptor ends here; those of earlier versions end before. Reading such a view is refused (`bind::view`).
-fn known_meanings<'de, D: Deserializer<'de>>(input: D) -> Result<Meanings, D::Error> {
-    Ok(Meanings::deserialize(input).unwrap_or_default())
 }
 
 impl Relation {

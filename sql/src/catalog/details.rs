@@ -4,8 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::{Column, ColumnId, Index, Table};
-use crate::types::DataType;
+use super::{Column, ColumnId, ForeignKey, Index, Relation, Table};
+use crate::{
+    error::{SqlError, SqlState},
+    types::DataType,
+};
 
 /// Fields are appended. A descriptor of an earlier version ends before them, and has none of it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,6 +40,53 @@ pub struct TableDetails {
     /// OIDs of the foreign keys whose columns are NULL together or not at all (`MATCH FULL`).
     #[serde(deserialize_with = "or_default")]
     pub full_matches: BTreeSet<u32>,
+    /// The options of indexes, by OID, where they are not the defaults.
+    #[serde(deserialize_with = "or_default")]
+    pub indexes: BTreeMap<u32, IndexOptions>,
+}
+
+/// What CREATE INDEX says besides the key.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IndexOptions {
+    pub method: Method,
+    /// Operator classes that were named, by position in the key.
+    pub classes: BTreeMap<usize, String>,
+    /// `NULLS NOT DISTINCT`.
+    pub nulls_are_equal: bool,
+}
+
+/// The access method as it was asked for. There are two structures behind these: ordered and inverted indexes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Method {
+    #[default]
+    BTree,
+    Hash,
+    Gist,
+    Gin,
+    Brin,
+}
+
+impl Method {
+    /// With their names and OIDs in `pg_am`, in the order of the variants.
+    pub const ALL: [(Method, &'static str, u32); 5] = [
+        (Method::BTree, "btree", 403),
+        (Method::Hash, "hash", 405),
+        (Method::Gist, "gist", 783),
+        (Method::Gin, "gin", 2742),
+        (Method::Brin, "brin", 3580),
+    ];
+
+    pub fn name(self) -> &'static str {
+        Method::ALL[self as usize].1
+    }
+
+    pub fn oid(self) -> u32 {
+        Method::ALL[self as usize].2
+    }
+
+    pub fn is_inverted(self) -> bool {
+        matches!(self, Method::Gin | Method::Gist)
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -79,7 +129,7 @@ pub(super) fn or_default<'de, D: Deserializer<'de>, T: Deserialize<'de> + Defaul
 
 impl TableDetails {
     /// The texts of what these indexes compute.
-    pub(super) fn texts_of(&mut self, indexes: &[u32]) -> impl Iterator<Item = &mut String> {
+    pub(crate) fn texts_of(&mut self, indexes: &[u32]) -> impl Iterator<Item = &mut String> {
         let expressions = self.expressions.iter_mut().filter(move |(index, _)| indexes.contains(index));
         let expressions = expressions.flat_map(|(_, own)| own).map(|expression| &mut expression.text);
         let predicates = self.predicates.iter_mut().filter(move |(index, _)| indexes.contains(index));
@@ -94,6 +144,7 @@ impl TableDetails {
         self.clustered = self.clustered.filter(|oid| known(*oid));
         self.expressions.retain(|oid, _| known(*oid));
         self.predicates.retain(|oid, _| known(*oid));
+        self.indexes.retain(|oid, options| known(*oid) && *options != IndexOptions::default());
     }
 }
 
@@ -113,6 +164,10 @@ impl Table {
             computed.extend(predicate.map(|text| Computed { index, text, ty: DataType::BOOL, is_predicate: true }));
         }
         computed
+    }
+
+    pub fn index_options(&self, index: &Index) -> IndexOptions {
+        self.details.indexes.get(&index.oid).cloned().unwrap_or_default()
     }
 
     /// Whether an index leaves rows out or has something else than columns in its key.
@@ -166,7 +221,7 @@ impl Table {
     }
 
     /// Forgets the details of indexes and constraints that are gone.
-    pub(super) fn tidy_details(&mut self) {
+    pub(crate) fn tidy_details(&mut self) {
         let oids: Vec<u32> =
             self.indexes.iter().map(|index| index.oid).chain(self.foreign_keys.iter().map(|key| key.oid)).collect();
         self.details.tidy(|oid| oids.contains(&oid));
@@ -182,4 +237,14 @@ impl Index {
     pub fn is_deferrable_key(&self) -> bool {
         self.constraint && !self.unique
     }
+}
+
+/// 23503 for a key of which some columns are NULL, where `MATCH FULL` wants all or none.
+pub(crate) fn partly_null(relation: &Relation, key: &ForeignKey) -> SqlError {
+    let message =
+        format!("insert or update on table \"{}\" violates foreign key constraint \"{}\"", relation.name, key.name);
+    SqlError::new(SqlState::FOREIGN_KEY_VIOLATION, message)
+        .detail("MATCH FULL does not allow mixing of null and nonnull key values.")
+        .table(&relation.schema, &relation.name)
+        .constraint(&key.name)
 }

@@ -3,9 +3,11 @@
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Snapshot,
-    system::{self, LOCUS, PG_CATALOG_OID, roles::BOOTSTRAP_OID},
+    SessionCatalog, Snapshot,
+    role::BOOTSTRAP_OID,
+    system::{self, LOCUS, PG_CATALOG_OID},
 };
+use crate::names::quote_identifier;
 
 /// OID of `pg_extension`, which lists them.
 pub const CLASS: u32 = 3079;
@@ -28,11 +30,21 @@ pub struct Available {
     pub comment: &'static str,
 }
 
-pub const AVAILABLE: [Available; 4] = [
+pub const AVAILABLE: [Available; 10] = [
     Available { name: LOCUS, version: "1.0", comment: "views of the cluster" },
     Available { name: "plpgsql", version: "1.0", comment: "PL/pgSQL procedural language" },
     Available { name: "pgcrypto", version: "1.3", comment: "cryptographic functions" },
     Available { name: "uuid-ossp", version: "1.1", comment: "generate universally unique identifiers (UUIDs)" },
+    Available { name: "citext", version: "1.6", comment: "data type for case-insensitive character strings" },
+    Available { name: "hstore", version: "1.8", comment: "data type for storing sets of (key, value) pairs" },
+    Available {
+        name: "pg_trgm",
+        version: "1.6",
+        comment: "text similarity measurement and index searching based on trigrams",
+    },
+    Available { name: "btree_gin", version: "1.3", comment: "support for indexing common datatypes in GIN" },
+    Available { name: "btree_gist", version: "1.7", comment: "support for indexing common datatypes in GiST" },
+    Available { name: "unaccent", version: "1.1", comment: "text search dictionary that removes accents" },
 ];
 
 impl Available {
@@ -57,5 +69,18 @@ impl Snapshot {
             owner: BOOTSTRAP_OID,
         });
         built_in.chain(self.created_extensions.values().cloned()).collect()
+    }
+}
+
+impl SessionCatalog {
+    /// The name of something that an extension brings, with the extension's schema unless that is in the search path.
+    pub fn extension_member(&self, extension: &str, name: &str) -> String {
+        let created = self.snapshot.created_extensions.get(extension);
+        let schema =
+            created.and_then(|created| self.snapshot.schemas().find(|schema| schema.oid == created.schema_oid));
+        match schema.filter(|schema| !self.search_path.contains(&schema.name)) {
+            Some(schema) => format!("{}.{name}", quote_identifier(&schema.name)),
+            None => name.to_owned(),
+        }
     }
 }

@@ -1,12 +1,10 @@
 //! The catalog: what exists. Descriptors are rows of a system table in the same transactional store; a statement
 //! sees them through [`CatalogView`], a consistent snapshot at its transaction's timestamp.
 //!
-//! Reading order: `descriptor` (what is stored), `records` (under which keys), `store` (where), `snapshot`, `cache` (when a
-//! cached one is true), `databases`, `footprint`, `types`, `change` (DDL, and how changes are kept apart), `build` (indexes beside writers), `sequence`, `system` (the views), `functions`, `garbage`.
+//! Reading order: `descriptor` (what is stored), `records` (under which keys), `store` (where), `snapshot`, `databases`,
+//! `footprint`, `types`, `system` (the built-in relations). The catalog is cached by `shared::cache`, changed by `ddl` and shown by
+//! `views`.
 
-pub mod build;
-pub mod cache;
-pub mod change;
 pub mod comment;
 pub mod databases;
 pub mod definition;
@@ -15,22 +13,19 @@ pub mod descriptor;
 pub mod details;
 pub mod extension;
 pub mod footprint;
-pub mod functions;
-pub mod garbage;
-mod privileges;
 pub mod records;
-mod renumber;
 pub mod role;
 pub mod routine;
-mod routine_text;
-pub mod sequence;
-pub mod size;
 pub mod snapshot;
 pub mod store;
 pub mod system;
 pub mod types;
 
 use std::sync::Arc;
+
+use base::TableId;
+
+use crate::types::{DataType, UserTypes};
 
 pub use databases::DatabaseInfo;
 pub use descriptor::{
@@ -41,10 +36,6 @@ pub use details::TableDetails;
 pub use role::{DatabaseAccess, DefaultAcl, Role, RoleSet};
 pub use routine::{Routine, Trigger};
 pub use snapshot::{SessionCatalog, Snapshot};
-
-use base::TableId;
-
-use crate::types::{DataType, UserTypes};
 
 /// A consistent snapshot of the catalog, loaded before binding (so that binding is synchronous).
 pub trait CatalogView: Send + Sync {
@@ -72,6 +63,10 @@ pub trait CatalogView: Send + Sync {
     }
     fn routine_by_oid(&self, _oid: u32) -> Option<Arc<Routine>> {
         None
+    }
+    /// Returns true if an extension was created in the schema: what is built in answers to names in it then.
+    fn holds_extension(&self, _schema: &str) -> bool {
+        false
     }
     /// The triggers of a table, in the order in which they fire.
     fn triggers(&self, _table: TableId) -> Vec<Arc<Trigger>> {

@@ -6,13 +6,12 @@
 use std::marker::PhantomData;
 
 use base::{
-    IndexId, Span,
+    IndexId, Span, TableId,
     keycode::{self, Malformed},
 };
 use bytes::Bytes;
 
 use super::store::CATALOG_TABLE;
-use crate::encode::index_prefix;
 
 /// One kind of records; their keys are made of a `K`.
 pub struct Records<K> {
@@ -119,6 +118,23 @@ impl<A: Part, B: Part> Part for (A, B) {
     fn take(input: &mut &[u8]) -> Result<(A, B), Malformed> {
         Ok((A::take(input)?, B::take(input)?))
     }
+}
+
+/// First byte of the keys of tables; below are the system's (`storage::range::SYSTEM_END`).
+pub(crate) const TABLES: u8 = 0x10;
+
+/// The prefix of an index's keys. No key by itself: those are made by `encode::IndexLayout` and this module.
+pub(crate) fn index_prefix(table: TableId, index: IndexId) -> Vec<u8> {
+    let mut prefix = table_prefix(table);
+    prefix.extend_from_slice(&index.0.to_be_bytes());
+    prefix
+}
+
+pub(crate) fn table_prefix(table: TableId) -> Vec<u8> {
+    let mut prefix = Vec::with_capacity(32);
+    prefix.push(TABLES);
+    prefix.extend_from_slice(&table.0.to_be_bytes());
+    prefix
 }
 
 #[cfg(test)]

@@ -6,8 +6,6 @@ use std::{collections::BTreeMap, sync::Arc};
 use auth::privilege::{Acl, Membership, Object, PUBLIC, RoleFacts, RoleId, Roles};
 use serde::{Deserialize, Serialize};
 
-use super::system;
-
 /// One role. Its password and its other factors are kept elsewhere (`security`): this much everybody may see.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Role {
@@ -58,7 +56,7 @@ impl Role {
             login: true,
             replication: true,
             bypass_row_security: true,
-            ..Role::new(system::roles::BOOTSTRAP_OID, crate::session::BOOTSTRAP_ROLE)
+            ..Role::new(BOOTSTRAP_OID, BOOTSTRAP_ROLE)
         }
     }
 }
@@ -121,7 +119,7 @@ impl RoleSet {
 
     /// The OID of a role by name; of one that is not there (a session's whose role was dropped), one that nobody else has.
     pub fn oid(&self, name: &str) -> RoleId {
-        self.named(name).map_or_else(|| system::roles::unknown_oid(name), |role| role.oid)
+        self.named(name).map_or_else(|| unknown_oid(name), |role| role.oid)
     }
 
     /// The name to an OID, as lists of privileges show it.
@@ -132,4 +130,16 @@ impl RoleSet {
             None => oid.to_string(),
         }
     }
+}
+
+/// The role that owns what bootstrap creates.
+pub const BOOTSTRAP_ROLE: &str = "locus";
+
+/// PostgreSQL's OID of the role that owns the system.
+pub const BOOTSTRAP_OID: u32 = 10;
+
+/// The OID of a role that does not exist: made from its name, above every OID that is ever given out.
+pub fn unknown_oid(name: &str) -> u32 {
+    let hash = name.bytes().fold(0x811c_9dc5_u32, |hash, byte| (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193));
+    0x8000_0000 | hash
 }

@@ -11,7 +11,7 @@ pub use crate::parse::{Event, ParameterMode as Mode, Timing};
 use crate::{
     error::{Result, SqlError, SqlState},
     expr::function::Volatility,
-    types::{DataType, format_type, name::split_qualified},
+    types::{DataType, SessionView, format_type, name::split_qualified},
 };
 
 /// What a trigger function returns.
@@ -249,5 +249,12 @@ impl Routines {
             *routine = Arc::new(Routine { owner, acl, ..Routine::clone(routine) });
         }
         routines
+    }
+}
+
+impl Trigger {
+    /// Whether it is enabled for this session.
+    pub fn fires_in(&self, session: &SessionView) -> bool {
+        self.enabled == 'A' || self.enabled == if session.is_replica() { 'R' } else { 'O' }
     }
 }

@@ -10,13 +10,13 @@ use super::{
     comment::Comments,
     databases::{DatabaseInfo, Databases},
     extension::Extension,
-    role::{DefaultAcl, RoleSet},
+    role::{BOOTSTRAP_ROLE, DefaultAcl, RoleSet},
     routine::{Routine, Routines, Trigger},
     store::Stored,
     system,
 };
 use crate::{
-    session::BOOTSTRAP_ROLE,
+    names::is_temporary,
     types::{DataType, UserType, UserTypes},
 };
 
@@ -41,23 +41,13 @@ pub struct Snapshot {
     type_names: BTreeMap<(String, String), DataType>,
     pub comments: Comments,
     /// By name.
-    pub(super) created_extensions: BTreeMap<String, Extension>,
+    pub(crate) created_extensions: BTreeMap<String, Extension>,
     /// See [`Snapshot::with_rights_of`].
     then: Option<Arc<Snapshot>>,
 }
 
 /// How a session calls the schema of its temporary objects; really it is called by this and a number.
 pub const TEMPORARY: &str = "pg_temp";
-pub const TEMPORARY_PREFIX: &str = "pg_temp_";
-
-/// The number of a schema of temporary objects.
-pub fn temporary_number(schema: &str) -> Option<u32> {
-    schema.strip_prefix(TEMPORARY_PREFIX)?.parse().ok()
-}
-
-pub fn is_temporary(schema: &str) -> bool {
-    temporary_number(schema).is_some()
-}
 
 /// What a name in a schema stands for: indexes share the name space of relations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -421,6 +411,11 @@ impl SessionCatalog {
 }
 
 impl CatalogView for SessionCatalog {
+    fn holds_extension(&self, schema: &str) -> bool {
+        let mut created = self.snapshot.created_extensions.values();
+        self.snapshot.schema(schema).is_some_and(|schema| created.any(|extension| extension.schema_oid == schema.oid))
+    }
+
     fn relation(&self, schema: Option<&str>, name: &str) -> Option<Arc<Relation>> {
         let within = |schema: &str| {
             if system::is_system_schema(schema) {
@@ -471,7 +466,13 @@ impl CatalogView for SessionCatalog {
         match schema {
             _ if routines.is_empty() => Vec::new(),
             Some(schema) => routines.named(schema, name).cloned().collect(),
-            None => self.path().flat_map(|schema| routines.named(schema, name)).cloned().collect(),
+            // A temporary function must be named with its schema, or anybody could hide another one behind it.
+            None => self
+                .path()
+                .filter(|schema| !is_temporary(schema))
+                .flat_map(|schema| routines.named(schema, name))
+                .cloned()
+                .collect(),
         }
     }
 

@@ -9,7 +9,7 @@
 //! | 5 | table, index | [`Garbage`]: a key space to be cleared |
 //! | 17, 18 | database, number or two | nothing: they are only locked (`pg_advisory_lock`) |
 //! | 19 | number | what was said by NOTIFY (`notification`) |
-//! | 20 | database | nothing: whoever has sessions there locks it (`session::presence`) |
+//! | 20 | database | nothing: whoever has sessions there locks it (`shared::presence`) |
 //! | 6–11 | | what `security` keeps of factors, tickets, failures, rules, and the audit log |
 //! | 12 | scope, name | OID of what was given the name last: [`name_key`] |
 //! | 13 | OID, OID of what rests on it | the same OID once more: [`dependents_span`] |
@@ -40,7 +40,6 @@ use txn::{LockMode, ScanRequest, Txn, WaitPolicy};
 
 use super::{
     Relation, Schema, Snapshot,
-    build::{Build, BuildId},
     comment::{Comment, class},
     databases::{self, DatabaseInfo},
     extension::Extension,
@@ -363,4 +362,30 @@ pub fn put_build(txn: &mut Txn, id: BuildId, build: &Build) -> Result<()> {
 pub fn put_garbage(txn: &mut Txn, table: TableId, index: IndexId, record: Garbage) -> Result<()> {
     // The key names a space that exists once for ever: nobody else writes this record.
     Ok(txn.put_blind(garbage_key(table, index), encode(&record)?)?)
+}
+
+/// Which index of which table.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct BuildId {
+    pub table: TableId,
+    /// Its OID.
+    pub index: u32,
+}
+
+/// An index that is being filled.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Build {
+    /// When it began, in microseconds since 1970.
+    pub since_micros: i64,
+    /// How many rows have their entries.
+    pub rows: u64,
+    /// The key of the first row that has not been looked at; `None`: none has.
+    pub next: Option<Bytes>,
+}
+
+/// All builds that have not ended.
+pub async fn builds(txn: &mut Txn) -> Result<Vec<(BuildId, Build)>> {
+    let rows = scan(txn, builds_span()).await?;
+    let known = rows.iter().filter_map(|(key, value)| Some((build_subject(key)?, value)));
+    known.map(|(id, value)| Ok((id, decode(value)?))).collect()
 }

@@ -1,18 +1,24 @@
 //! Types by name, and the names that types are shown by.
 
-use super::{CatalogView, Column, Relation, SessionCatalog, deparse::quote_identifier, snapshot::Named};
+use super::{CatalogView, Column, Relation, SessionCatalog, snapshot::Named};
 use crate::{
     error::Result,
+    names::quote_identifier,
     types::{
         DataType, UserType, UserTypes,
         name::find_type,
+        registry,
         user::{Attribute, Kind},
     },
 };
 
 /// A type as SQL writes it, with its modifier (-1: none): `varchar(20)`, `mood[]`, `s."Mood"`. 42704 when there is none.
 pub fn data_type(name: &str, catalog: &dyn CatalogView) -> Result<(DataType, i32)> {
-    find_type(name, &|schema, name| catalog.type_named(schema, name))
+    let of_extension = |schema: &str, name: &str| {
+        Some(registry::by_name(name)?.oid)
+            .filter(|ty| registry::extension(*ty).is_some() && catalog.holds_extension(schema))
+    };
+    find_type(name, &|schema, name| catalog.type_named(schema, name).or_else(|| of_extension(schema?, name)))
 }
 
 impl SessionCatalog {
@@ -39,6 +45,9 @@ impl UserTypes for SessionCatalog {
     }
 
     fn type_name(&self, ty: DataType) -> Option<String> {
+        if let Some(extension) = registry::extension(ty) {
+            return Some(self.extension_member(extension, registry::get(ty)?.sql_name));
+        }
         if let Some(element) = ty.element().filter(|_| ty.user_kind().is_some()) {
             return self.type_name(element).map(|name| format!("{name}[]"));
         }
@@ -65,7 +74,7 @@ pub(crate) fn row_type(relation: &Relation) -> Option<DataType> {
 }
 
 /// Whether a name of a schema is free for a type: every table and view has a type of its name.
-pub(super) fn is_type_name_free(catalog: &SessionCatalog, schema: &str, name: &str) -> bool {
+pub(crate) fn is_type_name_free(catalog: &SessionCatalog, schema: &str, name: &str) -> bool {
     let relation = match catalog.snapshot.named(schema, name) {
         Some(Named::Relation(id)) => catalog.snapshot.get(id),
         _ => None,

@@ -66,8 +66,13 @@ impl Operator for Filter {
         while self.input.may_fill(&output)
             && let Some(row) = self.input.row(input, run).await?
         {
+            let calls = run.state.calls;
             if run.holds(predicate, &row).await? {
                 output.push(row)?;
+                if run.state.calls != calls {
+                    // See `Project`.
+                    break;
+                }
             }
         }
         Ok(output.finish())
@@ -86,7 +91,12 @@ impl Operator for Project {
         while self.input.may_fill(&output)
             && let Some(row) = self.input.row(input, run).await?
         {
+            let calls = run.state.calls;
             output.push(run.values(expressions, &row).await?)?;
+            if run.state.calls != calls {
+                // A function of a user is not called for rows that a LIMIT or a cursor may never ask for.
+                break;
+            }
         }
         Ok(output.finish())
     }

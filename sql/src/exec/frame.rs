@@ -1,10 +1,13 @@
 //! The value of a window call for one row after the other of a partition.
 
+use std::{cmp::Ordering, ops::Range};
+
 use super::{Run, mismatch, partition::Partition};
 use crate::{
     error::{Result, SqlError, SqlState},
     expr::{Expr, aggregate::State},
-    plan::{AggregateCall, FrameBound, FrameUnit, WindowCall, WindowFunction},
+    parse::Exclusion,
+    plan::{AggregateCall, FrameBound, FrameUnit, SortKey, WindowCall, WindowFunction},
     types::Value,
 };
 
@@ -54,17 +57,19 @@ impl Frames {
         partition: &mut Partition,
         run: &mut Run<'_>,
     ) -> Result<Value> {
-        let (start, end) = frame(call, partition, run)?;
-        let state = self.state.as_mut().ok_or_else(mismatch)?;
+        let pieces = frame(call, partition, run).await?;
+        let (state, end) = (self.state.as_mut().ok_or_else(mismatch)?, pieces[0].end);
         // A frame that only grows at its end is computed by one running state.
-        if !matches!(call.frame.start, FrameBound::UnboundedPreceding) {
-            (*state, self.done, self.last) = (aggregate.start()?, start, None);
+        let grows =
+            matches!((&call.frame.start, call.frame.exclusion), (FrameBound::UnboundedPreceding, Exclusion::NoOthers));
+        if !grows || end < self.done {
+            (*state, self.done, self.last) = (aggregate.start()?, 0, None);
         }
-        while self.done < end {
+        for position in pieces.into_iter().flatten().skip(self.done) {
             run.step().await?;
-            aggregate.update(state, partition.row(self.done).await?, run.eval)?;
-            self.done += 1;
+            aggregate.update(state, partition.row(position).await?, run.eval)?;
         }
+        self.done = end;
         let value = match &self.last {
             Some((at, value)) if *at == end => value.clone(),
             _ => state.clone().finish()?,
@@ -104,13 +109,12 @@ async fn offset(call: &WindowCall, direction: i64, partition: &mut Partition, ru
 }
 
 async fn framed(call: &WindowCall, partition: &mut Partition, run: &mut Run<'_>) -> Result<Value> {
-    let (start, end) = frame(call, partition, run)?;
+    let mut rows = frame(call, partition, run).await?.into_iter().flatten();
     let chosen = match call.function {
-        _ if start >= end => None,
-        WindowFunction::FirstValue => Some(start),
-        WindowFunction::LastValue => Some(end - 1),
+        WindowFunction::FirstValue => rows.next(),
+        WindowFunction::LastValue => rows.next_back(),
         _ => match call.args[1].eval(partition.row(partition.current()).await?, run.eval)? {
-            Value::Int4(n) if n > 0 => Some(start + n as usize - 1).filter(|chosen| *chosen < end),
+            Value::Int4(n) if n > 0 => rows.nth(n as usize - 1),
             Value::Null => None,
             _ => return Err(SqlError::new(SqlState("22016"), "argument of nth_value must be greater than zero")),
         },
@@ -121,30 +125,87 @@ async fn framed(call: &WindowCall, partition: &mut Partition, run: &mut Run<'_>)
     }
 }
 
-/// The rows of the frame of the current row, half open.
-fn frame(call: &WindowCall, partition: &Partition, run: &Run<'_>) -> Result<(usize, usize)> {
-    let distance = |expr: &Expr| match expr.eval(&[], run.eval)? {
-        Value::Int8(distance) if distance >= 0 => Ok(usize::try_from(distance).unwrap_or(usize::MAX)),
-        _ => Err(SqlError::new(SqlState("22013"), "frame offset must not be negative or null")),
+/// The positions of the current row's frame: before what it excludes, within that, and behind it.
+async fn frame(call: &WindowCall, partition: &mut Partition, run: &mut Run<'_>) -> Result<[Range<usize>; 3]> {
+    let start = edge(call, &call.frame.start, false, partition, run).await?;
+    let end = edge(call, &call.frame.end, true, partition, run).await?;
+    let own = partition.current()..partition.current() + 1;
+    let peers = partition.start(partition.group())..partition.start(partition.group() + 1);
+    let (hole, kept) = match call.frame.exclusion {
+        Exclusion::NoOthers => (end..end, 0..0),
+        Exclusion::CurrentRow => (own, 0..0),
+        Exclusion::Group => (peers, 0..0),
+        Exclusion::Ties => (peers, own),
+    };
+    Ok([start..hole.start, kept, hole.end..end].map(|piece| piece.start.max(start)..piece.end.min(end)))
+}
+
+/// The position of the frame's first row or, for its end, the one behind its last row.
+async fn edge(
+    call: &WindowCall,
+    bound: &FrameBound,
+    is_end: bool,
+    partition: &mut Partition,
+    run: &mut Run<'_>,
+) -> Result<usize> {
+    let precedes = matches!(bound, FrameBound::Preceding(_));
+    let steps = match bound {
+        FrameBound::UnboundedPreceding => return Ok(0),
+        FrameBound::UnboundedFollowing => return Ok(partition.len()),
+        FrameBound::CurrentRow => 0,
+        FrameBound::Preceding(limit) | FrameBound::Following(limit) if call.frame.unit == FrameUnit::Range => {
+            return edge_by_value(&call.order_by[0], limit, (precedes, is_end), partition, run).await;
+        }
+        FrameBound::Preceding(steps) | FrameBound::Following(steps) => {
+            match steps.eval(partition.row(partition.current()).await?, run.eval)? {
+                Value::Int8(steps) => usize::try_from(steps).map_err(|_| bad_offset(is_end, "22013", "negative"))?,
+                _ => return Err(bad_offset(is_end, "22004", "null")),
+            }
+        }
     };
     // Frames are counted in rows, or in groups of peers.
     let by_rows = call.frame.unit == FrameUnit::Rows;
-    let current = if by_rows { partition.current() } else { partition.group() };
-    let place = |count: usize| if by_rows { count } else { partition.start(count) };
-    let len = partition.len();
-    let start = match &call.frame.start {
-        FrameBound::UnboundedPreceding => 0,
-        FrameBound::Preceding(steps) => place(current.saturating_sub(distance(steps)?)),
-        FrameBound::CurrentRow => place(current),
-        FrameBound::Following(steps) => place(current.saturating_add(distance(steps)?)),
-        FrameBound::UnboundedFollowing => len,
+    let here = usize::from(is_end) + if by_rows { partition.current() } else { partition.group() };
+    let there = if precedes { here.saturating_sub(steps) } else { here.saturating_add(steps) };
+    Ok(if by_rows { there.min(partition.len()) } else { partition.start(there) })
+}
+
+/// As [`edge`], for RANGE with an offset: a binary search for the value of `limit` among the sort keys.
+async fn edge_by_value(
+    key: &SortKey,
+    limit: &Expr,
+    (precedes, is_end): (bool, bool),
+    partition: &mut Partition,
+    run: &mut Run<'_>,
+) -> Result<usize> {
+    let row = partition.row(partition.current()).await?;
+    let own = key.expr.eval(row, run.eval)?;
+    let order = |a: &Value, b: &Value| a.cmp_sort(b, key.descending, key.nulls_first);
+    let inwards = if precedes { Ordering::Greater } else { Ordering::Less };
+    // `None`: beyond every value of the type.
+    let limit = match limit.eval(row, run.eval) {
+        Ok(Value::Null) if !own.is_null() => return Err(bad_offset(is_end, "22004", "null")),
+        Ok(limit) if order(&limit, &own) == inwards => {
+            return Err(SqlError::new(SqlState("22013"), "invalid preceding or following size in window function"));
+        }
+        Err(error) if matches!(error.state().0, "22003" | "22008") => None,
+        limit => Some(limit?),
     };
-    let end = match &call.frame.end {
-        FrameBound::UnboundedPreceding => 0,
-        FrameBound::Preceding(steps) => place((current + 1).saturating_sub(distance(steps)?)),
-        FrameBound::CurrentRow => place(current + 1),
-        FrameBound::Following(steps) => place(current.saturating_add(distance(steps)?).saturating_add(1)),
-        FrameBound::UnboundedFollowing => len,
-    };
-    Ok((start.min(len), end.min(len)))
+    let (mut low, mut high) = (0, partition.len());
+    while low < high {
+        let middle = low.midpoint(high);
+        let value = key.expr.eval(partition.row(middle).await?, run.eval)?;
+        let side = match &limit {
+            Some(limit) => order(&value, limit),
+            None if value.is_null() => order(&value, &own),
+            None => inwards,
+        };
+        (low, high) = if side.is_lt() || is_end && side.is_eq() { (middle + 1, high) } else { (low, middle) };
+    }
+    Ok(low)
+}
+
+fn bad_offset(is_end: bool, state: &'static str, what: &str) -> SqlError {
+    let which = if is_end { "ending" } else { "starting" };
+    SqlError::new(SqlState(state), format!("frame {which} offset must not be {what}"))
 }

@@ -183,7 +183,7 @@ fn point_values(scan: &Scan, run: &Run<'_>) -> Result<Vec<Vec<Value>>> {
             let values: BTreeSet<Value> = array.values.into_iter().filter(|value| !value.is_null()).collect();
             Ok(values.into_iter().map(|value| vec![value]).collect())
         }
-        Access::Range { .. } => Err(mismatch()),
+        Access::Range { .. } | Access::Search(_) => Err(mismatch()),
     }
 }
 

@@ -13,9 +13,11 @@ mod aggregate;
 mod apply;
 mod arguments;
 mod basic;
+pub(crate) mod bulk;
 pub mod change;
 mod explain;
 mod frame;
+mod indexed;
 mod join;
 mod lock;
 mod lookup;
@@ -32,6 +34,7 @@ mod recursive;
 pub mod routine;
 mod rows;
 mod scan;
+mod search;
 mod seen;
 mod sequence;
 mod set;
@@ -54,24 +57,22 @@ use async_trait::async_trait;
 use base::TableId;
 use txn::Txn;
 
+use self::{operator::Input, pace::Pace, routine::Routines, spool::Shared};
+use crate::{
+    catalog::Relation,
+    error::{Result, SqlError},
+    expr::{EvalContext, advisory::Advisory},
+    interrupt,
+    plan::{Statement, size::Size},
+    types::{Row, Value},
+};
+
 pub use self::{
     change::{Inserter, deferred::Deferral},
     memory::MemoryPool,
     spill::{DiskQuota, Workspace},
 };
-pub(crate) use self::{
-    memory::Reservation,
-    spool::{Spool, Spooled},
-};
-use self::{operator::Input, pace::Pace, routine::Routines, spool::Shared};
-use crate::{
-    catalog::Relation,
-    error::{Result, SqlError},
-    expr::EvalContext,
-    interrupt,
-    plan::{Statement, advisory::Advisory, size::Size},
-    types::{Row, Value},
-};
+pub(crate) use self::{indexed::IndexedRows, memory::Reservation, spool::Spool};
 
 /// Rows handed on at a time, and their bytes, as soon as there is one row.
 const BATCH_ROWS: usize = 1024;

@@ -4,11 +4,11 @@ use async_trait::async_trait;
 
 use super::{
     BATCH_BYTES, BATCH_ROWS, Run, aggregate, apply, basic, change, join, lock, lookup, measure::Measured,
-    memory::Reservation, project_set, recursive, scan, sequence, set, sort, window,
+    memory::Reservation, project_set, recursive, scan, search, sequence, set, sort, window,
 };
 use crate::{
     error::Result,
-    plan::{Plan, SetOp},
+    plan::{Access, Plan, SetOp},
     types::{Row, row_bytes},
 };
 
@@ -165,6 +165,7 @@ impl Run<'_> {
         match plan {
             Plan::Values { .. } => Box::new(basic::Values::default()),
             Plan::Scan(scan) if scan.is_point() => Box::new(lookup::Points::default()),
+            Plan::Scan(scan) if matches!(scan.access, Access::Search(_)) => Box::new(search::IndexSearch::default()),
             Plan::Scan(_) => Box::new(scan::RangeScan::default()),
             Plan::System { .. } => Box::new(basic::System::default()),
             Plan::Filter { input, .. } => Box::new(basic::Filter { input: build(input) }),

@@ -1,42 +1,16 @@
-//! The rows of one partition of a window, in order. They are read again and again, mostly near the row that is looked at: on disk a few
-//! blocks at a time are in memory.
+//! The rows of one partition of a window, in order, and their groups of peers.
 
-use std::sync::Arc;
-
-use super::{
-    Run,
-    memory::Reservation,
-    spill::{Item, Tape},
-    spool::{Shared, Spool},
-};
-use crate::{
-    error::{Result, SqlError},
-    types::Row,
-};
-
-/// Blocks in memory: where the frame begins, where it ends, the current row, and one that is looked at from there.
-const BLOCKS_MAX: usize = 4;
+use super::{IndexedRows, Run, memory::Reservation, spool::Spool};
+use crate::{error::Result, types::Row};
 
 pub(super) struct Partition {
-    rows: Rows,
+    rows: IndexedRows,
     /// Where each group of peers begins (rows that tie), and the end.
     starts: Vec<usize>,
     /// The current row and its group; the first one is yet to come.
     next: usize,
     group: usize,
     _memory: Reservation,
-}
-
-enum Rows {
-    Memory(Arc<Shared<Row>>),
-    Disk { tape: Arc<Tape<Row>>, blocks: Vec<Loaded>, memory: Reservation },
-}
-
-/// A block in memory, and the number of its first row.
-struct Loaded {
-    first: u64,
-    rows: Vec<Row>,
-    bytes: usize,
 }
 
 /// A partition in the making.
@@ -60,13 +34,7 @@ impl Builder {
 
     pub async fn finish(mut self) -> Result<Partition> {
         self.starts.push(self.len);
-        let rows = self.rows.share().await?;
-        let rows = match &*rows {
-            Shared::Memory { .. } => Rows::Memory(rows),
-            Shared::Disk(tape, memory) => {
-                Rows::Disk { tape: Arc::clone(tape), blocks: Vec::new(), memory: memory.another() }
-            }
-        };
+        let rows = IndexedRows::of(self.rows).await?;
         Ok(Partition { rows, starts: self.starts, next: 0, group: 0, _memory: self.memory })
     }
 }
@@ -109,33 +77,6 @@ impl Partition {
     }
 
     pub async fn row(&mut self, position: usize) -> Result<&Row> {
-        let missing = || SqlError::internal("a window looks for a row beside its partition");
-        match &mut self.rows {
-            Rows::Memory(rows) => match &**rows {
-                Shared::Memory { items, .. } => items.get(position).ok_or_else(missing),
-                Shared::Disk(..) => Err(missing()),
-            },
-            Rows::Disk { tape, blocks, memory } => {
-                let number = position as u64;
-                let has = |block: &Loaded| block.first <= number && number < block.first + block.rows.len() as u64;
-                let found = match blocks.iter().position(has) {
-                    Some(found) => found,
-                    None => {
-                        if blocks.len() >= BLOCKS_MAX {
-                            memory.free_bytes(blocks.remove(0).bytes);
-                        }
-                        let (first, rows) = tape.around(number).await?;
-                        let bytes = rows.iter().map(Item::size_bytes).sum();
-                        memory.add_bytes(bytes)?;
-                        blocks.push(Loaded { first, rows, bytes });
-                        blocks.len() - 1
-                    }
-                };
-                // The one that was not used for longest goes first.
-                blocks[found..].rotate_left(1);
-                let block = blocks.last().ok_or_else(missing)?;
-                block.rows.get((number - block.first) as usize).ok_or_else(missing)
-            }
-        }
+        self.rows.get(position).await
     }
 }

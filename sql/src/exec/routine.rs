@@ -6,7 +6,7 @@
 
 use std::{future::ready, sync::Arc};
 
-use base::BoxFuture;
+use base::{BoxFuture, TableId};
 use txn::Txn;
 
 use super::Run;
@@ -19,6 +19,12 @@ use crate::{
 
 /// Runs functions and triggers within the transaction of the statement that calls them. The session does.
 pub trait Routines: Send {
+    /// Makes the calls that follow with the privileges of this role; `None`: of whoever runs the statement.
+    fn act_for(&mut self, owner: Option<&str>);
+
+    /// Whether a call may have written to the table since the client's statement began.
+    fn may_have_changed(&self, table: TableId) -> bool;
+
     /// What a function returns: one value, or those of its set.
     fn call<'a>(
         &'a mut self,
@@ -185,6 +191,16 @@ impl Run<'_> {
         settled(expr, row, eval, &mut caller).await
     }
 
+    /// See [`Routines::act_for`].
+    pub fn act_for(&mut self, owner: Option<&str>) {
+        self.routines.iter_mut().for_each(|routines| routines.act_for(owner));
+    }
+
+    /// Whether a function may have written to `table` since the statement had made so many `calls`.
+    pub fn is_changed_since(&self, calls: u64, table: TableId) -> bool {
+        self.state.calls != calls && self.routines.as_ref().is_some_and(|routines| routines.may_have_changed(table))
+    }
+
     /// Runs a trigger.
     pub async fn fire(&mut self, firing: Firing<'_>) -> Result<Option<Row>> {
         self.state.calls += 1;
@@ -196,10 +212,7 @@ impl Run<'_> {
 
     fn caller(&mut self) -> (Through<'_>, &EvalContext) {
         self.state.calls += 1;
-        let routines = match &mut self.routines {
-            Some(routines) => Some(&mut **routines as &mut dyn Routines),
-            None => None,
-        };
+        let routines = self.routines.as_mut().map(|routines| &mut **routines as &mut dyn Routines);
         (Through { routines, txn: &mut *self.txn }, &*self.eval)
     }
 }

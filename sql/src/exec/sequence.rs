@@ -25,6 +25,14 @@ pub(crate) struct Sequence {
 impl Operator for Sequence {
     async fn next(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Batch>> {
         let Plan::Sequence { input, calls } = plan else { return Err(mismatch()) };
+        if calls.iter().any(|call| call.function != SequenceFunction::NextValue) {
+            // One row at a time: `WHERE pg_try_advisory_lock(id) LIMIT 1` takes one lock. Numbers of a sequence may have gaps.
+            let Some(mut row) = self.input.row(input, run).await? else { return Ok(None) };
+            extend(std::slice::from_mut(&mut row), calls, run).await?;
+            let mut output = run.output();
+            output.push(row)?;
+            return Ok(output.finish());
+        }
         let Some(mut batch) = self.input.batch(input, run).await? else { return Ok(None) };
         extend(&mut batch.rows, calls, run).await?;
         Ok(Some(batch))

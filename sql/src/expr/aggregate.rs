@@ -7,12 +7,17 @@ use super::{
     EvalContext, Expr, FunctionId, cast,
     function::{self, Body, Registry, Resolved},
     functions::{JsonState, common, gathered},
-    limit::{check_bytes, check_items},
     spread::{add_float, finish_floats, numeric_spread},
 };
 use crate::{
     error::{Result, SqlError, SqlState},
-    types::{Array, DataType, Described, Interval, Numeric, Value, described::money_out_of_range, interval},
+    types::{
+        Array, DataType, Described, Interval, Numeric, Value,
+        convert::CastContext,
+        described::money_out_of_range,
+        interval,
+        limit::{check_bytes, check_items},
+    },
 };
 
 /// An aggregate in a plan.
@@ -94,7 +99,7 @@ pub fn resolve(name: &str, schema: Option<&str>, args: Vec<Expr>) -> Result<Aggr
     let mut args = args
         .into_iter()
         .zip(&arg_types)
-        .map(|(arg, ty)| cast::coerce(arg, *ty, -1, cast::CastContext::Implicit))
+        .map(|(arg, ty)| cast::coerce(arg, *ty, -1, CastContext::Implicit))
         .collect::<Result<Vec<Expr>>>()?;
     if let (Body::Aggregate(Kind::Json { object: true, .. }), [key, _]) = (&function::get(id).body, &mut args[..]) {
         *key = function::call("json_key", None, vec![key.clone()])?;
@@ -513,6 +518,7 @@ const ORDERED: &[&str] = &[
     "inet",
     "timetz",
     "money",
+    "citext",
     "anyarray",
     "anyenum",
 ];

@@ -4,24 +4,15 @@
 use super::Expr;
 use crate::{
     error::{Result, SqlError, SqlState},
-    types::{DataType, FormatOptions, Value, decode_text, described, format_type, registry},
+    types::{
+        DataType, FormatOptions, Value, convert::CastContext, decode_text, described, format_type, registry,
+        typmod::apply_typmod,
+    },
 };
 
-#[path = "cast_value.rs"]
 mod value;
 
-pub use value::{apply_typmod, cast_value};
-
-/// How much a conversion is asked for. The order matters: what is allowed in one is allowed in the later ones.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum CastContext {
-    /// In any expression.
-    Implicit,
-    /// Storing into a column.
-    Assignment,
-    /// `CAST` and `::`.
-    Explicit,
-}
+pub use value::cast_value;
 
 /// Whether a conversion exists in this context. UNKNOWN converts to everything.
 pub fn can_cast(from: DataType, to: DataType, context: CastContext) -> bool {

@@ -8,8 +8,11 @@ use super::{
 };
 use crate::{
     error::{Result, SqlError, SqlState},
-    interrupt::{self, is_large},
-    types::{Array, DataType, Record, Row, Value},
+    interrupt,
+    types::{
+        Array, DataType, Record, Row, Value,
+        limit::{check_parts, is_large},
+    },
 };
 
 /// Records within records: as text each doubles the quotes of those within.
@@ -100,7 +103,7 @@ impl Expr {
                 let values = elements.iter().map(|expr| expr.eval(row, context)).collect::<Result<Vec<Value>>>()?;
                 match elements.first().is_some_and(|first| first.ty().element() == Some(*element)) {
                     true => array_of_arrays(*element, values)?,
-                    false => Value::Array(Box::new(Array { element: *element, values })),
+                    false => check_parts(Value::Array(Box::new(Array { element: *element, values })))?,
                 }
             }
             Expr::Row { fields, row_type } => {
@@ -108,7 +111,7 @@ impl Expr {
                 if record_levels(&values) > RECORD_LEVELS_MAX {
                     return Err(SqlError::too_deep());
                 }
-                Value::Record(Record { values, row_type: Arc::clone(row_type) })
+                check_parts(Value::Record(Record { values, row_type: Arc::clone(row_type) }))?
             }
         }))
     }
@@ -132,12 +135,13 @@ impl Expr {
 
     fn eval_call(&self, id: FunctionId, args: &[Expr], row: &[Value], context: &EvalContext) -> Result<Value> {
         let function = function::get(id);
-        match &context.draws {
+        let value = match &context.draws {
             Some(draws) if function.volatility == Volatility::Volatile => {
                 draws.draw(function.name, || self.call(function, args, row, context))
             }
             _ => self.call(function, args, row, context),
-        }
+        };
+        value.and_then(check_parts)
     }
 
     fn call(&self, function: &Function, args: &[Expr], row: &[Value], context: &EvalContext) -> Result<Value> {
@@ -289,9 +293,4 @@ fn any_true(parts: &[Expr], row: &[Value], context: &EvalContext) -> Result<Valu
         }
     }
     Ok(if unknown { Value::Null } else { Value::Bool(false) })
-}
-
-/// Evaluates one expression on many rows.
-pub fn eval_batch(expr: &Expr, rows: &[Row], context: &EvalContext) -> Result<Vec<Value>> {
-    rows.iter().map(|row| expr.eval(row, context)).collect()
 }

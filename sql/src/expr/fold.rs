@@ -17,6 +17,20 @@ impl Expr {
         worst
     }
 
+    /// Returns the type and the text of a literal whose value depends on the session: `'s'::regclass`, `'today'::date`.
+    pub fn unread_literal(&self) -> Option<(DataType, &str)> {
+        let Expr::Cast { expr, to, .. } = self else { return None };
+        let Expr::Const { value: Value::Text(text), ty: DataType::UNKNOWN } = &**expr else { return None };
+        Some((*to, text))
+    }
+
+    /// Lists such literals among all parts.
+    pub fn unread_literals(&self) -> Vec<(DataType, String)> {
+        let mut found = Vec::new();
+        self.walk(&mut |part| found.extend(part.unread_literal().map(|(ty, text)| (ty, text.to_owned()))));
+        found
+    }
+
     /// Whether a part is volatile: then it must be evaluated once for each row, in place.
     pub fn is_volatile(&self) -> bool {
         self.volatility() == Volatility::Volatile

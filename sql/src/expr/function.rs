@@ -9,7 +9,7 @@ use std::{
 use super::{EvalContext, Expr, FunctionId, aggregate, cast, resolve};
 use crate::{
     error::{Result, SqlError, SqlState},
-    types::{DataType, Value, parse_type_name, user::Attribute},
+    types::{DataType, Value, convert::CastContext, parse_type_name, user::Attribute},
 };
 
 /// One function or operator.
@@ -144,7 +144,7 @@ pub fn resolve(name: &str, schema: Option<&str>, arg_types: &[DataType]) -> Resu
 /// Finds an operator; `left` is `None` for a prefix operator.
 pub fn resolve_operator(name: &str, left: Option<DataType>, right: DataType) -> Result<Resolved> {
     let types: Vec<DataType> = left.into_iter().chain([right]).collect();
-    match resolve::select(candidates(canonical_operator(name), true), &types, true) {
+    match resolve::select(candidates(canonical_operator(name, left), true), &types, true) {
         resolve::Selection::One(resolved) => Ok(resolved),
         other => Err(resolve::operator_error(name, left, right, other)),
     }
@@ -157,12 +157,7 @@ pub fn call(name: &str, schema: Option<&str>, args: Vec<Expr>) -> Result<Expr> {
     let resolved = match (&types[..], parse_type_name(name)) {
         // A literal is read as the type, whatever functions of its name there are.
         ([DataType::UNKNOWN], Ok((to, _))) if to.range_values().is_some() => {
-            return cast::coerce(
-                args.into_iter().next().unwrap_or(Expr::null(to)),
-                to,
-                -1,
-                cast::CastContext::Explicit,
-            );
+            return cast::coerce(args.into_iter().next().unwrap_or(Expr::null(to)), to, -1, CastContext::Explicit);
         }
         _ => resolve(name, schema, &types),
     };
@@ -171,10 +166,10 @@ pub fn call(name: &str, schema: Option<&str>, args: Vec<Expr>) -> Result<Expr> {
         Err(error) => {
             if let ([from], Ok((to, typmod))) = (&types[..], parse_type_name(name))
                 && error.state() == SqlState::UNDEFINED_FUNCTION
-                && (*from == DataType::UNKNOWN || cast::can_cast(*from, to, cast::CastContext::Explicit))
+                && (*from == DataType::UNKNOWN || cast::can_cast(*from, to, CastContext::Explicit))
             {
                 let arg = args.into_iter().next().unwrap_or(Expr::null(to));
-                return cast::coerce(arg, to, typmod, cast::CastContext::Explicit);
+                return cast::coerce(arg, to, typmod, CastContext::Explicit);
             }
             Err(error)
         }
@@ -207,14 +202,14 @@ pub fn in_list(left: Expr, list: Vec<Expr>, negated: bool) -> Result<Expr> {
         Ok(common) => {
             let mut all = all
                 .into_iter()
-                .map(|expr| cast::coerce(expr, common, -1, cast::CastContext::Implicit))
+                .map(|expr| cast::coerce(expr, common, -1, CastContext::Implicit))
                 .collect::<Result<Vec<_>>>()?;
             let left = all.remove(0);
             let resolved = resolve_operator("=", Some(common), common)?;
-            let left = cast::coerce(left, resolved.arg_types[0], -1, cast::CastContext::Implicit)?;
+            let left = cast::coerce(left, resolved.arg_types[0], -1, CastContext::Implicit)?;
             let list = all
                 .into_iter()
-                .map(|expr| cast::coerce(expr, resolved.arg_types[1], -1, cast::CastContext::Implicit))
+                .map(|expr| cast::coerce(expr, resolved.arg_types[1], -1, CastContext::Implicit))
                 .collect::<Result<Vec<_>>>()?;
             Expr::InList { function: resolved.id, left: Box::new(left), list }
         }
@@ -243,11 +238,11 @@ pub fn array_compare(name: &str, left: Expr, array: Expr, all: bool) -> Result<E
             "op ANY/ALL (array) requires operator to yield boolean",
         ));
     }
-    let left = cast::coerce(left, resolved.arg_types[0], -1, cast::CastContext::Implicit)?;
+    let left = cast::coerce(left, resolved.arg_types[0], -1, CastContext::Implicit)?;
     let wanted = resolved.arg_types[1]
         .array()
         .ok_or_else(|| SqlError::unsupported(format!("an array of {}", resolved.arg_types[1])))?;
-    let array = cast::coerce(array, wanted, -1, cast::CastContext::Implicit)?;
+    let array = cast::coerce(array, wanted, -1, CastContext::Implicit)?;
     Ok(Expr::ArrayCompare { function: resolved.id, left: Box::new(left), array: Box::new(array), all })
 }
 
@@ -259,14 +254,19 @@ fn build(resolved: Resolved, args: Vec<Expr>) -> Result<Expr> {
 fn coerce_args(resolved: &Resolved, args: Vec<Expr>) -> Result<Vec<Expr>> {
     args.into_iter()
         .zip(&resolved.arg_types)
-        .map(|(arg, ty)| cast::coerce(arg, *ty, -1, cast::CastContext::Implicit))
+        .map(|(arg, ty)| cast::coerce(arg, *ty, -1, CastContext::Implicit))
         .collect()
 }
 
-fn canonical_operator(name: &str) -> &str {
-    match name {
-        "!=" => "<>",
-        other => other,
+fn canonical_operator(name: &str, left: Option<DataType>) -> &str {
+    match (name, left) {
+        ("!=", _) => "<>",
+        // Patterns match `citext` whatever its case.
+        ("~~", Some(DataType::CITEXT)) => "~~*",
+        ("!~~", Some(DataType::CITEXT)) => "!~~*",
+        ("~", Some(DataType::CITEXT)) => "~*",
+        ("!~", Some(DataType::CITEXT)) => "!~*",
+        (other, _) => other,
     }
 }
 

@@ -19,13 +19,14 @@
 //!   `CURRENT_SCHEMA` are functions of their lower-case names; `array[i]` is `array_subscript(array, i)`.
 //! - `NULLIF(a, b)` is a `Case`; `BETWEEN` two comparisons.
 //!
-//! Sequence functions (`nextval`, `currval`, `lastval`, `setval`) need I/O. They are ordinary volatile registry entries that
-//! ask [`EvalContext::sequences`]; see [`SequenceFunctions`] for how the executor feeds it. Functions that look at the
+//! Sequence functions (`nextval`, `currval`, `lastval`, `setval`) need I/O. The registry has their signatures only:
+//! the binder makes steps of the plan of them. Functions that look at the
 //! catalog (`pg_get_indexdef`, `regclass` input and output, …) ask [`EvalContext::catalog`].
 //!
 //! Before an expression travels (pushdown) or is evaluated many times, [`Expr::freeze`] replaces parameters, outer columns
 //! and stable functions by their values; then [`Expr::is_pushable`] tells whether a range leader can evaluate it.
 
+pub mod advisory;
 pub mod aggregate;
 pub mod cast;
 mod context;
@@ -35,20 +36,16 @@ mod eval;
 mod fold;
 pub mod function;
 pub mod functions;
-mod limit;
-mod posix;
+pub(crate) mod implied;
+pub(crate) mod predicates;
 pub mod resolve;
 mod spread;
 mod travel;
 
-pub use eval::eval_batch;
-pub(crate) use limit::check_items;
-
-pub use context::{CatalogFunctions, EvalContext, SequenceFunctions, SessionView};
+pub use context::EvalContext;
+pub(crate) use context::FOLLOWER_LAG_MICROS;
 pub use domain::DomainChecks;
 pub use draws::Draws;
-pub(crate) use limit::check_bytes;
-pub(crate) use posix::compile as compile_regex;
 
 use std::sync::Arc;
 

@@ -2,13 +2,12 @@
 //! steps is that of `func_select_candidate`).
 
 use super::{
-    FunctionId,
-    cast::{self, CastContext},
+    FunctionId, cast,
     function::{self, Function, Resolved},
 };
 use crate::{
     error::{SqlError, SqlState},
-    types::{DataType, registry},
+    types::{DataType, convert::CastContext, registry},
 };
 
 pub(crate) enum Selection {

@@ -1,13 +1,14 @@
 //! Which index a scan uses, and how: by full unique key where the conditions give one, else by the longest prefix they fix.
 
-use super::{
-    bottom_up, estimate, implied,
-    predicates::{combine, comparison, is_fixed, split},
-};
+use super::{bottom_up, estimate};
 use crate::{
     error::Result,
-    expr::{Expr, function},
-    plan::{Access, Bound, Plan, Scan},
+    expr::{
+        Expr, function,
+        implied::implied,
+        predicates::{combine, comparison, is_fixed, split},
+    },
+    plan::{Access, Bound, Plan, Probe, Scan},
     types::{DataType, registry},
 };
 
@@ -46,7 +47,11 @@ fn choose(mut scan: Scan) -> Scan {
     let mut conditions: Vec<Expr> = scan.filter.take().into_iter().flat_map(split).collect();
     let facts: Vec<Option<(usize, Fact)>> = conditions.iter().map(|condition| fact(condition, &scan)).collect();
     let usable = (0..scan.layouts.len()).filter(|index| has_all_rows(&scan, *index, &conditions));
-    let candidates = usable.filter_map(|index| candidate(&scan, index, &facts));
+    let whole = usable.filter(|index| scan.table().indexes[*index].is_whole());
+    let candidates = whole.filter_map(|index| match scan.layouts[index].inverted_parts() {
+        [] => candidate(&scan, index, &facts).or_else(|| Some(search(index, list(&scan, index, &facts)?))),
+        _ => conditions.iter().find_map(|condition| terms(&scan, index, condition)).map(|probe| search(index, probe)),
+    });
     let best = candidates.min_by(|a, b| a.cost.total_cmp(&b.cost));
     if let Some(best) = best {
         scan.index = best.index;
@@ -77,7 +82,7 @@ fn has_all_rows(scan: &Scan, index: usize, conditions: &[Expr]) -> bool {
 fn candidate(scan: &Scan, index: usize, facts: &[Option<(usize, Fact)>]) -> Option<Candidate> {
     let layout = &scan.layouts[index];
     let table_index = &scan.table().indexes[index];
-    if table_index.hidden_row_id || !table_index.is_whole() {
+    if table_index.hidden_row_id {
         return None;
     }
     let about = |slot: usize| {
@@ -143,11 +148,46 @@ fn candidate(scan: &Scan, index: usize, facts: &[Option<(usize, Fact)>]) -> Opti
     Some(Candidate { index, access: Access::Range { prefix, lower, upper }, used, cost })
 }
 
+/// A search uses up no condition. It is taken for a little worse than one fixed column.
+fn search(index: usize, probe: Probe) -> Candidate {
+    Candidate { index, access: Access::Search(probe), used: Vec::new(), cost: 2.0 * estimate::range_rows(1, 0) * FETCH }
+}
+
+/// The values that `IN` or `= ANY` leaves to the first column of an ordered index.
+fn list(scan: &Scan, index: usize, facts: &[Option<(usize, Fact)>]) -> Option<Probe> {
+    let first = scan.layouts[index].columns().first().filter(|first| !first.ty.is_array())?;
+    let array = facts.iter().flatten().filter(|(slot, _)| *slot == first.slot).find_map(|(_, fact)| match fact {
+        Fact::In(values) => Some(Expr::Array { element: values.first()?.ty(), elements: values.clone() }),
+        Fact::InArray(array) => Some(array.clone()),
+        _ => None,
+    });
+    Some(Probe::List { array: array? })
+}
+
+/// Reads a condition as a search in an inverted index.
+fn terms(scan: &Scan, index: usize, condition: &Expr) -> Option<Probe> {
+    let Expr::Call { function, args, .. } = condition else { return None };
+    let (column, operator, operand) = match (&args[..], function::get(*function).name) {
+        ([column, operand], name) if is_fixed(operand) => (column, name, operand),
+        ([operand, column], name @ ("=" | "&&" | "@@")) if is_fixed(operand) => (column, name, operand),
+        ([operand, column], "<@") if is_fixed(operand) => (column, "@>", operand),
+        _ => return None,
+    };
+    let (slot, _) = indexed(column, scan)?;
+    let parts = scan.layouts[index].inverted_parts();
+    let part = parts.iter().position(|part| part.slot == slot && part.serves(operator, operand.ty()))?;
+    Some(Probe::Terms { part, operator, operand: operand.clone() })
+}
+
+/// As [`column`]; what an index computes counts too, as it has a slot in the key.
+fn indexed(expr: &Expr, scan: &Scan) -> Option<(usize, DataType)> {
+    let computed = || scan.computed.iter().position(|known| known == expr);
+    column(expr).or_else(|| Some((scan.layouts[0].width() + computed()?, expr.ty())))
+}
+
 /// Reads a condition as a statement about one column of the table.
 fn fact(condition: &Expr, scan: &Scan) -> Option<(usize, Fact)> {
-    // What an index computes counts as a column: it has a slot in the key.
-    let computed = |expr: &Expr| scan.computed.iter().position(|known| known == expr);
-    let column = |expr: &Expr| column(expr).or_else(|| Some((scan.layouts[0].width() + computed(expr)?, expr.ty())));
+    let column = |expr: &Expr| indexed(expr, scan);
     match condition {
         Expr::InList { function, left, list } if is_equal(*function) => {
             let (slot, ty) = column(left)?;

@@ -1,14 +1,14 @@
 //! `WHERE [NOT] EXISTS (…)` and `WHERE x IN (…)` become semi joins and anti joins. `NOT IN` stays what it is: with NULLs it is no
 //! anti join.
 
-use super::{
-    bottom_up,
-    predicates::{combine, split},
-};
+use super::bottom_up;
 use crate::{
     bind::shift_columns,
     error::Result,
-    expr::Expr,
+    expr::{
+        Expr,
+        predicates::{combine, split},
+    },
     plan::{ApplyKind, Join, JoinKind, Plan, visit::rewrite_outer},
     types::DataType,
 };

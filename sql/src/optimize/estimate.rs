@@ -48,6 +48,7 @@ fn scan_rows(scan: &Scan) -> f64 {
     let reached = match &scan.access {
         Access::Points(keys) => keys.len() as f64,
         Access::PointArray(_) => 10.0,
+        Access::Search(_) => range_rows(1, 0),
         Access::Range { prefix, lower, upper } => {
             let bounds = usize::from(lower.is_some()) + usize::from(upper.is_some());
             range_rows(prefix.len(), bounds)

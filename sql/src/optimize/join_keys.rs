@@ -1,12 +1,12 @@
 //! Equalities between the two sides of a join become hash keys.
 
-use super::{
-    bottom_up,
-    predicates::{combine, equality, split},
-};
+use super::bottom_up;
 use crate::{
     error::Result,
-    expr::Expr,
+    expr::{
+        Expr,
+        predicates::{combine, equality, split},
+    },
     plan::{JoinKind, Plan},
 };
 

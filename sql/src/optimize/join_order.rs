@@ -2,14 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use super::{
-    access, estimate,
-    predicates::{combine, equality, split},
-    rewrite_children,
-};
+use super::{access, estimate, rewrite_children};
 use crate::{
     error::Result,
-    expr::Expr,
+    expr::{
+        Expr,
+        predicates::{combine, equality, split},
+    },
     plan::{Join, JoinKind, Plan},
 };
 

@@ -31,9 +31,11 @@ fn needed(limit: Option<&Expr>, offset: Option<&Expr>) -> Option<Expr> {
 /// Tells the nodes below, as far as each row of theirs is a row of the limit's.
 fn reach(plan: &mut Plan, most: &Expr) {
     match plan {
-        Plan::Project { input, .. } => reach(input, most),
+        Plan::Project { input, .. } | Plan::Sequence { input, .. } => reach(input, most),
         Plan::Sort { limit, .. } | Plan::Lock { limit, .. } => *limit = Some(most.clone()),
-        Plan::Scan(scan) if !scan.is_point() && scan.limit.is_none() => scan.limit = Some(most.clone()),
+        Plan::Scan(scan) if matches!(scan.access, Access::Range { .. }) && scan.limit.is_none() => {
+            scan.limit = Some(most.clone())
+        }
         _ => {}
     }
 }

@@ -105,7 +105,7 @@ fn lookup_scan(
         shift_columns(&mut right, width);
         crate::expr::function::operator("=", Some(left), right).ok()
     });
-    let on = super::predicates::combine(on.into_iter().chain(rest).collect());
+    let on = crate::expr::predicates::combine(on.into_iter().chain(rest).collect());
     Plan::LookupJoin(Box::new(LookupJoin {
         kind,
         input,

@@ -8,17 +8,13 @@ mod ctes;
 mod decorrelate;
 mod estimate;
 mod fold;
-mod implied;
 mod join_keys;
 mod join_order;
 mod limits;
 mod locks;
 mod lookup_join;
-mod predicates;
 mod prune;
 mod push_filters;
-
-pub(crate) use implied::implied;
 
 use crate::{
     error::Result,

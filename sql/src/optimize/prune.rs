@@ -113,7 +113,8 @@ fn narrow_project(input: Plan, expressions: Vec<Expr>, wanted: &BTreeSet<usize>)
     let mut slots = Slots::new();
     let mut kept = Vec::new();
     for (old, expr) in expressions.into_iter().enumerate() {
-        if wanted.contains(&old) {
+        // A volatile function may be called for its effect.
+        if wanted.contains(&old) || expr.is_volatile() {
             slots.insert(old, kept.len());
             kept.push(expr);
         }

@@ -1,14 +1,17 @@
 //! Conditions move down to where the rows come from. Outer joins whose padded rows a condition would drop become inner.
 
-use super::{
-    predicates::{combine, rejects_null, split},
-    rewrite_children,
-};
+use super::rewrite_children;
 use crate::{
     error::Result,
-    expr::Expr,
+    expr::{
+        Expr,
+        predicates::{combine, rejects_null, split},
+    },
     plan::{Access, ApplyKind, Join, JoinKind, Plan, SetOp},
 };
+
+/// Nodes that a condition may gain by passing one projection. Without a limit each `x + x AS x` would double it.
+const GROWTH_MAX: usize = 500;
 
 pub(super) fn apply(plan: Plan) -> Result<Plan> {
     push(plan, Vec::new())
@@ -34,8 +37,8 @@ fn push(plan: Plan, mut conditions: Vec<Expr>) -> Result<Plan> {
             Ok(filtered(Plan::Scan(scan), above))
         }
         Plan::Project { input, expressions } => {
-            let stable = |condition: &Expr| condition.columns().iter().all(|&slot| !expressions[slot].is_volatile());
-            let (down, above): (Vec<Expr>, Vec<Expr>) = conditions.into_iter().partition(stable);
+            let (down, above): (Vec<Expr>, Vec<Expr>) =
+                conditions.into_iter().partition(|condition| can_substitute(condition, &expressions));
             let down = down.into_iter().map(|condition| substituted(condition, &expressions)).collect();
             let input = Box::new(push(*input, down)?);
             Ok(filtered(Plan::Project { input, expressions }, above))
@@ -57,8 +60,9 @@ fn push(plan: Plan, mut conditions: Vec<Expr>) -> Result<Plan> {
         Plan::Aggregate { input, groups, aggregates } => {
             let (down, above) = partition(conditions, &|slot| slot < groups.len());
             // A condition on nothing would leave the row that an aggregation of nothing gives.
-            let (down, constant): (Vec<Expr>, Vec<Expr>) =
-                down.into_iter().partition(|condition| !condition.columns().is_empty());
+            let (down, constant): (Vec<Expr>, Vec<Expr>) = down
+                .into_iter()
+                .partition(|condition| !condition.columns().is_empty() && can_substitute(condition, &groups));
             let down = down.into_iter().map(|condition| substituted(condition, &groups)).collect();
             let input = Box::new(push(*input, down)?);
             Ok(filtered(Plan::Aggregate { input, groups, aggregates }, [above, constant].concat()))
@@ -80,6 +84,12 @@ fn push(plan: Plan, mut conditions: Vec<Expr>) -> Result<Plan> {
             let (down, above) = partition(conditions, &|slot| slot < width);
             let input = Box::new(push(*input, down)?);
             Ok(filtered(Plan::ProjectSet { input, functions, ordinality }, above))
+        }
+        Plan::Sequence { input, calls } => {
+            // `WHERE state = 'new' AND pg_try_advisory_lock(id)` locks only new rows.
+            let width = input.width();
+            let (down, above) = partition(conditions, &|slot| slot < width);
+            Ok(filtered(Plan::Sequence { input: Box::new(push(*input, down)?), calls }, above))
         }
         Plan::Cte { id, name, definition, input } => {
             let definition = Box::new(push(*definition, Vec::new())?);
@@ -171,6 +181,17 @@ fn renumbered(mut expr: Expr, slot: &dyn Fn(usize) -> usize) -> Expr {
     }
     walk(&mut expr, slot);
     expr
+}
+
+/// Whether a condition may be written in terms of the expressions behind its columns: none is volatile, and it grows only a little.
+fn can_substitute(condition: &Expr, row: &[Expr]) -> bool {
+    let mut growth = 0;
+    !condition.any(&mut |part| {
+        let Expr::Column { slot, .. } = part else { return false };
+        row[*slot].walk(&mut |_| growth += 1);
+        growth -= 1;
+        growth > GROWTH_MAX || row[*slot].is_volatile()
+    })
 }
 
 fn substituted(expr: Expr, row: &[Expr]) -> Expr {

@@ -11,6 +11,51 @@ use super::{
     roles::word,
 };
 
+/// Where a cursor goes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Motion {
+    /// Over so many rows, each of which is fetched; backward if negative.
+    Over(i64),
+    /// To one row, counted from the current one.
+    Relative(i64),
+    /// To one row, counted from the first or, if negative, from the last.
+    Absolute(i64),
+}
+
+impl Motion {
+    pub fn of(direction: &FetchDirection) -> Motion {
+        let number = |limit: &ast::ValueWithSpan| match &limit.value {
+            // What is too great lies beyond all rows.
+            ast::Value::Number(digits, _) => digits.parse::<f64>().map_or(0, |number| number as i64),
+            _ => 0,
+        };
+        match direction {
+            FetchDirection::Next | FetchDirection::Forward { limit: None } => Motion::Over(1),
+            FetchDirection::Prior | FetchDirection::Backward { limit: None } => Motion::Over(-1),
+            FetchDirection::Count { limit } | FetchDirection::Forward { limit: Some(limit) } => {
+                Motion::Over(number(limit))
+            }
+            FetchDirection::Backward { limit: Some(limit) } => Motion::Over(number(limit).saturating_neg()),
+            FetchDirection::All | FetchDirection::ForwardAll => Motion::Over(i64::MAX),
+            FetchDirection::BackwardAll => Motion::Over(i64::MIN),
+            FetchDirection::First => Motion::Absolute(1),
+            FetchDirection::Last => Motion::Absolute(-1),
+            FetchDirection::Absolute { limit } => Motion::Absolute(number(limit)),
+            FetchDirection::Relative { limit } => Motion::Relative(number(limit)),
+        }
+    }
+
+    /// The first and the last position that is fetched, from `current` among rows 1 to `len`. They may lie outside.
+    pub fn positions(self, current: i64, len: i64) -> (i64, i64) {
+        match self {
+            Motion::Over(rows) => (current + rows.signum(), current.saturating_add(rows)),
+            Motion::Relative(rows) => (current.saturating_add(rows), current.saturating_add(rows)),
+            Motion::Absolute(row @ ..0) => (len + 1 + row, len + 1 + row),
+            Motion::Absolute(row) => (row, row),
+        }
+    }
+}
+
 /// Reads the statement if it is one of these; the parser is left behind it.
 pub(super) fn read(parser: &mut Parser<'_>) -> Option<Result<Read, ParserError>> {
     let moves = word(parser, "MOVE");
@@ -81,7 +126,7 @@ fn count(parser: &mut Parser<'_>) -> Result<Option<ast::ValueWithSpan>, ParserEr
             let digits = if minus { format!("-{digits}") } else { digits };
             Ok(Some(ast::Value::Number(digits, false).with_span(span)))
         }
-        _ if signed => required(parser).map(Some),
+        _ if signed => parser.expected("a number", parser.peek_token()),
         _ => Ok(None),
     }
 }

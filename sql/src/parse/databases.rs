@@ -9,10 +9,12 @@ use sqlparser::{
 };
 
 use super::{
-    Body, Comment, Commented, fold, grants,
+    Body, Comment, Commented, grants,
     own::{OwnStatement, Read},
     roles::{Parse, expect, identifier, setting, skip, word, words},
+    walk,
 };
+use crate::names::fold;
 
 #[derive(Clone, Debug)]
 pub enum DatabaseStatement {
@@ -41,7 +43,7 @@ pub enum DatabaseStatement {
     },
 }
 
-/// As it was written: what there is, and what it means, is for `catalog::change::databases` to say.
+/// As it was written: what there is, and what it means, is for `ddl::databases` to say.
 #[derive(Clone, Debug)]
 pub struct DatabaseOption {
     /// In small letters.
@@ -163,7 +165,7 @@ pub(super) fn take_databases(body: &mut Body, tokens: &[TokenWithSpan]) -> Vec<V
     };
     match body {
         Body::Sql(syntax) => {
-            let _ = ast::visit_relations_mut(&mut **syntax, |name| {
+            let _ = walk::relations_mut(&mut **syntax, |name| {
                 take(name);
                 ControlFlow::<()>::Continue(())
             });

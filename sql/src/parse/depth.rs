@@ -7,12 +7,13 @@
 use std::ops::ControlFlow;
 
 use sqlparser::{
-    ast::{self, BinaryOperator, Expr, SetExpr, VisitMut, VisitorMut},
+    ast::{self, BinaryOperator, Expr, SetExpr, VisitMut},
     keywords::Keyword,
     parser::ParserError,
     tokenizer::{Token, TokenWithSpan, Word},
 };
 
+use super::walk::{WalkerMut, walk_mut};
 use crate::error::{Result, SqlError};
 
 /// Parentheses, calls and subqueries within each other.
@@ -43,7 +44,7 @@ pub(super) fn with_room<T>(tokens: &[TokenWithSpan], parse: impl FnOnce() -> Res
 
 /// The tree, if it is not too deep. Called with the room that [`with_room`] makes.
 pub(super) fn checked<T: VisitMut>(mut tree: T) -> std::result::Result<T, ParserError> {
-    match tree.visit(&mut Levels(0)) {
+    match walk_mut(&mut tree, &mut Levels(0)) {
         ControlFlow::Continue(()) => Ok(tree),
         ControlFlow::Break(()) => Err(ParserError::RecursionLimitExceeded),
     }
@@ -128,9 +129,7 @@ impl Levels {
     }
 }
 
-impl VisitorMut for Levels {
-    type Break = ();
-
+impl WalkerMut for Levels {
     fn pre_visit_expr(&mut self, expr: &mut Expr) -> ControlFlow<()> {
         flatten(expr);
         self.enter(1)

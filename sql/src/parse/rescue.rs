@@ -5,6 +5,9 @@
 //! | locking clauses | see [`locking`] |
 //! | `ON CONFLICT (lower(a)) WHERE p DO` | see [`conflict`] |
 //! | `CREATE TABLE … (LIKE …)` | see [`like`] |
+//! | `EXCLUDE` of frames | see [`exclusion`] |
+//! | `ISNULL`, `SELECT INTO` and others | see [`spellings`] |
+//! | `TABLE t` | `SELECT * FROM t` |
 //! | `DROP INDEX CONCURRENTLY` | `DROP INDEX` |
 //! | `INSERT INTO t … OVERRIDING USER VALUE` | `INSERT INTO TABLE t …` |
 //! | `INSERT INTO t … OVERRIDING SYSTEM VALUE` | `INSERT OVERWRITE INTO t …` |
@@ -24,8 +27,24 @@ use sqlparser::{
     tokenizer::{Token, TokenWithSpan, Word},
 };
 
-use super::{conflict, like, locking, subscripts};
+use super::{conflict, exclusion, like, locking, spellings, subscripts};
 use crate::types::{described, registry};
+
+/// Appends another form of the clause at the beginning of the input, if there is one, and returns how many tokens it stands for.
+type Rewrite = fn(&mut Vec<TokenWithSpan>, &[TokenWithSpan]) -> Option<usize>;
+
+const CLAUSES: &[Rewrite] = &[
+    conflict::rewrite,
+    like::rewrite,
+    exclusion::rewrite,
+    table_query,
+    spellings::null_test,
+    spellings::trim_spaces,
+    spellings::reset_time_zone,
+    spellings::view_options,
+    spellings::column_names,
+    spellings::select_into,
+];
 
 pub(super) fn rescue(tokens: Vec<TokenWithSpan>) -> Vec<TokenWithSpan> {
     let mut output: Vec<TokenWithSpan> = Vec::with_capacity(tokens.len());
@@ -73,7 +92,7 @@ pub(super) fn rescue(tokens: Vec<TokenWithSpan>) -> Vec<TokenWithSpan> {
         } else if let Some(switch) = copy_switch(&output, token) {
             output.push(switch);
             rest = tail;
-        } else if let Some(length) = conflict::rewrite(&mut output, rest).or_else(|| like::rewrite(&mut output, rest)) {
+        } else if let Some(length) = CLAUSES.iter().find_map(|rewrite| rewrite(&mut output, rest)) {
             rest = &rest[length..];
         } else if let Some(function) = defined_function(&output, rest) {
             output.extend([token.clone(), function]);
@@ -84,6 +103,26 @@ pub(super) fn rescue(tokens: Vec<TokenWithSpan>) -> Vec<TokenWithSpan> {
         }
     }
     subscripts::rewrite(output)
+}
+
+fn table_query(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    const BEFORE: [&str; 8] = ["AS", "UNION", "ALL", "DISTINCT", "EXCEPT", "INTERSECT", "EXPLAIN", "FOR"];
+    let [table, TokenWithSpan { token: Token::Word(name), .. }, ..] = rest else { return None };
+    if !is_word(table, "TABLE") || name.keyword == Keyword::FROM || starts(output, &["REINDEX"]) {
+        return None;
+    }
+    let begins_query = match &output[..] {
+        [] => true,
+        [.., into, _] if is_word(into, "INTO") && starts(output, &["INSERT"]) => true,
+        [.., last] => {
+            matches!(last.token, Token::LParen | Token::RParen) || BEFORE.iter().any(|word| is_word(last, word))
+        }
+    };
+    begins_query.then(|| {
+        let words = [Token::make_keyword("SELECT"), Token::Mul, Token::make_keyword("FROM")];
+        output.extend(words.map(|token| TokenWithSpan { token, span: table.span }));
+        1
+    })
 }
 
 /// Puts a word of another dialect into the last INSERT, so many tokens behind its beginning.
@@ -190,7 +229,7 @@ fn defined_function(output: &[TokenWithSpan], rest: &[TokenWithSpan]) -> Option<
 }
 
 /// Where the bracket opens that the last token closes.
-fn opening(output: &[TokenWithSpan]) -> Option<usize> {
+pub(super) fn opening(output: &[TokenWithSpan]) -> Option<usize> {
     if output.last()?.token != Token::RParen {
         return None;
     }

@@ -3,8 +3,9 @@
 
 use std::ops::ControlFlow;
 
+use super::walk::{Walker, walk};
 use sqlparser::{
-    ast::{self, Visit, Visitor},
+    ast,
     tokenizer::{Location, Token, TokenWithSpan, Word},
 };
 
@@ -46,20 +47,22 @@ pub(super) fn after_from(tokens: &[TokenWithSpan]) -> Option<&TokenWithSpan> {
 
 /// The first reserved word that the parser took for the name of a table, or of an output column without AS.
 pub(super) fn taken_for_name<'t>(statement: &ast::Statement, tokens: &'t [TokenWithSpan]) -> Option<&'t TokenWithSpan> {
-    let mut names = Names { tokens, names_new: true };
+    let mut names = Names { tokens, names_new: true, found: None };
     // The visitor leaves the name of a new table out.
     let new = match statement {
         ast::Statement::CreateTable(create) => names.pre_visit_relation(&create.name),
         _ => ControlFlow::Continue(()),
     };
     names.names_new = false;
-    new.break_value().or_else(|| statement.visit(&mut names).break_value())
+    new.break_value().or_else(|| walk(statement, &mut names).break_value())?;
+    names.found
 }
 
 struct Names<'t> {
     tokens: &'t [TokenWithSpan],
     /// In front of a parenthesis a word may be the name of a function; the name of a new table is none.
     names_new: bool,
+    found: Option<&'t TokenWithSpan>,
 }
 
 impl<'t> Names<'t> {
@@ -68,22 +71,21 @@ impl<'t> Names<'t> {
     }
 }
 
-impl<'t> Visitor for Names<'t> {
-    type Break = &'t TokenWithSpan;
-
-    fn pre_visit_relation(&mut self, relation: &ast::ObjectName) -> ControlFlow<Self::Break> {
+impl Walker for Names<'_> {
+    fn pre_visit_relation(&mut self, relation: &ast::ObjectName) -> ControlFlow<()> {
         // After a period every word is a name.
         let Some(ast::ObjectNamePart::Identifier(first)) = relation.0.first() else { return ControlFlow::Continue(()) };
         if is_plain(first, RESERVED)
             && let Some(at) = self.at(first.span.start)
             && (self.names_new || self.tokens.get(at + 1).is_none_or(|next| next.token != Token::LParen))
         {
-            return ControlFlow::Break(&self.tokens[at]);
+            self.found = Some(&self.tokens[at]);
+            return ControlFlow::Break(());
         }
         ControlFlow::Continue(())
     }
 
-    fn pre_visit_select(&mut self, select: &ast::Select) -> ControlFlow<Self::Break> {
+    fn pre_visit_select(&mut self, select: &ast::Select) -> ControlFlow<()> {
         for item in &select.projection {
             if let ast::SelectItem::ExprWithAlias { alias, .. } = item
                 && is_plain(alias, NEEDS_AS)
@@ -91,7 +93,8 @@ impl<'t> Visitor for Names<'t> {
                 && at > 0
                 && !is_one_of(&self.tokens[at - 1], &["as"])
             {
-                return ControlFlow::Break(&self.tokens[at]);
+                self.found = Some(&self.tokens[at]);
+                return ControlFlow::Break(());
             }
         }
         ControlFlow::Continue(())

@@ -270,7 +270,7 @@ pub(super) fn words(parser: &mut Parser<'_>, expected: &[&str]) -> bool {
 }
 
 pub(super) fn identifier(parser: &mut Parser<'_>) -> Parse<String> {
-    Ok(crate::parse::fold(&parser.parse_identifier()?))
+    Ok(crate::names::fold(&parser.parse_identifier()?))
 }
 
 pub(super) fn expect(parser: &mut Parser<'_>, expected: &str) -> Parse<()> {
@@ -300,7 +300,7 @@ pub(super) fn role_name(parser: &mut Parser<'_>) -> Parse<RoleName> {
             _ => {}
         }
     }
-    Ok(RoleName::Named(crate::parse::fold(&ident)))
+    Ok(RoleName::Named(crate::names::fold(&ident)))
 }
 
 fn create(parser: &mut Parser<'_>, login: bool) -> Parse<RoleStatement> {

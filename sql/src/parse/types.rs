@@ -9,10 +9,10 @@ use sqlparser::{
 };
 
 use super::{
-    fold,
     own::{OwnStatement, Read},
     roles::{Parse, RoleName, expect, identifier, list, role_name, skip, word, words},
 };
+use crate::names::fold;
 
 #[derive(Clone, Debug)]
 pub enum TypeStatement {

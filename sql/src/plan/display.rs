@@ -8,8 +8,8 @@ use self::{
     labels::{Labels, sources},
 };
 use super::{
-    Access, AggregateCall, ApplyKind, Bound, Change, ConflictAction, Join, JoinKind, LookupJoin, Plan, Scan, SetOp,
-    SortKey, Statement, WindowCall, WindowFunction,
+    Access, AggregateCall, ApplyKind, Bound, Change, ConflictAction, Join, JoinKind, LookupJoin, Plan, Probe, Scan,
+    SetOp, SortKey, Statement, WindowCall, WindowFunction,
     figures::{Figures, NodeKey},
     table_of,
 };
@@ -259,13 +259,14 @@ impl Output {
         let table = scan.table();
         let index = &table.indexes[scan.index];
         let name = named(&scan.relation, scan.alias.as_deref());
-        let covering = scan.index == 0 || scan.is_covered();
+        let covering = (scan.index == 0 || scan.is_covered()) && !matches!(scan.access, Access::Search(_));
         let method = match &scan.access {
             Access::Points(_) | Access::PointArray(_) if scan.lock.is_some() => "Point Lock",
             Access::Points(_) | Access::PointArray(_) => "Point Get",
             Access::Range { prefix, lower: None, upper: None } if prefix.is_empty() && scan.index == 0 => "Scan",
             Access::Range { .. } if covering => "Range Scan",
             Access::Range { .. } => "Index Scan",
+            Access::Search(_) => "Index Search",
         };
         let method = if scan.index > 0 && covering { format!("Index Only {method}") } else { method.to_owned() };
         let by = if method == "Scan" { String::new() } else { format!(" using {}", index.name) };
@@ -292,6 +293,12 @@ impl Output {
                 ("Keys", keys.join(", "))
             }
             Access::PointArray(array) => ("Keys", format!("{} = ANY ({})", columns(0), scope.show(array))),
+            Access::Search(Probe::List { array }) => {
+                ("Search", format!("{} = ANY ({})", columns(0), scope.show(array)))
+            }
+            Access::Search(Probe::Terms { part, operator, operand }) => {
+                ("Search", format!("{} {operator} {}", columns(*part), scope.show(operand)))
+            }
             Access::Range { prefix, lower, upper } => {
                 let mut parts: Vec<String> = prefix
                     .iter()

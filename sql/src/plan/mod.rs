@@ -2,7 +2,6 @@
 //! Rows between nodes are positional; every node knows the types of its output. A plan holds all that execution needs
 //! (descriptors, bound constraints), so that it can be kept and run again with other parameters.
 
-pub mod advisory;
 pub mod change;
 pub mod display;
 pub mod figures;
@@ -13,12 +12,6 @@ pub(crate) mod visit;
 
 use std::{mem, sync::Arc};
 
-pub use crate::expr::aggregate::{AggregateCall, SortKey};
-pub use change::{
-    Change, ConflictAction, Delete, IncomingKey, Insert, OnConflict, OutgoingKey, Returning, Target, Targets,
-    TriggerCall, Update,
-};
-pub use sequence::{SequenceCall, SequenceFunction};
 use txn::{LockMode, WaitPolicy};
 
 use crate::{
@@ -26,8 +19,16 @@ use crate::{
     encode::IndexLayout,
     error::Result,
     expr::Expr,
+    parse::Exclusion,
     types::{DataType, Value},
 };
+
+pub use crate::expr::aggregate::{AggregateCall, SortKey};
+pub use change::{
+    Change, ConflictAction, Delete, IncomingKey, Insert, OnConflict, OutgoingKey, Returning, Target, Targets,
+    TriggerCall, Update,
+};
+pub use sequence::{SequenceCall, SequenceFunction};
 
 /// An output column of a statement.
 #[derive(Clone, Debug)]
@@ -243,6 +244,17 @@ pub enum Access {
     Points(Vec<Vec<Expr>>),
     /// As `Points` for an index of one column: the elements of an array.
     PointArray(Expr),
+    /// Several spans of the index name the rows that may match. All conditions stay in the filter.
+    Search(Probe),
+}
+
+/// How an index is searched for candidates.
+#[derive(Clone, Debug)]
+pub enum Probe {
+    /// An ordered index whose first column is among the elements of `array`.
+    List { array: Expr },
+    /// An inverted index, for `column operator operand`; `part` is the column's position in the index.
+    Terms { part: usize, operator: &'static str, operand: Expr },
 }
 
 #[derive(Clone, Debug)]
@@ -390,6 +402,7 @@ pub struct Frame {
     pub unit: FrameUnit,
     pub start: FrameBound,
     pub end: FrameBound,
+    pub exclusion: Exclusion,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -399,6 +412,7 @@ pub enum FrameUnit {
     Groups,
 }
 
+/// The expressions count rows or groups. For RANGE they compute, from the current row, the sort key at the bound.
 #[derive(Clone, Debug)]
 pub enum FrameBound {
     UnboundedPreceding,

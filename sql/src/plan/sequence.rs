@@ -1,7 +1,10 @@
 //! Calls that take more than computing: of sequences, and others that wait for something.
 
-use super::{advisory::Advisory, size::Size};
-use crate::{expr::Expr, types::DataType};
+use super::size::Size;
+use crate::{
+    expr::{Expr, advisory::Advisory},
+    types::DataType,
+};
 
 #[derive(Clone, Debug)]
 pub struct SequenceCall {

@@ -1,7 +1,7 @@
 //! Whether every expression of a plan finds the columns that it looks for. Rows are positional, and the binder and each rule of the
 //! optimiser renumber them: a mistake there must end as an error, not as another column's value.
 
-use super::{Access, ApplyKind, Change, ConflictAction, Plan, Scan};
+use super::{Access, ApplyKind, Change, ConflictAction, Plan, Probe, Scan};
 use crate::{
     error::{Result, SqlError},
     expr::Expr,
@@ -105,7 +105,10 @@ impl Rows {
                 self.exprs("Scan", 0, prefix.iter().chain(bounds))?;
             }
             Access::Points(keys) => self.exprs("Scan", 0, keys.iter().flatten())?,
-            Access::PointArray(array) => self.expr("Scan", 0, array)?,
+            Access::PointArray(operand)
+            | Access::Search(Probe::Terms { operand, .. } | Probe::List { array: operand }) => {
+                self.expr("Scan", 0, operand)?
+            }
         }
         self.exprs("Scan", scan.relation.columns().len(), &scan.filter)?;
         self.exprs("Scan", 0, &scan.limit)

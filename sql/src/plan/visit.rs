@@ -3,8 +3,8 @@
 use txn::LockMode;
 
 use super::{
-    Access, AggregateCall, ApplyKind, Change, ConflictAction, FrameBound, JoinKind, Plan, SequenceFunction, SortKey,
-    WindowCall, WindowFunction,
+    Access, AggregateCall, ApplyKind, Change, ConflictAction, FrameBound, JoinKind, Plan, Probe, SequenceFunction,
+    SortKey, WindowCall, WindowFunction,
 };
 use crate::expr::Expr;
 
@@ -77,7 +77,8 @@ impl Plan {
                         lower.iter_mut().chain(upper).for_each(|bound| visit(&mut bound.value));
                     }
                     Access::Points(keys) => keys.iter_mut().flatten().for_each(&mut *visit),
-                    Access::PointArray(array) => visit(array),
+                    Access::PointArray(operand)
+                    | Access::Search(Probe::Terms { operand, .. } | Probe::List { array: operand }) => visit(operand),
                 }
                 scan.filter.iter_mut().chain(&mut scan.limit).for_each(visit);
             }

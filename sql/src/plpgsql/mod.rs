@@ -7,6 +7,7 @@ pub mod conditions;
 mod lexer;
 mod loops;
 mod parser;
+pub(crate) mod prelude;
 mod raise;
 mod statement;
 pub mod syntax;

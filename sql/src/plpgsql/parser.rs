@@ -2,12 +2,9 @@
 
 use super::{
     lexer::{self, Kind, Token, tokens},
-    syntax::{Block, Bound, Condition, Function, Handler, Scope, Sql, Statement, Target, Type, Variable},
+    syntax::{Block, Bound, Condition, Function, Handler, Precedence, Scope, Sql, Statement, Target, Type, Variable},
 };
-use crate::{
-    bind::Precedence,
-    error::{Result, SqlError, SqlState},
-};
+use crate::error::{Result, SqlError, SqlState};
 
 /// What is there before the text begins: parameters, and what a trigger is told.
 #[derive(Debug, Default)]
@@ -386,11 +383,10 @@ impl Parser<'_> {
             self.scopes[scope].names.push((name, found.0));
             return self.expect_sign(";");
         }
-        let scrolls = self.word("no") | self.word("scroll");
+        let scrolls = !self.word("no") & self.word("scroll");
         if scrolls || self.is_word("cursor") {
-            self.word("scroll");
             self.expect_word("cursor")?;
-            return self.cursor(&name);
+            return self.cursor(&name, scrolls);
         }
         let constant = self.word("constant");
         let type_start = self.peek().start;
@@ -445,7 +441,7 @@ impl Parser<'_> {
     }
 
     /// `CURSOR [(a int, …)] FOR query`
-    fn cursor(&mut self, name: &str) -> Result<()> {
+    fn cursor(&mut self, name: &str, scrolls: bool) -> Result<()> {
         let cursor = self.declare(name, Type::Cursor(None));
         let outer = self.enter(None);
         let mut parameters = Vec::new();
@@ -467,7 +463,7 @@ impl Parser<'_> {
         }
         let query = self.sql_until(&[";"])?;
         self.leave(outer);
-        self.variables[cursor].ty = Type::Cursor(Some(Box::new(Bound { parameters, query })));
+        self.variables[cursor].ty = Type::Cursor(Some(Box::new(Bound { scrolls, parameters, query })));
         self.expect_sign(";")
     }
 }

@@ -5,7 +5,10 @@ use super::{
     parser::Parser,
     syntax::{Action, Argument, Destination, Direction, Query, Source, Sql, Statement, Type},
 };
-use crate::error::{Result, SqlError, SqlState};
+use crate::{
+    error::{Result, SqlError, SqlState},
+    parse::Motion,
+};
 
 impl Parser<'_> {
     pub fn statement(&mut self) -> Result<Statement> {
@@ -187,7 +190,7 @@ impl Parser<'_> {
         let (mut into, mut using) = (None, Vec::new());
         loop {
             if into.is_none() && self.word("into") {
-                into = Some(self.into_targets()?);
+                into = Some(self.targets_after_into()?);
             } else if using.is_empty() && self.word("using") {
                 using = self.sql_list(&stops)?;
             } else {
@@ -196,7 +199,7 @@ impl Parser<'_> {
         }
     }
 
-    fn into_targets(&mut self) -> Result<Destination> {
+    fn targets_after_into(&mut self) -> Result<Destination> {
         // A variable may be called so.
         let strict = self.is_word("strict") && self.find(&["strict".to_owned()]).is_none() && self.word("strict");
         Ok(Destination { strict, targets: self.targets()? })
@@ -229,7 +232,7 @@ impl Parser<'_> {
                     return Err(self.error_at(token.start, "INTO specified more than once"));
                 }
                 text.push_str(&self.text[from..token.start]);
-                into = Some(self.into_targets()?);
+                into = Some(self.targets_after_into()?);
                 from = self.peek().start;
                 // Places in the text stay where they are.
                 text.extend(self.text[token.start..from].chars().map(|_| ' '));
@@ -349,12 +352,43 @@ impl Parser<'_> {
 
     fn open(&mut self) -> Result<Action> {
         let cursor = self.cursor_variable()?;
-        if matches!(self.variable(cursor).ty, Type::Cursor(Some(_))) {
-            return Ok(Action::Open { cursor, source: Source::Bound(self.arguments()?) });
+        if let Type::Cursor(Some(bound)) = &self.variable(cursor).ty {
+            return Ok(Action::Open { cursor, scrolls: bound.scrolls, source: Source::Bound(self.arguments()?) });
         }
-        let _ = self.word("no") | self.word("scroll");
+        let scrolls = !self.word("no") & self.word("scroll");
         self.expect_word("for")?;
-        Ok(Action::Open { cursor, source: Source::Query(self.query(&[";"])?) })
+        Ok(Action::Open { cursor, scrolls, source: Source::Query(self.query(&[";"])?) })
+    }
+
+    fn direction(&mut self) -> Result<Direction> {
+        let fixed = [
+            ("next", Motion::Over(1)),
+            ("prior", Motion::Over(-1)),
+            ("first", Motion::Absolute(1)),
+            ("last", Motion::Absolute(-1)),
+        ];
+        let counted: [(&str, fn(i64) -> Motion); 4] = [
+            ("absolute", Motion::Absolute),
+            ("relative", Motion::Relative),
+            ("forward", Motion::Over),
+            ("backward", |rows| Motion::Over(-rows)),
+        ];
+        if let Some((_, motion)) = fixed.into_iter().find(|(word, _)| self.word(word)) {
+            return Ok(Direction::Fixed(motion));
+        }
+        let motion = counted
+            .into_iter()
+            .find(|(word, _)| self.word(word))
+            .map_or(Motion::Over as fn(_) -> _, |(_, motion)| motion);
+        let names_cursor = matches!(&self.ahead(1).kind, Kind::Sign(";"))
+            || matches!(&self.ahead(1).kind, Kind::Word(word) if word == "into");
+        Ok(if self.word("all") {
+            Direction::Fixed(motion(i64::MAX))
+        } else if names_cursor || self.is_word("from") || self.is_word("in") {
+            Direction::Fixed(motion(1))
+        } else {
+            Direction::Counted(motion, self.sql_until(&["from", "in"])?)
+        })
     }
 
     /// Those of a cursor: by place or by name.
@@ -379,23 +413,8 @@ impl Parser<'_> {
     }
 
     fn fetch(&mut self, moves: bool) -> Result<Action> {
-        let mut direction = Direction::Next;
-        let names_cursor = |parser: &Self| {
-            let (Kind::Word(name) | Kind::Name(name)) = &parser.peek().kind else { return false };
-            parser.find(std::slice::from_ref(name)).is_some()
-        };
-        while !names_cursor(self) {
-            match self.next().kind {
-                Kind::Word(word) => match word.as_str() {
-                    "next" | "forward" | "from" | "in" => {}
-                    "all" if moves => direction = Direction::All,
-                    "prior" | "first" | "last" | "absolute" | "relative" | "backward" => direction = Direction::Other,
-                    _ => return Err(self.unexpected()),
-                },
-                Kind::Number if direction == Direction::Other => {}
-                _ => return Err(self.unexpected()),
-            }
-        }
+        let direction = self.direction()?;
+        let _ = self.word("from") || self.word("in");
         let cursor = self.cursor_variable()?;
         let into = match moves {
             true => None,

@@ -1,6 +1,6 @@
 //! The tree of a function.
 
-use crate::bind::Precedence;
+use crate::parse::Motion;
 
 /// A function, a procedure or a block of DO.
 #[derive(Debug)]
@@ -38,6 +38,7 @@ pub enum Type {
 #[derive(Clone, Debug)]
 pub struct Bound {
     pub parameters: Vec<usize>,
+    pub scrolls: bool,
     pub query: Sql,
 }
 
@@ -136,6 +137,7 @@ pub enum Action {
     Open {
         cursor: usize,
         source: Source,
+        scrolls: bool,
     },
     Fetch {
         cursor: usize,
@@ -187,15 +189,6 @@ pub enum Source {
 pub struct Argument {
     pub name: String,
     pub value: Sql,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Direction {
-    Next,
-    /// MOVE FORWARD ALL
-    All,
-    /// Not to be had: cursors go forward.
-    Other,
 }
 
 #[derive(Debug)]
@@ -263,4 +256,21 @@ impl Action {
             Action::Null => "NULL",
         }
     }
+}
+
+/// What counts where a name is both a variable and a column.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Precedence {
+    Column,
+    Variable,
+    #[default]
+    Neither,
+}
+
+/// Where FETCH or MOVE takes a cursor.
+#[derive(Debug)]
+pub enum Direction {
+    Fixed(Motion),
+    /// The motion for the value of an expression.
+    Counted(fn(i64) -> Motion, Sql),
 }

@@ -126,10 +126,10 @@ fn fitted(pieces: &[Piece<'_>], (start, end): (usize, usize), style: &Style) -> 
     }
     if words < style.words_max {
         // The end of the cover is looked at again: it may be good enough.
-        for at in at - 1..pieces.len() {
-            words += usize::from(at > end && pieces[at].is_word());
+        for (at, piece) in pieces.iter().enumerate().skip(at - 1) {
+            words += usize::from(at > end && piece.is_word());
             last = at;
-            if (pieces[at].is_good_end(style) && words >= style.words_min) || words >= style.words_max {
+            if (piece.is_good_end(style) && words >= style.words_min) || words >= style.words_max {
                 break;
             }
         }

@@ -10,6 +10,7 @@ mod headline;
 mod matching;
 mod rank;
 mod token;
+pub mod trigram;
 
 pub use cover::rank_by_covers;
 pub use headline::{Style, headline};

@@ -17,7 +17,7 @@ use crate::{
     catalog::Role,
     error::{Result, SqlError, SqlState},
     parse::roles::FactorChange,
-    session::Database,
+    shared::Database,
 };
 
 const INVALID: SqlState = SqlState::INVALID_PARAMETER_VALUE;

@@ -24,9 +24,13 @@ use super::{
 };
 use crate::{
     access,
-    catalog::{DatabaseInfo, Role, Snapshot, databases::no_database, system::roles::BOOTSTRAP_OID},
+    catalog::{
+        DatabaseInfo, Role, Snapshot,
+        databases::no_database,
+        role::{BOOTSTRAP_OID, BOOTSTRAP_ROLE},
+    },
     error::{Result, SqlError, SqlState},
-    session::{BOOTSTRAP_ROLE, Database},
+    shared::Database,
 };
 
 const INVALID_AUTHORIZATION: SqlState = SqlState("28000");
@@ -230,7 +234,7 @@ impl Database {
         let security = &self.options.security;
         let unix_seconds = (now_micros / 1_000_000).max(0) as u64;
         let mut hopeless = (!role.login).then_some(Reason::NotAdmitted);
-        if role.valid_until.is_some_and(|until| until <= now_micros - crate::session::POSTGRES_EPOCH_MICROS) {
+        if role.valid_until.is_some_and(|until| until <= now_micros - crate::types::datetime::POSTGRES_EPOCH_MICROS) {
             hopeless = hopeless.or(Some(Reason::Expired));
         }
         let mut otp = None;

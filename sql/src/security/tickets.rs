@@ -10,7 +10,8 @@ use super::{
 use crate::{
     catalog::Role,
     error::{Result, SqlError, SqlState},
-    session::{ClientInfo, Database},
+    shared::Database,
+    types::ClientInfo,
 };
 
 impl Database {

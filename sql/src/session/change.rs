@@ -2,6 +2,8 @@
 
 use std::{pin::pin, sync::Arc};
 
+use base::TableId;
+
 use super::{
     Portal, Session,
     indexing::Later,
@@ -12,11 +14,9 @@ use super::{
     transcript::Request,
 };
 use crate::{
-    catalog::{
-        change::{self, Change, Done},
-        routine::Timing,
-    },
-    error::Result,
+    catalog::{Snapshot, routine::Timing},
+    ddl::{self, Change, Done},
+    error::{Result, SqlError, SqlState},
     parse::Parsed,
 };
 
@@ -33,7 +33,7 @@ impl Session {
         }
         let Some(transaction) = self.transaction() else { return Err(failed_block()) };
         if transaction.characteristics.read_only {
-            return Err(read_only(change::tag(&parsed.body)));
+            return Err(read_only(ddl::tag(&parsed.body)));
         }
         let due = Box::pin(self.due_on_truncate(&parsed.body)).await?;
         self.fire_on_truncate(&due, Timing::Before).await?;
@@ -64,10 +64,11 @@ impl Session {
         let fills_later = self.index == Later::Perhaps;
         let Some(transaction) = self.transaction() else { return Err(failed_block()) };
         transaction.changes.fills_later = fills_later;
-        if change::changes_catalog(&parsed.body) {
+        if ddl::changes_catalog(&parsed.body) {
             database.catalog.catch_up(&mut transaction.txn).await?;
         }
         let mut environment = self.environment().await?;
+        let catalog = self.snapshot().await?;
         let mut notices = Vec::new();
         let Some(transaction) = self.transaction() else { return Err(failed_block()) };
         let as_of = transaction.txn.stamp().await?;
@@ -91,6 +92,31 @@ impl Session {
             // What it had to say of its failure counts as well.
             _ => self.notices.append(&mut notices),
         }
+        if let Ok(Done::Yes(..)) = done {
+            self.check_not_in_use(ddl::tag(&parsed.body), &catalog).await?;
+        }
         done
+    }
+
+    /// Fails with 55006 if `command` has changed a table that a running plan or an open cursor still knows as it was `before`.
+    async fn check_not_in_use(&mut self, command: &str, before: &Snapshot) -> Result<()> {
+        let mut in_use = self.programs.in_use.clone();
+        let cursors = self.transaction().into_iter().flat_map(|transaction| transaction.cursors.values());
+        in_use.extend(cursors.flat_map(|cursor| cursor.relations()));
+        let reshapes =
+            ["ALTER TABLE", "CREATE INDEX", "DROP", "TRUNCATE"].iter().any(|start| command.starts_with(start));
+        if in_use.is_empty() || !reshapes {
+            return Ok(());
+        }
+        let after = self.snapshot().await?;
+        let mut tables =
+            in_use.iter().filter_map(|oid| before.get(TableId(*oid))).filter(|relation| relation.table().is_some());
+        let Some(table) = tables.find(|table| after.get(table.id).is_none_or(|now| now.version != table.version))
+        else {
+            return Ok(());
+        };
+        let message =
+            format!("cannot {command} \"{}\" because it is being used by active queries in this session", table.name);
+        Err(SqlError::new(SqlState("55006"), message))
     }
 }

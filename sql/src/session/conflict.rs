@@ -24,7 +24,12 @@ struct Place<'s> {
 impl Session {
     /// Replaces the keys, transactions and types of an error by what the client knows.
     pub(super) fn explain(&self, error: SqlError) -> SqlError {
-        let error = if error.refers_to_types() { error.with_type_names(&self.format_options()) } else { error };
+        let error = if error.refers_to_types() {
+            let options = self.format_options();
+            error.map_texts(|text| options.with_type_names(text))
+        } else {
+            error
+        };
         let Some(cause) = error.fields().cause.clone() else { return error };
         match cause {
             Error::Retry { reason, key, other } => {
@@ -106,6 +111,7 @@ impl Session {
         let shown = if index.hidden_row_id {
             "A row without key".to_owned()
         } else if table_of(relation).is_computed(index)
+            || table_of(relation).index_options(index).method.is_inverted()
             || !access::may_read_keys(&self.view.as_ref()?.snapshot, relation, index, acting)
         {
             // It may have come here through a view.

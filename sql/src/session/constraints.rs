@@ -4,12 +4,14 @@ use std::{collections::BTreeSet, pin::pin, sync::Arc};
 
 use sqlparser::ast;
 
-use super::{Session, prepare::failed_block, state::State, utility::object_name};
+use super::{Session, prepare::failed_block, state::State};
 use crate::{
     bind,
-    catalog::{CatalogView, Snapshot, TableDetails, change::no_schema},
+    catalog::{CatalogView, Snapshot, TableDetails},
+    ddl::no_schema,
     error::{Result, SqlError, SqlState},
     exec::change::deferred::{Doubt, Doubtful, Due, check_due},
+    names::object_name,
 };
 
 impl Session {

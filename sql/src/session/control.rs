@@ -3,13 +3,14 @@
 use sqlparser::ast::Statement as Ast;
 
 use super::{
-    Session, fold,
+    Session,
     prepare::failed_block,
     state::{Failed, State, Transaction},
     transcript::{Request, Transcript},
 };
 use crate::{
     error::{Result, SqlError, SqlState},
+    names::fold,
     parse::{Body, Mode, OwnStatement, TransactionStatement},
 };
 

@@ -5,21 +5,24 @@ use std::{pin::pin, sync::Arc};
 use sqlparser::ast::{self, CopySource, CopyTarget, Statement as Ast};
 
 use super::{
-    Ending, Portal, Session, Step, fold,
+    Ending, Portal, Session, Step,
     portal::Run,
     prepare::failed_block,
     program::Lent,
     run::{Advance, read_only},
     state::State,
     transcript::Request,
-    utility::object_name,
 };
 use crate::{
     bind::{self, BindOptions},
-    catalog::{CatalogView, Relation, RelationKind, cache, change::backfill, store::FIRST_USER_OID},
+    catalog::{CatalogView, Relation, RelationKind, store::FIRST_USER_OID},
     copy::{CopyIn, CopyOut, options::Options},
+    ddl::backfill,
     error::{Result, SqlError, SqlState},
-    exec, optimize,
+    exec,
+    names::{always_quoted, fold, object_name},
+    optimize,
+    shared::cache,
 };
 
 impl Session {
@@ -59,6 +62,7 @@ impl Session {
         let columns = positions(&relation, columns)?;
         let (insert, needs) = bind::bind_insert(&relation, &columns, &catalog)?;
         needs.check(&snapshot, view.role)?;
+        self.finish_cursors_on(&[relation.id.0]).await?;
         let environment = self.environment().await?;
         let database = Arc::clone(&self.database);
         let Some(transaction) = self.transaction() else { return Err(failed_block()) };
@@ -103,12 +107,18 @@ impl Session {
             return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "COPY query must have a RETURNING clause"));
         };
         let relations: Vec<u32> = bound.relations.keys().map(|id| id.0).filter(|oid| *oid >= FIRST_USER_OID).collect();
+        if let Some(command) = bound.statement.writes() {
+            if self.transaction().is_some_and(|transaction| transaction.characteristics.read_only) {
+                return Err(read_only(command));
+            }
+            self.finish_cursors_on(&relations).await?;
+        }
         let cursor = exec::start(Arc::new(optimize::optimize(bound.statement)?));
         let environment = self.environment().await?;
         let Some(transaction) = self.transaction() else { return Err(failed_block()) };
-        cache::depend_on(&mut transaction.txn, relations);
+        cache::depend_on(&mut transaction.txn, relations.iter().copied());
         let (count, binary) = (columns.len(), options.binary);
-        let copy = CopyOut::new(transaction.serial, cursor, columns, options, environment);
+        let copy = CopyOut::new(transaction.serial, relations, cursor, columns, options, environment);
         portal.run = Run::CopyOut(Box::new(copy));
         Ok(Advance::Step(Step::CopyOut { columns: count, binary }))
     }
@@ -122,7 +132,7 @@ impl Session {
         if self.transaction().is_none_or(|transaction| transaction.serial != serial) {
             return Err(failed_block());
         }
-        let mut lent = Lent::new(self)?;
+        let mut lent = Lent::new(self, &copy.relations)?;
         let (txn, mut host) = lent.parts();
         let lines = canceller.guard(&runtime, timeout, pin!(copy.next(txn, &mut host, &canceller))).await?;
         match lines {
@@ -146,7 +156,7 @@ impl Session {
             return Err(failed_block());
         }
         {
-            let mut lent = Lent::new(self)?;
+            let mut lent = Lent::new(self, &[copy.relation.id.0])?;
             let (txn, mut host) = lent.parts();
             canceller.guard(&runtime, timeout, pin!(copy.data(&data, txn, &mut host, &canceller))).await?;
         }
@@ -163,7 +173,7 @@ impl Session {
             return Err(failed_block());
         }
         let rows = {
-            let mut lent = Lent::new(self)?;
+            let mut lent = Lent::new(self, &[copy.relation.id.0])?;
             let (txn, mut host) = lent.parts();
             canceller.guard(&runtime, timeout, pin!(copy.finish(txn, &mut host, &canceller))).await?
         };
@@ -223,7 +233,6 @@ fn positions(relation: &Relation, columns: &[ast::Ident]) -> Result<Vec<usize>> 
 }
 
 fn select_text(relation: &Relation, columns: &[usize]) -> String {
-    let quote = |name: &str| format!("\"{}\"", name.replace('"', "\"\""));
-    let list: Vec<String> = columns.iter().map(|position| quote(&relation.columns()[*position].name)).collect();
-    format!("SELECT {} FROM {}.{}", list.join(", "), quote(&relation.schema), quote(&relation.name))
+    let list: Vec<String> = columns.iter().map(|position| always_quoted(&relation.columns()[*position].name)).collect();
+    format!("SELECT {} FROM {}.{}", list.join(", "), always_quoted(&relation.schema), always_quoted(&relation.name))
 }

@@ -1,176 +1,154 @@
-//! Named statements (PREPARE, EXECUTE, DEALLOCATE) and cursors (DECLARE, FETCH, CLOSE).
+//! Cursors: DECLARE, FETCH, MOVE, CLOSE. A plain cursor runs as far as it is asked and goes forward only. The rows of one with SCROLL or
+//! WITH HOLD are computed at once and kept, in a temporary file beyond `work_mem`.
 
 use std::{pin::pin, sync::Arc};
 
 use sqlparser::ast::{self, FetchDirection, Statement as Ast};
 
 use super::{
-    Portal, Prepared, Session, Statement, Step, fold,
-    portal::Run,
-    prepare::failed_block,
-    run::Advance,
-    state::{NamedCursor, State},
-    utility::object_name,
+    Portal, Session, Statement, Step, named::synthetic, portal::Run, prepare::failed_block, run::Advance, state::State,
+    transcript::Request,
 };
 use crate::{
-    bind,
     error::{Result, SqlError, SqlState},
-    exec::{Reservation, Spool, Spooled},
-    parse::{Body, OwnStatement, Parsed},
+    exec::{IndexedRows, Reservation, Spool},
+    names::fold,
+    parse::{Body, Motion, OwnStatement},
     plan::OutputColumn,
-    types::{DataType, Row, Value, row_bytes},
+    types::{Row, row_bytes},
 };
 
-/// Rows of a cursor WITH HOLD that are computed at a time.
-const HELD_AT_ONCE: usize = 1000;
+/// Rows that are computed at a time.
+const ROWS_AT_ONCE: usize = 1000;
 
-impl Session {
-    /// PREPARE: binds the statement within the current transaction.
-    pub(super) async fn prepare_named(
-        &mut self,
-        name: &ast::Ident,
-        text: &Arc<str>,
-        types: &[ast::DataType],
-        statement: &Ast,
-    ) -> Result<Advance> {
-        let name = fold(name);
-        if self.named.contains_key(&name) {
-            let message = format!("prepared statement \"{name}\" already exists");
-            return Err(SqlError::new(SqlState::DUPLICATE_PREPARED_STATEMENT, message));
+pub(super) struct NamedCursor {
+    pub portal: Portal,
+    /// The statement that declared it, and when that was, in microseconds since 2000.
+    pub text: Arc<str>,
+    pub declared_at: i64,
+    /// The number of savepoints at that time.
+    pub depth: usize,
+    pub holds: bool,
+    pub scrolls: bool,
+    kept: Option<Kept>,
+    /// The current row, from 1; 0 is before the first.
+    position: i64,
+}
+
+impl NamedCursor {
+    /// OIDs of the relations that the cursor is still reading.
+    pub fn relations(&self) -> &[u32] {
+        match &self.portal.run {
+            Run::Rows(running) => &running.planned.relations,
+            _ => &[],
         }
-        if !bind::is_plannable(statement) {
-            return Err(SqlError::unsupported("PREPARE of this kind of statement"));
-        }
-        let snapshot = self.snapshot().await?;
-        let (_, catalog) = self.view(&snapshot)?;
-        let types = types
-            .iter()
-            .map(|ty| bind::data_type(ty, &catalog).map(|(ty, _)| ty))
-            .collect::<Result<Vec<DataType>>>()?;
-        let statement = synthetic(statement);
-        let prepared = self.prepare_statement(&statement, &types).await?;
-        self.indelible += 1;
-        self.list(&name, text, &prepared, true);
-        self.named.insert(name, prepared);
-        Ok(Advance::Finished(Vec::new(), "PREPARE".to_owned()))
     }
+}
 
-    pub(super) fn named_statement(&self, name: &ast::ObjectName) -> Result<Arc<Prepared>> {
-        let (_, name) = object_name(name)?;
-        self.named.get(&name).cloned().ok_or_else(|| no_statement(&name))
-    }
+/// Rows that were computed before they were fetched.
+struct Kept {
+    rows: IndexedRows,
+    /// The number of rows before them, and that of all rows.
+    skipped: i64,
+    len: i64,
+}
 
-    /// EXECUTE: the portal becomes one of the named statement.
-    pub(super) async fn execute_named(
-        &mut self,
-        portal: &mut Portal,
-        syntax: &Ast,
-        max_rows: usize,
-    ) -> Result<Advance> {
-        let Ast::Execute { name: Some(name), parameters, .. } = syntax else {
-            return Err(SqlError::unsupported("EXECUTE without a name"));
-        };
-        let prepared = self.named_statement(name)?;
-        if parameters.len() != prepared.parameters.len() {
-            let (_, name) = object_name(name)?;
-            let message = format!("wrong number of parameters for prepared statement \"{name}\"");
-            let detail = format!("Expected {} parameters but got {}.", prepared.parameters.len(), parameters.len());
-            return Err(SqlError::new(SqlState::SYNTAX_ERROR, message).detail(detail));
-        }
-        let snapshot = self.snapshot().await?;
-        let (_, catalog) = self.view(&snapshot)?;
-        let context = self.environment().await?.eval;
-        let values = parameters
-            .iter()
-            .zip(&prepared.parameters)
-            .map(|(expr, ty)| {
-                let bound = bind::bind_expression(&expr.to_string(), None, Some((*ty, -1)), &catalog)?;
-                bound.eval(&[], &context)
-            })
-            .collect::<Result<Vec<Value>>>()?;
-        self.start_plan(portal, &prepared, values.into()).await?;
-        self.advance(portal, max_rows).await
-    }
+/// The rows that a cursor has passed.
+pub(super) struct Fetched {
+    /// Empty for MOVE.
+    pub rows: Vec<Row>,
+    pub count: usize,
+    /// `None`: rows are only counted.
+    memory: Option<Reservation>,
+}
 
-    pub(super) fn deallocate(&mut self, name: &ast::Ident) -> Result<String> {
-        let folded = fold(name);
-        self.indelible += 1;
-        if name.quote_style.is_none() && folded == "all" {
-            self.named.clear();
-            self.listed.lock().clear();
-            return Ok("DEALLOCATE ALL".to_owned());
-        }
-        self.named.remove(&folded).ok_or_else(|| no_statement(&folded))?;
-        self.listed.lock().remove(&folded);
-        Ok("DEALLOCATE".to_owned())
-    }
-
-    /// FETCH and MOVE.
-    pub(super) async fn go_to(&mut self, portal: &mut Portal, place: Place<'_>) -> Result<Advance> {
-        portal.run = Run::Done;
-        let (name, mut left) = (fold(place.name), count_to(place.direction)?);
-        if !place.moves {
-            let rows = self.fetch(&name, left).await?;
-            let tag = format!("FETCH {}", rows.len());
-            return Ok(Advance::Finished(rows, tag));
-        }
-        let mut passed = 0;
-        while left > 0 {
-            let rows = self.fetch(&name, left.min(HELD_AT_ONCE)).await?.len();
-            passed += rows;
-            left = if rows == 0 { 0 } else { left - rows };
-        }
-        Ok(Advance::Finished(Vec::new(), format!("MOVE {passed}")))
-    }
-
-    pub(super) async fn declare_all(&mut self, portal: &mut Portal, statements: &[ast::Declare]) -> Result<Advance> {
-        portal.run = Run::Done;
-        let text = Arc::clone(&portal.prepared.statement.text);
-        for declare in statements {
-            self.declare(declare, &text).await?;
-        }
-        Ok(Advance::Finished(Vec::new(), "DECLARE CURSOR".to_owned()))
-    }
-
-    async fn declare(&mut self, declare: &ast::Declare, text: &Arc<str>) -> Result<()> {
-        let (Some(query), [name]) = (&declare.for_query, &declare.names[..]) else {
-            return Err(SqlError::unsupported("DECLARE without a query"));
-        };
-        let hold = declare.hold == Some(true);
-        if !hold && !matches!(self.state, State::Open(_)) {
-            let message = "DECLARE CURSOR can only be used in transaction blocks";
-            return Err(SqlError::new(SqlState::NO_ACTIVE_SQL_TRANSACTION, message));
-        }
-        if declare.scroll == Some(true) {
-            return Err(SqlError::unsupported("DECLARE SCROLL CURSOR"));
-        }
-        let name = fold(name);
-        let is_open = self.transaction().is_some_and(|transaction| transaction.cursors.contains_key(&name));
-        if is_open || self.held.contains_key(&name) {
-            return Err(SqlError::new(SqlState("42P03"), format!("cursor \"{name}\" already exists")));
-        }
-        let statement = synthetic(&Ast::Query(query.clone()));
-        let prepared = self.prepare_statement(&statement, &[]).await?;
-        let mut portal = Portal::new(Arc::clone(&prepared), Arc::from([]));
-        self.start_plan(&mut portal, &prepared, Arc::from([])).await?;
-        let held = if hold { Some(self.all_rows(&mut portal).await?) } else { None };
-        let (text, declared_at) = (Arc::clone(text), self.now_micros());
-        if let Some(transaction) = self.transaction() {
-            let depth = transaction.savepoints.len();
-            transaction.cursors.insert(name, NamedCursor { portal, text, declared_at, held, depth });
+impl Fetched {
+    fn add(&mut self, row: Row) -> Result<()> {
+        self.count += 1;
+        if let Some(memory) = &mut self.memory {
+            memory.add_bytes(row_bytes(&row))?;
+            self.rows.push(row);
         }
         Ok(())
     }
+}
 
-    /// PostgreSQL runs such a cursor at the commit; its rows are the same now.
-    async fn all_rows(&mut self, portal: &mut Portal) -> Result<Spooled<Row>> {
-        let mut held = Spool::new(Reservation::in_workspace(&self.database.memory, 0, self.workspace()));
+impl Session {
+    /// FETCH and MOVE.
+    pub(super) async fn go_to(&mut self, portal: &mut Portal, place: Place<'_>) -> Result<Advance> {
+        portal.run = Run::Done;
+        let Fetched { rows, count, .. } =
+            self.fetch(&fold(place.name), Motion::of(place.direction), !place.moves).await?;
+        Ok(Advance::Finished(rows, format!("{} {count}", if place.moves { "MOVE" } else { "FETCH" })))
+    }
+
+    /// DECLARE, whose parameters are those of its query.
+    pub(super) async fn declare(&mut self, portal: &mut Portal, statements: &[ast::Declare]) -> Result<Advance> {
+        portal.run = Run::Done;
+        let (declare, name, query) = declared(statements)?;
+        let holds = declare.hold == Some(true);
+        if !holds && !matches!(self.state, State::Open(_)) {
+            let message = "DECLARE CURSOR can only be used in transaction blocks";
+            return Err(SqlError::new(SqlState::NO_ACTIVE_SQL_TRANSACTION, message));
+        }
+        if self.named_cursor_columns(&name).is_ok() {
+            return Err(SqlError::new(SqlState("42P03"), format!("cursor \"{name}\" already exists")));
+        }
+        let prepared = self.prepare_statement(&query, &portal.prepared.parameters).await?;
+        let mut running = Portal::new(Arc::clone(&prepared), Arc::clone(&portal.parameters));
+        self.start_plan(&mut running, &prepared, Arc::clone(&portal.parameters)).await?;
+        let text = Arc::clone(&portal.prepared.statement.text);
+        self.open_cursor(name, running, text, (holds, declare.scroll.unwrap_or(holds))).await?;
+        Ok(Advance::Finished(Vec::new(), "DECLARE CURSOR".to_owned()))
+    }
+
+    /// Gives a running portal a name. PostgreSQL computes a cursor WITH HOLD at the commit; its rows are the same now.
+    pub(super) async fn open_cursor(
+        &mut self,
+        name: String,
+        mut portal: Portal,
+        text: Arc<str>,
+        (holds, scrolls): (bool, bool),
+    ) -> Result<()> {
+        let kept = if holds || scrolls { Some(self.remaining_rows(&mut portal, 0).await?) } else { None };
+        let declared_at = self.now_micros();
+        let transaction = self.transaction().ok_or_else(failed_block)?;
+        let depth = transaction.savepoints.len();
+        transaction
+            .cursors
+            .insert(name, NamedCursor { portal, text, declared_at, depth, holds, scrolls, kept, position: 0 });
+        Ok(())
+    }
+
+    /// Computes the remaining rows of the cursors that read one of `relations`, before a statement writes there. A cursor must not see
+    /// what its transaction writes after it was opened.
+    pub(super) async fn finish_cursors_on(&mut self, relations: &[u32]) -> Result<()> {
+        loop {
+            let transaction = self.transaction().ok_or_else(failed_block)?;
+            let reads = |cursor: &NamedCursor| cursor.relations().iter().any(|oid| relations.contains(oid));
+            let name = transaction.cursors.iter().find(|(_, cursor)| reads(cursor)).map(|(name, _)| name.clone());
+            let Some((name, mut cursor)) = name.and_then(|name| transaction.cursors.remove_entry(&name)) else {
+                return Ok(());
+            };
+            self.indelible += 1;
+            self.ask(|| Request::Once("a change under an open cursor"));
+            // The time of the statement that writes is drawn first, so that the cursor keeps its own.
+            self.transaction().ok_or_else(failed_block)?.txn.stamp().await?;
+            cursor.kept = Some(self.remaining_rows(&mut cursor.portal, cursor.position).await?);
+            self.transaction().ok_or_else(failed_block)?.cursors.insert(name, cursor);
+        }
+    }
+
+    async fn remaining_rows(&mut self, portal: &mut Portal, skipped: i64) -> Result<Kept> {
+        let mut rows = Spool::new(Reservation::in_workspace(&self.database.memory, 0, self.workspace()));
+        let mut len = skipped;
         while !matches!(portal.run, Run::Done) {
-            for row in self.some_rows(portal, HELD_AT_ONCE).await? {
-                held.push(row).await?;
+            for row in self.some_rows(portal, ROWS_AT_ONCE).await? {
+                rows.push(row).await?;
+                len += 1;
             }
         }
-        held.finish().await
+        Ok(Kept { rows: IndexedRows::of(rows).await?, skipped, len })
     }
 
     async fn some_rows(&mut self, portal: &mut Portal, count: usize) -> Result<Vec<Row>> {
@@ -180,51 +158,56 @@ impl Session {
         }
     }
 
-    pub(super) async fn fetch(&mut self, name: &str, count: usize) -> Result<Vec<Row>> {
-        let mut memory = Reservation::new(&self.database.memory, self.database.options.statement_memory_bytes_max);
-        let canceller = self.activity.canceller.clone();
-        let runtime = Arc::clone(&self.database.client.runtime);
-        let timeout = self.statement_timeout();
-        if let Some(held) = self.held_rows(name) {
-            let taking = async {
-                let mut rows = Vec::new();
-                while rows.len() < count
-                    && let Some(row) = held.next().await?
-                {
-                    memory.add_bytes(row_bytes(&row))?;
-                    rows.push(row);
-                }
-                Ok(rows)
-            };
-            let rows = canceller.guard(&runtime, timeout, pin!(taking)).await?;
-            // What has been taken does not come again.
-            self.indelible += 1;
-            return Ok(rows);
-        }
-        let transaction = self.transaction().ok_or_else(failed_block)?;
-        let mut cursor = transaction.cursors.remove(name).ok_or_else(|| no_cursor(name))?;
-        let rows = self.rows_of(&mut cursor.portal, count).await;
+    pub(super) async fn fetch(&mut self, name: &str, motion: Motion, wants_rows: bool) -> Result<Fetched> {
+        let own = self.transaction().and_then(|transaction| transaction.cursors.remove(name));
+        let is_own = own.is_some();
+        let mut cursor = own.or_else(|| self.held.remove(name)).ok_or_else(|| no_cursor(name))?;
+        let memory = Reservation::new(&self.database.memory, self.database.options.statement_memory_bytes_max);
+        let mut fetched = Fetched { rows: Vec::new(), count: 0, memory: wants_rows.then_some(memory) };
+        let moved = self.move_cursor(&mut cursor, motion, &mut fetched).await;
         // Also after an error: the statement may be repeated.
-        if let Some(transaction) = self.transaction() {
+        if !is_own {
+            self.held.insert(name.to_owned(), cursor);
+        } else if let Some(transaction) = self.transaction() {
             transaction.cursors.insert(name.to_owned(), cursor);
         }
-        rows
+        moved.map(|()| fetched)
     }
 
-    async fn rows_of(&mut self, portal: &mut Portal, count: usize) -> Result<Vec<Row>> {
-        let mut rows = Vec::new();
-        while rows.len() < count && !matches!(portal.run, Run::Done) {
-            rows.extend(self.some_rows(portal, count - rows.len()).await?);
+    async fn move_cursor(&mut self, cursor: &mut NamedCursor, motion: Motion, fetched: &mut Fetched) -> Result<()> {
+        let (first, last) = motion.positions(cursor.position, cursor.kept.as_ref().map_or(0, |kept| kept.len));
+        let stays_at_start = (last, cursor.position) == (0, 0);
+        let goes_back = matches!(motion, Motion::Absolute(..0)) || first <= cursor.position && !stays_at_start;
+        if goes_back && !cursor.scrolls {
+            return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, "cursor can only scan forward")
+                .hint("Declare it with SCROLL option to enable backward scan."));
         }
-        Ok(rows)
-    }
-
-    fn held_rows(&mut self, name: &str) -> Option<&mut Spooled<Row>> {
-        // Two steps, as a transaction's own cursor comes first.
-        if self.transaction().is_some_and(|transaction| transaction.cursors.contains_key(name)) {
-            return self.transaction()?.cursors.get_mut(name)?.held.as_mut();
-        }
-        self.held.get_mut(name)?.held.as_mut()
+        let Some(Kept { rows, skipped, len }) = &mut cursor.kept else {
+            while cursor.position < last && !matches!(cursor.portal.run, Run::Done) {
+                for row in
+                    self.some_rows(&mut cursor.portal, ROWS_AT_ONCE.min((last - cursor.position) as usize)).await?
+                {
+                    cursor.position += 1;
+                    if cursor.position >= first {
+                        fetched.add(row)?;
+                    }
+                }
+            }
+            return Ok(());
+        };
+        let (canceller, runtime) = (self.activity.canceller.clone(), Arc::clone(&self.database.client.runtime));
+        let (low, high) = (first.min(last).max(*skipped + 1), first.max(last).min(*len));
+        let taking = async {
+            for position in (low..=high).map(|position| if first <= last { position } else { low + high - position }) {
+                fetched.add(rows.get((position - *skipped) as usize - 1).await?.clone())?;
+            }
+            Ok(())
+        };
+        canceller.guard(&runtime, self.statement_timeout(), pin!(taking)).await?;
+        cursor.position = last.clamp(0, *len + 1);
+        // Rows that were kept are not computed again.
+        self.indelible += 1;
+        Ok(())
     }
 
     /// The columns of a cursor that DECLARE has made.
@@ -254,17 +237,16 @@ impl Session {
     }
 }
 
-/// A statement made from syntax alone: its text is printed from the tree.
-fn synthetic(syntax: &Ast) -> Statement {
-    let text: Arc<str> = syntax.to_string().into();
-    let parsed = Parsed {
-        body: Body::Sql(Box::new(syntax.clone())),
-        text: Arc::clone(&text),
-        source: Arc::clone(&text),
-        as_of: None,
-        placed: Vec::new(),
-    };
-    Statement { text, parsed: Arc::new(parsed), _memory: None }
+/// The one declaration of a DECLARE, with its name and its query.
+pub(super) fn declared(statements: &[ast::Declare]) -> Result<(&ast::Declare, String, Statement)> {
+    match statements {
+        [declare @ ast::Declare { for_query: Some(query), names, binary: None | Some(false), .. }]
+            if names.len() == 1 =>
+        {
+            Ok((declare, fold(&names[0]), synthetic(&Ast::Query(query.clone()))))
+        }
+        _ => Err(SqlError::unsupported("this form of DECLARE")),
+    }
 }
 
 /// Where FETCH or MOVE takes a cursor.
@@ -288,31 +270,6 @@ impl Place<'_> {
             Body::SplitAt { .. } | Body::Empty => None,
         }
     }
-}
-
-/// How many rows on a place is.
-fn count_to(direction: &FetchDirection) -> Result<usize> {
-    let number = |limit: &ast::ValueWithSpan| match &limit.value {
-        // Beyond all rows.
-        ast::Value::Number(digits, _) => digits.parse().unwrap_or(i64::MAX),
-        _ => 0,
-    };
-    let rows = match direction {
-        FetchDirection::Next | FetchDirection::Forward { limit: None } => 1,
-        FetchDirection::Count { limit } | FetchDirection::Forward { limit: Some(limit) } => number(limit),
-        FetchDirection::All | FetchDirection::ForwardAll => i64::MAX,
-        FetchDirection::Relative { limit } if number(limit) == 1 => 1,
-        _ => 0,
-    };
-    match usize::try_from(rows) {
-        Ok(rows) if rows > 0 => Ok(rows),
-        _ => Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, "cursor can only scan forward")
-            .hint("Declare it with SCROLL option to enable backward scan.")),
-    }
-}
-
-fn no_statement(name: &str) -> SqlError {
-    SqlError::new(SqlState::INVALID_SQL_STATEMENT_NAME, format!("prepared statement \"{name}\" does not exist"))
 }
 
 fn no_cursor(name: &str) -> SqlError {

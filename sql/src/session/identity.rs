@@ -10,11 +10,12 @@ use auth::{
 };
 use sqlparser::ast::{self, ContextModifier, Set, SetSessionAuthorizationParamKind as Authorization, Statement as Ast};
 
-use super::{Session, fold};
+use super::Session;
 use crate::{
     access::DENIED,
     catalog::RoleSet,
     error::{Result, SqlError, SqlState},
+    names::fold,
     settings::Identity,
 };
 
@@ -91,7 +92,18 @@ impl Session {
         }
     }
 
+    fn must_be_unrestricted(&self, setting: &str) -> Result<()> {
+        if self.programs.is_restricted {
+            return Err(SqlError::new(
+                DENIED,
+                format!("cannot set parameter \"{setting}\" within security-definer function"),
+            ));
+        }
+        Ok(())
+    }
+
     async fn set_role(&mut self, name: Option<String>, local: bool) -> Result<()> {
+        self.must_be_unrestricted(ROLE)?;
         let snapshot = self.snapshot().await?;
         let session = self.settings.identity().session;
         let role = match name {
@@ -111,6 +123,7 @@ impl Session {
     }
 
     async fn set_session_user(&mut self, name: Option<String>, local: bool) -> Result<()> {
+        self.must_be_unrestricted(SESSION)?;
         let own = self.activity.role;
         let snapshot = self.snapshot().await?;
         let session = name.map_or(Ok(own), |name| named(&snapshot.roles, &name))?;

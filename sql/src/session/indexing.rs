@@ -6,7 +6,8 @@ use sqlparser::ast;
 
 use super::{Ending, Portal, Session, Step, state::State};
 use crate::{
-    catalog::build::{self, BuildId},
+    catalog::store::BuildId,
+    ddl::build,
     error::{Result, SqlError, SqlState},
 };
 

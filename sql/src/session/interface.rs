@@ -4,7 +4,10 @@ use std::sync::Arc;
 
 use auth::privilege::RoleId;
 
-use crate::{catalog::DatabaseInfo, error::SqlError, types::Row};
+use crate::{
+    catalog::DatabaseInfo,
+    types::{ClientInfo, Row},
+};
 
 /// What the client said at start-up.
 #[derive(Clone, Debug, Default)]
@@ -21,16 +24,6 @@ pub struct Startup {
     /// 0: to be chosen by the session.
     pub backend_pid: i32,
     pub client: ClientInfo,
-}
-
-/// How the client came in.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ClientInfo {
-    /// `None`: within this process.
-    pub address: Option<std::net::IpAddr>,
-    pub encrypted: bool,
-    pub factors: auth::Factors,
-    pub superuser: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,12 +62,6 @@ pub enum Step {
         binary: bool,
     },
     CopyData(Vec<bytes::Bytes>),
-}
-
-#[derive(Clone, Debug)]
-pub struct Notice {
-    pub severity: &'static str,
-    pub error: SqlError,
 }
 
 /// How a call of `execute` ends its implicit transaction.

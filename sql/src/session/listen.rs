@@ -1,111 +1,22 @@
 //! LISTEN, UNLISTEN and NOTIFY: all take effect when the transaction commits.
 
-use std::{collections::BTreeSet, sync::Arc};
-
-use parking_lot::Mutex;
 use sqlparser::ast::{Ident, Statement as Ast};
 
-use super::{Activity, Session, fold, run::Advance, transcript::Request};
-use crate::{
-    error::{Result, SqlError, SqlState},
-    notification::{self, Notification},
-    session::state::{State, Transaction},
+use super::{
+    Session,
+    run::Advance,
+    state::{State, Transaction},
+    transcript::Request,
 };
-
-/// In PostgreSQL the name of a channel and what is said there are shorter than this.
-const CHANNEL_BYTES: usize = 64;
-const PAYLOAD_BYTES: usize = 8000;
-/// What one transaction may say.
-const SAID_BYTES_MAX: usize = 16 << 20;
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Signal {
-    Notify {
-        channel: String,
-        payload: String,
+use crate::{
+    error::{Result, SqlError},
+    names::fold,
+    shared::{
+        activity::Activity,
+        notification::{self, Notification},
+        signals::{Signal, Signals},
     },
-    Listen(String),
-    /// `None`: all channels.
-    Unlisten(Option<String>),
-}
-
-impl Signal {
-    pub(super) fn size_bytes(&self) -> usize {
-        match self {
-            Signal::Notify { channel, payload } => channel.len() + payload.len(),
-            Signal::Listen(channel) => channel.len(),
-            Signal::Unlisten(channel) => channel.as_ref().map_or(0, String::len),
-        }
-    }
-}
-
-/// Those of one transaction; its functions add to them, too.
-#[derive(Clone, Debug, Default)]
-pub struct Signals(Arc<Mutex<Collected>>);
-
-#[derive(Debug, Default)]
-struct Collected {
-    list: Vec<Signal>,
-    /// What is said twice is told once.
-    said: BTreeSet<(String, String)>,
-    bytes: usize,
-}
-
-impl Signals {
-    /// `pg_notify`.
-    pub fn notify(&self, channel: &str, payload: &str) -> Result<()> {
-        let invalid = |message| Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message));
-        match (channel.len(), payload.len()) {
-            (0, _) => invalid("channel name cannot be empty"),
-            (CHANNEL_BYTES.., _) => invalid("channel name too long"),
-            (_, PAYLOAD_BYTES..) => invalid("payload string too long"),
-            _ => self.add(Signal::Notify { channel: channel.to_owned(), payload: payload.to_owned() }),
-        }
-    }
-
-    fn add(&self, signal: Signal) -> Result<()> {
-        let mut locked = self.0.lock();
-        let collected = &mut *locked;
-        if let Signal::Notify { channel, payload } = &signal {
-            if !collected.said.insert((channel.clone(), payload.clone())) {
-                return Ok(());
-            }
-            collected.bytes += size_of::<Signal>() + 2 * (channel.len() + payload.len());
-            if collected.bytes > SAID_BYTES_MAX {
-                let message = "too many notifications in the NOTIFY queue";
-                return Err(SqlError::new(SqlState::PROGRAM_LIMIT_EXCEEDED, message));
-            }
-        }
-        collected.list.push(signal);
-        Ok(())
-    }
-
-    /// How many there are, to go back to.
-    pub fn mark(&self) -> usize {
-        self.0.lock().list.len()
-    }
-
-    pub fn return_to(&self, mark: usize) {
-        let mut collected = self.0.lock();
-        let kept = mark.min(collected.list.len());
-        let undone = collected.list.split_off(kept);
-        for signal in undone {
-            if let Signal::Notify { channel, payload } = signal {
-                collected.said.remove(&(channel, payload));
-            }
-        }
-    }
-
-    fn said(&self, pid: i32) -> Vec<Notification> {
-        let notification = |signal: &Signal| match signal {
-            Signal::Notify { channel, payload } => {
-                Some(Notification { pid, channel: channel.clone(), payload: payload.clone() })
-            }
-            _ => None,
-        };
-        self.0.lock().list.iter().filter_map(notification).collect()
-    }
-}
+};
 
 impl Transaction {
     /// Before the commit: what others are to know of it becomes part of it.
@@ -151,7 +62,7 @@ impl Session {
 
     /// After the commit. What is for sessions of this gateway, its own before all, is handed out before the client goes on.
     pub(super) async fn apply_signals(&mut self, signals: &Signals) {
-        let list = std::mem::take(&mut signals.0.lock().list);
+        let list = signals.take();
         let mut has_said = false;
         for signal in &list {
             let Some(listener) = &self.listener else { continue };

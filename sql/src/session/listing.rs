@@ -1,38 +1,15 @@
 //! What a session has given names to, as `pg_prepared_statements` and `pg_cursors` list it.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
-use parking_lot::Mutex;
+use base::Monotonic;
 
-use super::{Prepared, Session};
-use crate::types::DataType;
-
-#[derive(Clone, Debug)]
-pub(crate) struct ListedStatement {
-    pub text: Arc<str>,
-    /// Microseconds since 2000-01-01 UTC.
-    pub prepared_at: i64,
-    pub parameters: Vec<DataType>,
-    /// Made by PREPARE; the others by the protocol.
-    pub from_sql: bool,
-}
-
-#[derive(Clone, Debug)]
-pub(crate) struct ListedCursor {
-    pub name: String,
-    pub text: Arc<str>,
-    pub declared_at: i64,
-    pub holds: bool,
-}
-
-pub(super) type Statements = Arc<Mutex<BTreeMap<String, ListedStatement>>>;
-
-/// What one statement sees of them.
-#[derive(Clone, Default)]
-pub(crate) struct Listing {
-    pub statements: Statements,
-    pub cursors: Vec<ListedCursor>,
-}
+use super::{Portal, Prepared, Session, Step};
+use crate::{
+    error::{Result, SqlError},
+    shared::statistics::{Call, rows_of_tag},
+    views::session_objects::{ListedCursor, ListedStatement, Listing},
+};
 
 impl Session {
     /// Notes that the protocol has given a statement this name; `None`: that it has taken the name away.
@@ -66,6 +43,29 @@ fn listed((name, cursor): (&String, &super::NamedCursor)) -> ListedCursor {
         name: name.clone(),
         text: Arc::clone(&cursor.text),
         declared_at: cursor.declared_at,
-        holds: cursor.held.is_some(),
+        holds: cursor.holds,
+        scrolls: cursor.scrolls,
+    }
+}
+
+impl Session {
+    /// For the statistics of statements: one call, or the continuation of one.
+    pub(crate) fn count(&mut self, portal: &Portal, first: bool, started: Monotonic, outcome: &Result<Step>) {
+        let runtime = &self.database.client.runtime;
+        self.database.statistics.record(Call {
+            role: self.activity.role,
+            text: &portal.prepared.statement.text,
+            first,
+            took: runtime.now().since(started),
+            rows: match outcome {
+                Ok(Step::Complete(_, tag)) => rows_of_tag(tag),
+                Ok(Step::Suspended(_)) => portal.brought() as u64,
+                _ => 0,
+            },
+            error: outcome.as_ref().err().map(SqlError::state),
+            retries: std::mem::take(&mut self.retries),
+            plan: portal.prepared.plan(),
+            at: runtime.wall_micros(),
+        });
     }
 }

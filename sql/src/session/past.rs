@@ -8,17 +8,14 @@ use jiff::tz::TimeZone;
 use sqlparser::ast;
 use txn::Txn;
 
-use super::{Session, State, prepare::failed_block, run::POSTGRES_EPOCH_MICROS};
+use super::{Session, State, prepare::failed_block};
 use crate::{
     bind,
     catalog::Snapshot,
     error::{Result, SqlError, SqlState},
     expr::EvalContext,
-    types::{DataType, Value, interval},
+    types::{DataType, Value, datetime::POSTGRES_EPOCH_MICROS, interval},
 };
-
-/// How far behind the present `follower_read_timestamp()` stands: any replica is expected to know all of that time.
-pub(crate) const FOLLOWER_LAG_MICROS: i64 = 4_800_000;
 
 impl Session {
     /// Begins the implicit transaction of a query of the past.

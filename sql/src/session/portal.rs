@@ -9,16 +9,16 @@ use std::{
 use parking_lot::Mutex;
 use txn::Stamp;
 
-use super::{environment::Environment, transcript::Pins};
+use super::transcript::Pins;
 use crate::{
     bind::Mention,
     catalog::{CatalogView, SessionCatalog, Snapshot},
     copy::{CopyIn, CopyOut},
+    environment::Environment,
     exec::{self, Reservation},
-    expr::SessionView,
     parse::Parsed,
     plan::{self, OutputColumn},
-    types::{DataType, Row, Value},
+    types::{DataType, Row, SessionView, Value},
 };
 
 /// One parsed statement and its text.

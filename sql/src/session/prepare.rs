@@ -6,20 +6,21 @@ use parking_lot::Mutex;
 use sqlparser::ast;
 
 use super::{
-    CACHED_TEXT_BYTES, Prepared, Session, Statement,
+    CACHED_TEXT_BYTES, Prepared, Session, Statement, cursor,
     portal::Planned,
     state::{State, Transaction},
     utility,
 };
 use crate::{
     bind::{self, BindOptions},
-    catalog::{Snapshot, cache, store::FIRST_USER_OID},
+    catalog::{Snapshot, store::FIRST_USER_OID},
     error::{Result, SqlError, SqlState},
-    expr::SessionView,
+    names::other_database,
     optimize,
     parse::{Body, Level, Parsed},
     plan::OutputColumn,
-    types::DataType,
+    shared::cache,
+    types::{DataType, SessionView},
 };
 
 impl Session {
@@ -69,6 +70,11 @@ impl Session {
                 let prepared = self.prepare_plan(statement, syntax, types).await?;
                 self.answer(|digester| digester.description(&prepared))?;
                 Ok(prepared)
+            }
+            Some(ast::Statement::Declare { stmts }) if statement.text.contains('$') => {
+                let (_, _, query) = cursor::declared(stmts)?;
+                let parameters = Box::pin(self.prepare_statement(&query, types)).await?.parameters.clone();
+                Ok(Arc::new(Prepared { parameters, ..Prepared::bare(statement) }))
             }
             Some(ast::Statement::Call(call)) => {
                 let columns = Box::pin(self.call_columns(call)).await?;
@@ -182,7 +188,7 @@ impl Session {
     pub(super) fn check_databases(&self, parsed: &Parsed) -> Result<()> {
         let here = &self.activity.database.name;
         match parsed.placed.iter().find(|parts| parts.first() != Some(here)) {
-            Some(parts) => Err(utility::other_database(&parts.join("."))),
+            Some(parts) => Err(other_database(&parts.join("."))),
             None => Ok(()),
         }
     }

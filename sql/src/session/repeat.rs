@@ -18,7 +18,6 @@ use base::Monotonic;
 
 use super::{
     Portal, Prepared, Session, Statement, Step,
-    conflict_statistics::Conflict,
     portal::Run,
     prepare::failed_block,
     run::Advance,
@@ -30,6 +29,7 @@ use super::{
 };
 use crate::{
     error::{Result, SqlError, SqlState},
+    shared::conflict_statistics::Conflict,
     types::{DataType, Row},
 };
 
@@ -363,7 +363,7 @@ impl Session {
     /// What came of it.
     pub(super) fn answer(&mut self, digest: impl FnOnce(&Digester) -> Result<Digest>) -> Result<()> {
         if self.writes_down() {
-            let digest = digest(&*self.digester())?;
+            let digest = digest(&self.digester())?;
             if let State::Open(transaction) = &mut self.state {
                 transaction.transcript.answer(digest);
             }

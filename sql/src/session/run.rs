@@ -3,10 +3,10 @@
 use std::{pin::pin, sync::Arc, time::Duration};
 
 use sqlparser::ast;
-use txn::Txn;
+use txn::{Isolation, Stamp, Txn};
 
 use super::{
-    Ending, Environment, Portal, Prepared, Session, Statement, Step,
+    Ending, Portal, Prepared, Session, Statement, Step,
     cursor::Place,
     indexing::Later,
     portal::{Planned, Run, Running},
@@ -19,17 +19,16 @@ use super::{
     variables,
 };
 use crate::{
-    catalog::{functions::SessionFunctions, sequence::StatementSequences, size::Ranges, system::SystemViews},
+    environment::Environment,
     error::{Result, SqlError, SqlState},
     exec::{self, routine::Routines},
     expr::EvalContext,
     parse::Body,
     settings::Characteristics,
-    types::{DataType, Row, Value, row_bytes},
+    shared::{sequence::StatementSequences, size::Ranges},
+    types::{DataType, Row, Value, datetime::POSTGRES_EPOCH_MICROS, row_bytes},
+    views::{SystemViews, functions::SessionFunctions},
 };
-
-/// 2000-01-01 UTC in microseconds since 1970: where SQL's timestamps count from.
-pub(crate) const POSTGRES_EPOCH_MICROS: i64 = 946_684_800_000_000;
 
 /// Rows gathered before a step is handed out. A statement that ends within these bounds can be repeated unnoticed.
 const STEP_ROWS: usize = 5000;
@@ -189,7 +188,7 @@ impl Session {
                     self.activity.now.lock().last_commit = Some(commit);
                 }
                 self.indelible += 1;
-                self.held.extend(transaction.cursors.into_iter().filter(|(_, cursor)| cursor.held.is_some()));
+                self.held.extend(transaction.cursors.into_iter().filter(|(_, cursor)| cursor.holds));
                 self.settings.end_local();
                 if let Some(index) = transaction.changes.entered {
                     self.index = Later::Entered(index);
@@ -306,7 +305,7 @@ impl Session {
             }
             ast::Statement::Call(call) => Box::pin(self.call_procedure(portal, call)).await,
             ast::Statement::Execute { .. } => Box::pin(self.execute_named(portal, syntax, max_rows)).await,
-            ast::Statement::Declare { stmts } => Box::pin(self.declare_all(portal, stmts)).await,
+            ast::Statement::Declare { stmts } => Box::pin(self.declare(portal, stmts)).await,
             syntax if crate::bind::is_plannable(syntax) => {
                 let prepared = Arc::clone(&portal.prepared);
                 let parameters = Arc::clone(&portal.parameters);
@@ -324,6 +323,12 @@ impl Session {
         prepared: &Prepared,
         parameters: Arc<[Value]>,
     ) -> Result<()> {
+        if self.transaction().is_some_and(|transaction| !transaction.cursors.is_empty()) {
+            let planned = Box::pin(self.planned(prepared)).await?;
+            if planned.statement.writes().is_some() {
+                Box::pin(self.finish_cursors_on(&planned.relations)).await?;
+            }
+        }
         let pins = self.pins();
         if let Some(pins) = &pins {
             self.ask(|| {
@@ -455,7 +460,7 @@ impl Session {
                 canceller.guard(&runtime, timeout, pin!(gather)).await
             }
             true => {
-                let mut lent = Lent::new(self)?;
+                let mut lent = Lent::new(self, &running.planned.relations)?;
                 let (txn, mut host) = lent.parts();
                 let gather = Box::pin(gather(running, txn, Some(&mut host), &canceller, limit));
                 canceller.guard(&runtime, timeout, pin!(gather)).await
@@ -521,13 +526,14 @@ async fn gather(
     running: &mut Running,
     txn: &mut Txn,
     mut routines: Option<&mut dyn Routines>,
-    canceller: &super::Canceller,
+    canceller: &crate::shared::Canceller,
     limit: usize,
 ) -> Result<(Vec<Row>, bool)> {
     let mut rows: Vec<Row> = Vec::new();
     let mut bytes = 0;
     // The rows of the last step have left.
     running.memory.clear();
+    let waits = txn.stats().lock_waits;
     loop {
         let room = limit.min(STEP_ROWS) - rows.len();
         let take = running.pending.len().min(room);
@@ -540,7 +546,12 @@ async fn gather(
         if let Some(routines) = &mut routines {
             context.routines = Some(&mut **routines);
         }
-        match running.cursor.next_batch(&mut context).await? {
+        let batch = running.cursor.next_batch(&mut context).await;
+        let is_answered = batch.as_ref().map_or_else(|error| error.state().0.starts_with("23"), Option::is_none);
+        if is_answered && txn.stats().lock_waits != waits {
+            Box::pin(check_definitions(txn, running.stamp)).await?;
+        }
+        match batch? {
             Some(batch) => {
                 running.pending.extend(batch);
                 running.memory.extend(running.cursor.take_memory());
@@ -548,6 +559,17 @@ async fn gather(
             None => return Ok((rows, true)),
         }
     }
+}
+
+/// Checks that a statement which began at `stamp` and has waited for locks did not wait for a schema change of its tables. The commit
+/// would find that out too, but at READ COMMITTED no 40001 is expected, and now the statement can still be repeated unnoticed.
+async fn check_definitions(txn: &mut Txn, stamp: Stamp) -> Result<()> {
+    if txn.isolation() == Isolation::ReadCommitted
+        && (stamp.fence_open || txn.look_at_fences().await?.fence != stamp.fence)
+    {
+        txn.catch_up().await?;
+    }
+    Ok(())
 }
 
 /// The refusal of a read-only transaction.

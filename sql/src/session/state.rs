@@ -5,18 +5,15 @@ use std::{collections::BTreeMap, sync::Arc};
 use base::Monotonic;
 use txn::{Stamp, Txn};
 
-use super::{
-    Database, Signals,
-    portal::{Portal, Running},
-    transcript::Transcript,
-};
+use super::{cursor::NamedCursor, portal::Running, transcript::Transcript};
 use crate::{
-    catalog::{DatabaseInfo, Snapshot, change::ChangeState, store::CATALOG_TABLE},
+    catalog::{DatabaseInfo, Snapshot, store::CATALOG_TABLE},
+    ddl::ChangeState,
     encode::table_span,
     error::Result,
-    exec::{Deferral, Reservation, Spooled, change::deferred::Modes},
+    exec::{Deferral, Reservation, change::deferred::Modes},
     settings::{Characteristics, SettingsMark},
-    types::Row,
+    shared::{Database, signals::Signals},
 };
 
 /// A role that changes what is legal is a type.
@@ -83,18 +80,6 @@ pub(super) enum Phase {
     Between,
     /// A statement was prepared, within the same message or pipeline as its execution: both see the same.
     Prepared,
-}
-
-pub(super) struct NamedCursor {
-    pub portal: Portal,
-    /// Of its DECLARE.
-    pub text: Arc<str>,
-    /// Microseconds since 2000-01-01 UTC.
-    pub declared_at: i64,
-    /// `WITH HOLD`: all its rows, so that nothing of the transaction is needed for them.
-    pub held: Option<Spooled<Row>>,
-    /// The number of savepoints at its declaration.
-    pub depth: usize,
 }
 
 pub(super) struct SavepointMark {

@@ -7,19 +7,16 @@ use base::{Span, TableId};
 use sqlparser::ast::{self, LockTableMode};
 use txn::SpanMode;
 
-use super::{
-    Session, control::outside_block, prepare::failed_block, run::Advance, state::State, transcript::Request,
-    utility::object_name,
-};
+use super::{Session, control::outside_block, prepare::failed_block, run::Advance, state::State, transcript::Request};
 use crate::{
     access,
     bind::{self, BindOptions},
-    catalog::{
-        CatalogView, Relation, RelationKind, SessionCatalog, cache,
-        change::{no_relation, qualified},
-    },
+    catalog::{CatalogView, Relation, RelationKind, SessionCatalog},
+    ddl::{no_relation, qualified},
     encode::IndexLayout,
     error::{Result, SqlError, SqlState},
+    names::object_name,
+    shared::cache,
 };
 
 impl Session {

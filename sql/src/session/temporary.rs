@@ -7,17 +7,19 @@ use base::BoxFuture;
 use sqlparser::ast::{self, Statement as Ast};
 use txn::{Isolation, LockMode, Txn, TxnClient, WaitPolicy};
 
-use super::{Ending, Session, Startup, Step, database::Database, state::State};
+use super::{Ending, Session, Startup, Step, state::State};
 use crate::{
     catalog::{
         databases::DatabaseInfo,
-        snapshot::{TEMPORARY, TEMPORARY_PREFIX, temporary_number},
+        role::{BOOTSTRAP_OID, BOOTSTRAP_ROLE},
+        snapshot::TEMPORARY,
         store,
-        system::roles::BOOTSTRAP_OID,
     },
     error::{Result, SqlError},
+    names::{TEMPORARY_PREFIX, always_quoted, fold, temporary_number},
     parse::Body,
-    session::{BOOTSTRAP_ROLE, ClientInfo, fold},
+    shared::database::Database,
+    types::ClientInfo,
 };
 
 pub(super) struct Temporary {
@@ -89,7 +91,7 @@ impl Session {
             }
             if is_there {
                 let verb = if action == OnCommit::Drop { "DROP TABLE" } else { "TRUNCATE" };
-                let text = format!("{verb} \"{}\".\"{}\" CASCADE", temporary.schema, name.replace('"', "\"\""));
+                let text = format!("{verb} {}.{} CASCADE", always_quoted(&temporary.schema), always_quoted(&name));
                 for parsed in crate::parse::parse(&text)? {
                     self.begin_statement(false)?;
                     self.change_until_settled(&parsed).await?;

@@ -5,12 +5,13 @@ use std::sync::Arc;
 
 use ring::hmac;
 
-use super::{Statement, listen::Signal, portal::Prepared};
+use super::{Statement, portal::Prepared};
 use crate::{
     error::{Result, SqlError, SqlState},
     exec::{MemoryPool, Reservation},
     expr::Draws,
     settings::{Characteristics, SettingsMark},
+    shared::signals::Signal,
     types::{DataType, FormatOptions, Row, Value, registry, to_text},
 };
 

@@ -8,7 +8,7 @@ use std::{
 use base::TableId;
 use sqlparser::ast;
 
-use super::{Session, utility::object_name};
+use super::Session;
 use crate::{
     catalog::{
         CatalogView, Relation, Trigger,
@@ -16,6 +16,7 @@ use crate::{
     },
     error::Result,
     exec::routine::Firing,
+    names::object_name,
     parse::Body,
 };
 
@@ -28,7 +29,7 @@ impl Session {
         let Body::Sql(syntax) = body else { return Ok(Due::new()) };
         let ast::Statement::Truncate(truncate) = &**syntax else { return Ok(Due::new()) };
         let snapshot = self.snapshot().await?;
-        let (_, catalog) = self.view(&snapshot)?;
+        let (view, catalog) = self.view(&snapshot)?;
         let cascade = matches!(truncate.cascade, Some(ast::CascadeOption::Cascade));
         let mut pending = Vec::new();
         for target in &truncate.table_names {
@@ -46,9 +47,7 @@ impl Session {
         let mut due = Due::new();
         for (id, table) in tables {
             let triggers = snapshot.routines.triggers_of(id).iter();
-            let fires = |trigger: &&Arc<Trigger>| {
-                trigger.events.contains(&Event::Truncate) && matches!(trigger.enabled, 'O' | 'A')
-            };
+            let fires = |trigger: &&Arc<Trigger>| trigger.events.contains(&Event::Truncate) && trigger.fires_in(&view);
             due.extend(triggers.filter(fires).map(|trigger| (Arc::clone(&table), Arc::clone(trigger))));
         }
         Ok(due)

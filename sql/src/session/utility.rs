@@ -5,7 +5,8 @@ use sqlparser::ast::{self, Statement as Ast};
 use super::{Session, state::State};
 use crate::{
     error::{Result, SqlError, SqlState},
-    parse::{Body, OwnStatement, fold},
+    names::fold,
+    parse::{Body, OwnStatement},
     plan::OutputColumn,
     types::{DataType, Row},
 };
@@ -139,36 +140,6 @@ impl Session {
 
 pub(super) fn text_column(name: &str) -> OutputColumn {
     OutputColumn { name: name.to_owned(), ty: DataType::TEXT, typmod: -1, origin: None }
-}
-
-/// `[schema.]name`.
-pub(crate) fn object_name(name: &ast::ObjectName) -> Result<(Option<String>, String)> {
-    let mut parts = Vec::new();
-    for part in &name.0 {
-        match part {
-            ast::ObjectNamePart::Identifier(ident) => parts.push(fold(ident)),
-            ast::ObjectNamePart::Function(_) => {
-                return Err(SqlError::new(SqlState::SYNTAX_ERROR, format!("improper name: {name}")));
-            }
-        }
-    }
-    match <[String; 3]>::try_from(parts) {
-        // The name of the session's own database was taken away before (`parse::databases`).
-        Ok(parts) => Err(other_database(&parts.join("."))),
-        Err(mut parts) => match (parts.pop(), parts.pop(), parts.pop()) {
-            (Some(name), schema, None) => Ok((schema, name)),
-            _ => {
-                let message = format!("improper qualified name (too many dotted names): {name}");
-                Err(SqlError::new(SqlState::SYNTAX_ERROR, message))
-            }
-        },
-    }
-}
-
-/// The refusal of a name that leads to another database.
-pub(super) fn other_database(name: &str) -> SqlError {
-    let message = format!("cross-database references are not implemented: \"{name}\"");
-    SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message)
 }
 
 /// The order of `client_min_messages`.

@@ -6,9 +6,10 @@ use auth::privilege::Privileges;
 
 use super::Session;
 use crate::{
-    catalog::{SessionCatalog, Snapshot},
+    catalog::{SessionCatalog, Snapshot, snapshot::TEMPORARY},
     error::Result,
-    expr::SessionView,
+    exec,
+    types::SessionView,
 };
 
 /// The session as expressions see it, and what it was derived from.
@@ -63,10 +64,12 @@ impl Session {
                         crate::access::schema_held(snapshot, acting, schema.oid).contains(Privileges::USAGE)
                     })
             };
+            // Temporary relations are found first, unless the path gives `pg_temp` a place: SECURITY DEFINER functions put it last.
+            let listed = view.search_path.iter().position(|name| name == TEMPORARY).unwrap_or(0);
+            let place = view.search_path[..listed].iter().filter(|name| visible(name)).count();
             view.search_path.retain(visible);
-            // What is temporary is found first.
             let own = view.temporary_schema.iter().filter(|name| snapshot.schema(name).is_some());
-            view.search_path.splice(0..0, own.cloned());
+            view.search_path.splice(place..place, own.cloned());
             let snapshot = Arc::clone(snapshot);
             // Most changes of the catalog make no difference to it. Plans go by whether it is the same one.
             let is_same = |old: &View| old.generation == generation && *old.search_path == *view.search_path;
@@ -85,6 +88,18 @@ impl Session {
                 Ok((Arc::clone(&view.view), catalog))
             }
             None => unreachable!("made above"),
+        }
+    }
+}
+
+impl Session {
+    /// How much the session's next statement may keep in memory for each sort and hash table, and where it goes on.
+    pub(crate) fn workspace(&self) -> exec::Workspace {
+        let kilobytes = |name: &'static str| u64::try_from(self.settings.number(name)).ok().map(|count| count * 1024);
+        exec::Workspace {
+            memory_bytes: kilobytes("work_mem").map_or(0, |bytes| bytes as usize),
+            scratch: Arc::clone(&self.database.options.scratch),
+            disk: self.disk.with_limit(kilobytes("temp_file_limit")),
         }
     }
 }

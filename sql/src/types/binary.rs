@@ -129,7 +129,7 @@ pub fn decode_binary(bytes: &[u8], ty: DataType, typmod: i32) -> Result<Value> {
     if !input.is_empty() {
         return Err(malformed());
     }
-    if typmod < 0 || ty.is_array() { Ok(value) } else { crate::expr::cast::apply_typmod(value, ty, typmod, false) }
+    if typmod < 0 || ty.is_array() { Ok(value) } else { crate::types::typmod::apply_typmod(value, ty, typmod, false) }
 }
 
 pub(super) fn malformed() -> SqlError {

@@ -227,3 +227,14 @@ impl<T: IntoValue> IntoValue for Option<T> {
         self.map_or(Value::Null, T::into_value)
     }
 }
+
+/// How much a conversion is asked for. The order matters: what is allowed in one is allowed in the later ones.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum CastContext {
+    /// In any expression.
+    Implicit,
+    /// Storing into a column.
+    Assignment,
+    /// `CAST` and `::`.
+    Explicit,
+}

@@ -12,9 +12,7 @@ use super::{
 };
 use crate::error::{Result, SqlError, SqlState};
 
-#[path = "datetime_fields.rs"]
 pub(super) mod fields;
-#[path = "datetime_input.rs"]
 mod input;
 
 pub use input::{parse_date, parse_time, parse_timestamp, parse_timestamptz, parse_timetz};
@@ -367,3 +365,6 @@ pub fn write_offset(seconds: i32, out: &mut String) {
         let _ = write!(out, ":{:02}", seconds % 60);
     }
 }
+
+/// 2000-01-01 UTC in microseconds since 1970: where SQL's timestamps count from.
+pub(crate) const POSTGRES_EPOCH_MICROS: i64 = 946_684_800_000_000;

@@ -5,10 +5,9 @@ use std::sync::Arc;
 use jiff::tz::TimeZone;
 
 use super::{
-    DataType, UserTypes, format_type, timezone,
+    CatalogFunctions, DataType, SessionView, UserTypes, format_type, registry, timezone,
     user::{self, Attribute},
 };
-use crate::expr::{CatalogFunctions, SessionView};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum DateStyle {
@@ -120,9 +119,10 @@ impl FormatOptions {
 
     /// A type's name as PostgreSQL's `format_type` gives it.
     pub fn type_name(&self, ty: DataType, typmod: i32) -> String {
+        let by_catalog = || self.types.as_ref()?.type_name(ty);
         match ty.user_kind() {
-            None => format_type(ty, typmod),
-            Some(_) => self.types.as_ref().and_then(|types| types.type_name(ty)).unwrap_or_else(|| "???".to_owned()),
+            None => registry::extension(ty).and_then(|_| by_catalog()).unwrap_or_else(|| format_type(ty, typmod)),
+            Some(_) => by_catalog().unwrap_or_else(|| "???".to_owned()),
         }
     }
 

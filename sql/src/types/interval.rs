@@ -9,7 +9,6 @@ use super::{
 };
 use crate::error::{Result, SqlError, SqlState};
 
-#[path = "interval_input.rs"]
 mod input;
 
 pub use input::parse;

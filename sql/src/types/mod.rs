@@ -13,6 +13,7 @@ use bytes::Bytes;
 pub mod array;
 pub mod binary;
 pub mod compare;
+mod context;
 pub mod convert;
 pub mod datetime;
 pub mod described;
@@ -21,6 +22,7 @@ pub mod float;
 pub mod format;
 pub mod interval;
 pub mod json;
+pub(crate) mod limit;
 pub mod name;
 pub mod numeric;
 pub mod numeric_math;
@@ -29,9 +31,11 @@ pub mod registry;
 mod size;
 pub mod text;
 pub mod timezone;
+pub mod typmod;
 pub mod user;
 
 pub use binary::{decode_binary, encode_binary};
+pub use context::{CatalogFunctions, ClientInfo, SessionView};
 pub use described::Described;
 pub use enumeration::EnumValue;
 pub use format::FormatOptions;
@@ -90,6 +94,9 @@ impl DataType {
     pub const JSONB: DataType = DataType(3802);
     pub const TSVECTOR: DataType = DataType(3614);
     pub const TSQUERY: DataType = DataType(3615);
+    /// Types of extensions. PostgreSQL numbers them as it creates them; clients ask `pg_type`.
+    pub const CITEXT: DataType = DataType(9000);
+    pub const HSTORE: DataType = DataType(9002);
     pub const REGCONFIG: DataType = DataType(3734);
     pub const INT4RANGE: DataType = DataType(3904);
     pub const NUMRANGE: DataType = DataType(3906);

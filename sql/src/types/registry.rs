@@ -82,6 +82,8 @@ const BASE: &[Line] = &[
     (4534, "tstzmultirange","tstzmultirange",             'R', false, -1, 6153),
     (4535, "datemultirange","datemultirange",             'R', false, -1, 6155),
     (4536, "int8multirange","int8multirange",             'R', false, -1, 6157),
+    (9000, "citext",      "citext",                      'S', false, -1, 9001),
+    (9002, "hstore",      "hstore",                      'U', false, -1, 9003),
     // Pseudo-types.
     (2249, "record",      "record",                      'P', false, -1, 2287),
     (2278, "void",        "void",                        'P', false,  4, 0),
@@ -216,4 +218,10 @@ pub fn is_text_like(ty: DataType) -> bool {
         ty,
         DataType::TEXT | DataType::VARCHAR | DataType::BPCHAR | DataType::NAME | DataType::JSON | DataType::UNKNOWN
     )
+}
+
+/// The extension that a type, or the type of its elements, belongs to in PostgreSQL.
+pub fn extension(ty: DataType) -> Option<&'static str> {
+    let base = get(ty.element().unwrap_or(ty))?;
+    matches!(base.oid, DataType::CITEXT | DataType::HSTORE).then_some(base.name)
 }

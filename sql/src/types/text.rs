@@ -6,11 +6,10 @@ use bytes::{BufMut, BytesMut};
 
 use super::{
     DataType, Described, FormatOptions, Numeric, Value, array, datetime, enumeration, float, format_type, interval,
-    json, parse_type_name, record, registry,
+    json, parse_type_name, record, registry, typmod::apply_typmod,
 };
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::cast::apply_typmod,
     search::{CONFIGS, Config},
 };
 

@@ -15,13 +15,13 @@ use sql::{
     DataType, Row, SqlError, Value,
     bind::{BindOptions, bind_statement},
     exec::{self, DiskQuota, Workspace},
-    expr::{EvalContext, SessionView},
+    expr::EvalContext,
     optimize::optimize,
     parse::{Body, parse, parse_expression},
     plan::{Statement, display},
     pushdown::Compiler,
     scratch::InMemory,
-    types::{FormatOptions, text::to_text},
+    types::{FormatOptions, SessionView, text::to_text},
 };
 use sqlparser::ast;
 use txn::{Isolation, Txn, TxnClient};
@@ -84,7 +84,7 @@ impl exec::Sequences for Sequences {
         Ok(0)
     }
 
-    async fn advisory(&self, _: sql::plan::advisory::Advisory, _: &[Value], _: &mut Txn) -> sql::Result<Value> {
+    async fn advisory(&self, _: sql::expr::advisory::Advisory, _: &[Value], _: &mut Txn) -> sql::Result<Value> {
         Err(SqlError::unsupported("advisory locks"))
     }
 
@@ -320,7 +320,7 @@ impl World {
 
     /// A parameter, written as a literal.
     fn value(&self, text: &str, ty: DataType) -> sql::Result<Value> {
-        use sql::expr::cast::{CastContext, coerce};
+        use sql::{expr::cast::coerce, types::convert::CastContext};
         let literal = match parse_expression(text)? {
             ast::Expr::Value(value) => match value.value {
                 ast::Value::Null => return Ok(Value::Null),

@@ -6,7 +6,7 @@ use std::{net::IpAddr, sync::Arc, time::Duration};
 use auth::{Factors, Proof, Reason};
 use sql::{
     Database, Session, SqlError,
-    catalog::system::roles::BOOTSTRAP_OID,
+    catalog::role::BOOTSTRAP_OID,
     pushdown::Compiler,
     security::{
         Security,

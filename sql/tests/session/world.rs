@@ -10,7 +10,7 @@ use base::Runtime;
 use parking_lot::Mutex;
 use sql::{
     Database, Row, Session, SqlError, Value,
-    catalog::{DatabaseInfo, system::roles::BOOTSTRAP_OID},
+    catalog::{DatabaseInfo, role::BOOTSTRAP_OID},
     plan::OutputColumn,
     pushdown::Compiler,
     session::{ClientInfo, Ending, Notice, Options, Portal, Startup, Step, TransactionStatus},

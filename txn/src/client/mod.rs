@@ -21,7 +21,7 @@ use std::{
     time::Duration,
 };
 
-use base::{RangeId, Runtime, Span, Timestamp, TxnId};
+use base::{BoxFuture, RangeId, Runtime, Span, Timestamp, TxnId};
 use bytes::Bytes;
 use storage::{Cluster, Stamp};
 
@@ -54,6 +54,7 @@ mod heartbeat;
 mod lock;
 mod maintenance;
 mod open;
+mod options;
 mod overlay;
 mod premise;
 mod read;
@@ -69,7 +70,14 @@ mod wait;
 mod waiting;
 mod write_buffer;
 
-pub use self::{maintenance::Settled, savepoint::Savepoint, times::Isolation, trace::RangeWork, waiting::WaitView};
+pub use self::{
+    maintenance::Settled,
+    options::{Faults, Options},
+    savepoint::Savepoint,
+    times::Isolation,
+    trace::RangeWork,
+    waiting::WaitView,
+};
 
 /// What all transactions of a gateway share. Cheap to clone.
 #[derive(Clone)]
@@ -93,58 +101,9 @@ struct Shared {
     cleaning: Cleaning,
 }
 
-#[derive(Clone, Debug)]
-pub struct Options {
-    /// How long one operation may take before the transaction gives up (faults included).
-    pub operation_timeout: Duration,
-    /// Limit of buffered writes of one transaction, in bytes: of those that may still be undone.
-    pub write_buffer_bytes_max: usize,
-    /// When so much is buffered it leaves, as intents, while the transaction goes on.
-    pub early_write_bytes: usize,
-    /// A commit over several ranges lists at most so many keys in its primary; with more it writes them first, as if early.
-    pub staged_keys_max: usize,
-    /// An open transaction that holds locks or intents says so this often. Well below the leaders' patience.
-    pub heartbeat_interval: Duration,
-    /// How long an intent whose primary has no trace of the transaction is left alone: the prewrites of one transaction arrive
-    /// in any order. Too short a grace costs a retry, never a wrong answer.
-    pub orphan_grace: Duration,
-    /// Reads of transactions in the past ([`TxnClient::begin_at`]) that are older than this ask any replica first. Leaders close
-    /// timestamps about four seconds behind the oracle; asking too early costs a message.
-    pub follower_reads_after: Duration,
-    pub faults: Faults,
-}
-
-/// Planted errors, to check that the checkers find them. All off in production.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Faults {
-    /// Move forward in time without checking that what was read still holds.
-    pub skip_refresh: bool,
-    /// Whoever recovers a transaction commits what it finds, without asking whether all of it is there.
-    pub resolve_orphan_as_committed: bool,
-    /// Old versions and dropped key spaces are cleared away without looking for transactions that are undecided.
-    pub clear_unsettled: bool,
-    /// A reader takes whoever has written early for undecided, without asking.
-    pub look_past_unasked: bool,
-    /// Ask for locks before those that were given back are released, which takes a while.
-    pub overtake_releases: bool,
-}
-
-impl Default for Options {
-    fn default() -> Options {
-        Options {
-            operation_timeout: Duration::from_secs(30),
-            write_buffer_bytes_max: 512 << 20,
-            early_write_bytes: 4 << 20,
-            staged_keys_max: 1024,
-            heartbeat_interval: Duration::from_secs(1),
-            orphan_grace: Duration::from_secs(1),
-            follower_reads_after: Duration::from_millis(4500),
-            faults: Faults::default(),
-        }
-    }
-}
-
 /// One transaction. Not `Clone`; used by one statement at a time. Dropping it without commit rolls back in the background.
+///
+/// Operations return boxed futures. Those of an `async fn` would be compiled anew into every caller, and make it kilobytes larger.
 pub struct Txn {
     client: TxnClient,
     open: Arc<Open>,
@@ -347,26 +306,31 @@ impl Txn {
     }
 
     /// Values at the transaction's timestamp, in the order asked; own writes included.
-    pub async fn get(&mut self, keys: &[Key]) -> Result<Vec<Option<Bytes>>> {
-        self.read_keys(keys, At::Snapshot).await
+    pub fn get<'a>(&'a mut self, keys: &'a [Key]) -> BoxFuture<'a, Result<Vec<Option<Bytes>>>> {
+        Box::pin(self.read_keys(keys, At::Snapshot))
     }
 
     /// As [`Txn::get`], but as things are now, and so that they still are when the transaction commits: what constraints are
     /// checked against at the levels below SERIALIZABLE. At that level it is the same as `get`. What was locked before is taken
     /// into account: nobody who gave way to the lock is missed.
-    pub async fn get_latest(&mut self, keys: &[Key]) -> Result<Vec<Option<Bytes>>> {
-        self.read_keys(keys, At::Latest).await
+    pub fn get_latest<'a>(&'a mut self, keys: &'a [Key]) -> BoxFuture<'a, Result<Vec<Option<Bytes>>>> {
+        Box::pin(self.read_keys(keys, At::Latest))
     }
 
     /// One page of a scan, over as many ranges as it takes. `Page::resume` tells where to go on. With a pushdown that
     /// aggregates there may be several partial results: one `pushed` a page of a range, in the order of the ranges.
-    pub async fn scan(&mut self, request: &ScanRequest) -> Result<ScanPage> {
-        self.read_page(request, At::Snapshot).await
+    pub fn scan<'a>(&'a mut self, request: &'a ScanRequest) -> BoxFuture<'a, Result<ScanPage>> {
+        Box::pin(self.read_page(request, At::Snapshot))
     }
 
     /// As [`Txn::scan`], in the way of [`Txn::get_latest`].
-    pub async fn scan_latest(&mut self, request: &ScanRequest) -> Result<ScanPage> {
-        self.read_page(request, At::Latest).await
+    pub fn scan_latest<'a>(&'a mut self, request: &'a ScanRequest) -> BoxFuture<'a, Result<ScanPage>> {
+        Box::pin(self.read_page(request, At::Latest))
+    }
+
+    /// Whether writes have left the buffer before the commit.
+    pub fn has_early_writes(&self) -> bool {
+        self.early.is_some()
     }
 
     /// Whether the write buffer holds anything in the span (then aggregates must not be pushed down).
@@ -380,31 +344,41 @@ impl Txn {
     ///
     /// What was returned is checked at the commit. Of a row that was there and locked in mode `KeyShare`, only that it still
     /// is: who relies on its value must read it, too.
-    pub async fn lock(&mut self, keys: &[Key], mode: LockMode, wait: WaitPolicy) -> Result<Vec<LockedRow>> {
-        self.lock_keys(keys, mode, wait, At::Snapshot).await
+    pub fn lock<'a>(
+        &'a mut self,
+        keys: &'a [Key],
+        mode: LockMode,
+        wait: WaitPolicy,
+    ) -> BoxFuture<'a, Result<Vec<LockedRow>>> {
+        Box::pin(self.lock_keys(keys, mode, wait, At::Snapshot))
     }
 
     /// As [`Txn::lock`], but REPEATABLE READ takes a newer row as it is: uniqueness and foreign keys are about what is there,
     /// not about what was.
-    pub async fn lock_latest(&mut self, keys: &[Key], mode: LockMode, wait: WaitPolicy) -> Result<Vec<LockedRow>> {
-        self.lock_keys(keys, mode, wait, At::Latest).await
+    pub fn lock_latest<'a>(
+        &'a mut self,
+        keys: &'a [Key],
+        mode: LockMode,
+        wait: WaitPolicy,
+    ) -> BoxFuture<'a, Result<Vec<LockedRow>>> {
+        Box::pin(self.lock_keys(keys, mode, wait, At::Latest))
     }
 
     /// Locks keys that are about to be created, as they are now. One that has a value is taken: it is not locked, and nobody is
     /// waited for but those who are about to remove it ([`LockMode::Removal`]). Whoever acts on its being there says so
     /// ([`Txn::rely_on_presence`]).
-    pub async fn claim(&mut self, keys: &[Key]) -> Result<Vec<LockedRow>> {
-        self.claim_keys(keys).await
+    pub fn claim<'a>(&'a mut self, keys: &'a [Key]) -> BoxFuture<'a, Result<Vec<LockedRow>>> {
+        Box::pin(self.claim_keys(keys))
     }
 
     /// As [`Txn::claim`], but keys that have a value are locked in this mode.
-    pub async fn claim_or_lock(&mut self, keys: &[Key], mode: LockMode) -> Result<Vec<LockedRow>> {
-        self.lock_keys(keys, mode, WaitPolicy::ClaimOrLock, At::Latest).await
+    pub fn claim_or_lock<'a>(&'a mut self, keys: &'a [Key], mode: LockMode) -> BoxFuture<'a, Result<Vec<LockedRow>>> {
+        Box::pin(self.lock_keys(keys, mode, WaitPolicy::ClaimOrLock, At::Latest))
     }
 
     /// Waits for whoever is about to remove one of these keys; what is there then. Locks nothing.
-    pub async fn look(&mut self, keys: &[Key]) -> Result<Vec<LockedRow>> {
-        self.lock_keys(keys, LockMode::KeyShare, WaitPolicy::Look, At::Latest).await
+    pub fn look<'a>(&'a mut self, keys: &'a [Key]) -> BoxFuture<'a, Result<Vec<LockedRow>>> {
+        Box::pin(self.lock_keys(keys, LockMode::KeyShare, WaitPolicy::Look, At::Latest))
     }
 
     /// Under SERIALIZABLE the key must still have a value when the transaction commits. `version` is what was seen.
@@ -432,8 +406,8 @@ impl Txn {
 
     /// Locks whole spans, until the end or a return to an earlier savepoint. Who has waited for others sees what they have done,
     /// unless the transaction has read before.
-    pub async fn lock_spans(&mut self, spans: &[Span], mode: SpanMode, wait: bool) -> Result<()> {
-        self.lock_whole(spans, mode, wait).await
+    pub fn lock_spans<'a>(&'a mut self, spans: &'a [Span], mode: SpanMode, wait: bool) -> BoxFuture<'a, Result<()>> {
+        Box::pin(self.lock_whole(spans, mode, wait))
     }
 
     /// Buffers a write of a key that was locked or read before by this transaction (READ COMMITTED: locked, or read by this
@@ -477,7 +451,11 @@ impl Txn {
         if self.writes.size_bytes() <= self.client.options.early_write_bytes || self.has_savepoints() {
             return Ok(());
         }
-        Box::pin(self.write_early()).await
+        self.write_buffered().await
+    }
+
+    fn write_buffered(&mut self) -> BoxFuture<'_, Result<()>> {
+        Box::pin(self.write_early())
     }
 
     /// What the buffered writes take in memory.
@@ -495,8 +473,8 @@ impl Txn {
     /// before this one commits (a new index of a new or changed table). Bounded memory; not undone by rollback: the caller
     /// clears the key space of an index that did not come to be. With `unique`, a key written by another batch (or twice in
     /// this one) is [`crate::Error::Duplicate`].
-    pub async fn bulk_write(&mut self, rows: Vec<(Key, Bytes)>, unique: bool) -> Result<()> {
-        self.write_bulk(rows, unique).await
+    pub fn bulk_write(&mut self, rows: Vec<(Key, Bytes)>, unique: bool) -> BoxFuture<'_, Result<()>> {
+        Box::pin(self.write_bulk(rows, unique))
     }
 
     /// Marks a point to go back to. Savepoints are nested: going back to one, or releasing it, ends those made after it.
@@ -523,20 +501,24 @@ impl Txn {
 
     /// Commits. After `Ok` the writes are durable on a quorum of every range and visible to everyone who asks later. After
     /// an error the transaction is over, rolled back unless the error is `Ambiguous`.
-    pub async fn commit(mut self) -> Result<CommitInfo> {
-        let result = self.commit_writes().await;
-        self.spans.ended_at(*result.as_ref().unwrap_or(&self.client.newest_known()));
-        if matches!(result, Err(Error::Ambiguous(_))) {
-            self.end_ambiguous();
-        } else {
-            self.end().await;
-        }
-        Ok(CommitInfo { commit_ts: result?, stats: self.stats })
+    pub fn commit(mut self) -> BoxFuture<'static, Result<CommitInfo>> {
+        Box::pin(async move {
+            let result = self.commit_writes().await;
+            self.spans.ended_at(*result.as_ref().unwrap_or(&self.client.newest_known()));
+            if matches!(result, Err(Error::Ambiguous(_))) {
+                self.end_ambiguous();
+            } else {
+                self.end().await;
+            }
+            Ok(CommitInfo { commit_ts: result?, stats: self.stats })
+        })
     }
 
     /// Gives up: releases locks (in the background where nobody waits for it).
-    pub async fn rollback(mut self) {
-        self.end().await;
+    pub fn rollback(mut self) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            self.end().await;
+        })
     }
 
     async fn read_ts(&mut self) -> Result<Timestamp> {

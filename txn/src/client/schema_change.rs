@@ -1,6 +1,6 @@
 //! What transactions need that change the catalog: others keep it in caches, and it is not read like other rows.
 
-use base::Span;
+use base::{BoxFuture, Span};
 use storage::Stamp;
 
 use crate::{
@@ -12,32 +12,36 @@ use crate::{
 impl Txn {
     /// Opens a fence of this transaction (see `storage::Stamp`), and moves its commit to a timestamp after it, which is answered. It
     /// is closed when the transaction has ended, either way, before `commit`/`rollback` returns.
-    pub async fn open_fence(&mut self) -> Result<Stamp> {
-        self.raise_fence().await
+    pub fn open_fence(&mut self) -> BoxFuture<'_, Result<Stamp>> {
+        Box::pin(self.raise_fence())
     }
 
     /// Reads are as of now from here on, at every level; what must be true at the commit is shown to be so now. For schema changes,
     /// which work on what is there. REPEATABLE READ, whose snapshot ends with that, is serializable afterwards.
-    pub async fn catch_up(&mut self) -> Result<Stamp> {
-        if self.fixed {
-            return Err(Error::Internal("a transaction in the past cannot go on to the present".into()));
-        }
-        self.times.serial |= self.times.isolation == Isolation::RepeatableRead;
-        let stamp = self.fresh_stamp().await?;
-        self.move_to(stamp).await?;
-        self.times.read_at(stamp);
-        Ok(stamp)
+    pub fn catch_up(&mut self) -> BoxFuture<'_, Result<Stamp>> {
+        Box::pin(async move {
+            if self.fixed {
+                return Err(Error::Internal("a transaction in the past cannot go on to the present".into()));
+            }
+            self.times.serial |= self.times.isolation == Isolation::RepeatableRead;
+            let stamp = self.fresh_stamp().await?;
+            self.move_to(stamp).await?;
+            self.times.read_at(stamp);
+            Ok(stamp)
+        })
     }
 
     /// As [`Txn::catch_up`], if nothing rests on the transaction's timestamp yet; otherwise nothing happens, and the answer is false.
-    pub async fn begin_later(&mut self) -> Result<bool> {
-        if self.fixed || self.times.used || !self.depends.is_empty() {
-            return Ok(false);
-        }
-        let stamp = self.fresh_stamp().await?;
-        self.times.move_to(stamp);
-        self.times.read_at(stamp);
-        Ok(true)
+    pub fn begin_later(&mut self) -> BoxFuture<'_, Result<bool>> {
+        Box::pin(async move {
+            if self.fixed || self.times.used || !self.depends.is_empty() {
+                return Ok(false);
+            }
+            let stamp = self.fresh_stamp().await?;
+            self.times.move_to(stamp);
+            self.times.read_at(stamp);
+            Ok(true)
+        })
     }
 
     /// A stamp of now. The transaction stays where it is.
@@ -58,12 +62,14 @@ impl Txn {
     }
 
     /// Of the keys written in a span, locks one if none is locked: then whoever locks the span waits.
-    pub async fn show_writes(&mut self, span: &Span) -> Result<()> {
-        if !self.lasting || self.open.next_key(&span.start).is_some_and(|key| span.contains(&key)) {
-            return Ok(());
-        }
-        let Some(key) = self.writes.range(span).next().map(|(key, _)| key.clone()) else { return Ok(()) };
-        self.lock_latest(&[key], LockMode::Update, WaitPolicy::Wait).await.map(|_| ())
+    pub fn show_writes<'a>(&'a mut self, span: &'a Span) -> BoxFuture<'a, Result<()>> {
+        Box::pin(async move {
+            if !self.lasting || self.open.next_key(&span.start).is_some_and(|key| span.contains(&key)) {
+                return Ok(());
+            }
+            let Some(key) = self.writes.range(span).next().map(|(key, _)| key.clone()) else { return Ok(()) };
+            self.lock_latest(&[key], LockMode::Update, WaitPolicy::Wait).await.map(|_| ())
+        })
     }
 
     /// After going back to a savepoint: what was seen under locks in this span, and is undone, need not be true at the commit.

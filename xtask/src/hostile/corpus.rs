@@ -1,7 +1,17 @@
 //! Statements that once ended a process, silenced a gateway, stopped a node's writes or took all memory. Each is the smallest
 //! of its kind; the grammar draws the neighbours.
 
-pub const CORPUS: &[&str] = &[
+pub fn statements() -> Vec<String> {
+    let chain = |head: &str, link: &str| format!("{head}{}", link.repeat(10_000));
+    let chains = [
+        chain("SELECT 1 FROM hostile WHERE id = 0", " OR id = 1"),
+        chain("SELECT 1", " + 1"),
+        chain("SELECT 1", " UNION ALL SELECT 1"),
+    ];
+    chains.into_iter().chain(SHORT.iter().map(|text| (*text).to_owned())).collect()
+}
+
+pub const SHORT: &[&str] = &[
     // Panics of functions, at the gateway and pushed down to the nodes.
     "SELECT to_char(amount, '990D00€'), count(*) FROM hostile GROUP BY 1",
     "SELECT to_char(1.5, '9.' || repeat('9', 70000) || 'EEEE')",
@@ -29,6 +39,7 @@ pub const CORPUS: &[&str] = &[
     "SELECT array_agg(a.big) FROM hostile a, hostile b",
     "SELECT rank() OVER (PARTITION BY a.id % 3 ORDER BY a.body, b.body) FROM hostile a, hostile b LIMIT 1",
     "SELECT DISTINCT a.body || b.id FROM hostile a, hostile b LIMIT 1",
+    "SELECT length(array_fill(repeat('x', 1000000), ARRAY[4000])::text)",
     // Reads that cost much more than they send.
     "SELECT count(*) FROM hostile_documents WHERE body ILIKE '%lazy dog%'",
     "SELECT count(*) FROM hostile_documents WHERE length(repeat(body, 300)) < 0",

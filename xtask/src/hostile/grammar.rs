@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 
-use super::{Rng, corpus::CORPUS, session, values};
+use super::{Rng, corpus::SHORT, session, values};
 
 pub const SETUP: &str = "
 CREATE TABLE hostile (id int PRIMARY KEY, big int8, amount numeric CHECK (amount < 1e9), ratio float8, body text NOT NULL,
@@ -64,7 +64,7 @@ impl Grammar {
             0..50 => self.call(rng),
             50..60 => chain(rng),
             60..68 => dear(rng),
-            68..76 => (*rng.pick(CORPUS)).to_owned(),
+            68..76 => (*rng.pick(SHORT)).to_owned(),
             76..82 => huge(rng),
             82..90 => change(rng),
             _ => {

@@ -42,12 +42,18 @@ pub struct Arguments {
     /// What a process may take at most, in MiB
     #[arg(long, env = "LOCUS_HOSTILE_MEMORY_MIB", default_value_t = 3072)]
     memory_mib: u64,
+    /// Send only the known statements, one at a time, and tell what each does; for a binary that lacks their mends
+    #[arg(long, env = "LOCUS_HOSTILE_ONE_BY_ONE", conflicts_with = "json")]
+    one_by_one: bool,
     /// For programs
     #[arg(long)]
     json: bool,
 }
 
 pub fn run(arguments: &Arguments) -> Result<()> {
+    if arguments.one_by_one {
+        return one_by_one(arguments);
+    }
     let directory = Scratch::new("hostile")?;
     let cluster = locus::Cluster::start(&directory, arguments.single)?;
     let url = cluster.url();
@@ -86,6 +92,34 @@ pub fn run(arguments: &Arguments) -> Result<()> {
     failures.extend(report.failures.iter().cloned());
     print(arguments, &report, load.map(|load| load.tps).unwrap_or(0.0), &watch, &failures);
     ensure!(failures.is_empty(), "{} failures", failures.len());
+    Ok(())
+}
+
+/// Sends each statement of the corpus alone. The first crash would hide the others, so a new cluster follows each failure.
+fn one_by_one(arguments: &Arguments) -> Result<()> {
+    let mut left = corpus::statements().into_iter();
+    let mut failed = 0;
+    while left.len() > 0 {
+        let directory = Scratch::new("hostile")?;
+        let cluster = locus::Cluster::start(&directory, arguments.single)?;
+        let url = cluster.url();
+        for statement in grammar::SETUP.trim().split_inclusive(';') {
+            psql(&url, statement).context("the tables of the run")?;
+        }
+        let watch = Watch::new(cluster.pids(), &url, arguments.memory_mib)?;
+        let session = Session::new(0, arguments.seed, &url, &directory, arguments.statement_timeout_ms);
+        for statement in left.by_ref() {
+            let failures = [session.send(&statement)?.failures, watch.run(&AtomicBool::new(true))].concat();
+            let kinds: Vec<&str> = failures.iter().filter_map(|failure| failure.split(": ").next()).collect();
+            if !kinds.is_empty() {
+                println!("FAILED ({}): {statement:.100}", kinds.join(", "));
+                failed += 1;
+                break;
+            }
+            println!("ok: {statement:.100}");
+        }
+    }
+    ensure!(failed == 0, "{failed} statements failed");
     Ok(())
 }
 

@@ -10,7 +10,7 @@ use std::{
 
 use anyhow::{Context, Result};
 
-use super::{Rng, corpus::CORPUS, grammar::Grammar};
+use super::{Rng, corpus, grammar::Grammar};
 use crate::bench::{failover, pgbench, postgres};
 
 /// What came of one or many sessions.
@@ -62,21 +62,36 @@ impl Session {
         let begin = failover::now();
         let mut report = Report::default();
         // The first batches go through the corpus, each session from another place on.
-        let mut known: Vec<&str> = CORPUS.to_vec();
-        known.rotate_left(self.number as usize * 7 % CORPUS.len());
+        let mut known = corpus::statements();
+        let first = self.number as usize * 7 % known.len();
+        known.rotate_left(first);
         while begin.elapsed() < length {
-            let mut statements: Vec<String> = known.drain(..known.len().min(BATCH)).map(str::to_owned).collect();
+            let mut statements: Vec<String> = known.drain(..known.len().min(BATCH)).collect();
             while statements.len() < BATCH {
                 statements.push(grammar.statement(&mut self.rng));
             }
-            if let Err(error) = self.batch(&statements, begin + length, &mut report) {
+            // Every tenth client vanishes in the middle of something.
+            let patience = Duration::from_millis(50 + self.rng.below(2000) as u64);
+            let vanishes = self.rng.chance(10).then(|| failover::now() + patience);
+            // Statements end by their timeout; the last ones of a run may have that long, and a connection to be made anew.
+            let limit = vanishes.unwrap_or(begin + length + Duration::from_secs(30));
+            if let Err(error) = self.batch(&statements, limit, vanishes.is_some(), &mut report) {
                 report.failures.push(format!("this program: {error:#}"));
             }
         }
         report
     }
 
-    fn batch(&mut self, statements: &[String], until: Instant, report: &mut Report) -> Result<()> {
+    /// Sends one statement, and waits five times as long as its timeout.
+    pub fn send(&self, statement: &str) -> Result<Report> {
+        let mut report = Report::default();
+        let limit = failover::now() + 5 * Duration::from_millis(self.timeout_ms.into());
+        self.batch(&[statement.to_owned()], limit, false, &mut report)?;
+        Ok(report)
+    }
+
+    /// Sends statements and hangs up at `limit`, which is a failure unless the client `vanishes` on purpose.
+    fn batch(&self, statements: &[String], limit: Instant, vanishes: bool, report: &mut Report) -> Result<()> {
         let mut text = format!("SET statement_timeout = {};\nSET lock_timeout = 500;\n", self.timeout_ms);
         for (number, statement) in statements.iter().enumerate() {
             // `\warn` goes to where errors go, so that they can be told apart; an open quote must not swallow the next one.
@@ -88,11 +103,6 @@ impl Session {
         psql.args(["--no-psqlrc", "--quiet", "--set=VERBOSITY=verbose", "--output=/dev/null", "--file"]);
         psql.arg(&self.script).arg(&self.url).stdin(Stdio::null()).stdout(Stdio::null());
         let mut psql = psql.stderr(fs::File::create(&errors)?).spawn().context("psql")?;
-        // Every tenth client vanishes in the middle of something.
-        let patience = Duration::from_millis(50 + self.rng.below(2000) as u64);
-        let vanishes = self.rng.chance(10).then(|| failover::now() + patience);
-        // Statements end by their timeout; the last ones of a run may have that long, and a connection to be made anew.
-        let limit = vanishes.unwrap_or(until + Duration::from_secs(30));
         let status = loop {
             match psql.try_wait()? {
                 Some(status) => break Some(status),
@@ -107,7 +117,7 @@ impl Session {
         let answers = String::from_utf8_lossy(&fs::read(&errors)?).into_owned();
         let last = read(&answers, statements, report);
         match status {
-            None if vanishes.is_none() => report.failures.push(format!("no answer: {}", short(statements, last))),
+            None if !vanishes => report.failures.push(format!("no answer: {}", short(statements, last))),
             Some(status) if status.code() == Some(2) => {
                 report.failures.push(format!("connection lost: {}", short(statements, last)));
             }
@@ -132,7 +142,7 @@ fn read(answers: &str, statements: &[String], report: &mut Report) -> usize {
         *report.outcomes.entry(state.to_owned()).or_default() += 1;
         if NEVER.contains(&state) {
             let statement = short(statements, current);
-            report.failures.push(format!("{state}: {}: {statement}", &message[..message.len().min(80)]));
+            report.failures.push(format!("{state}: {}: {statement}", &message[..message.floor_char_boundary(80)]));
         }
     }
     *report.outcomes.entry("ok".to_owned()).or_default() += (current as u64 + 1).saturating_sub(errors);

@@ -31,10 +31,12 @@ impl Watch {
         self.peak_mib.load(Ordering::Relaxed)
     }
 
-    /// Looks until it is told to stop; what went wrong.
+    /// Looks until it is told to stop, and once more; what went wrong.
     pub fn run(&self, stop: &AtomicBool) -> Vec<String> {
         let mut ended: Vec<u32> = Vec::new();
-        while !stop.load(Ordering::Relaxed) {
+        let mut is_last = false;
+        while !is_last {
+            is_last = stop.load(Ordering::Relaxed);
             for pid in &self.pids {
                 match locus::peak_mib(*pid) {
                     Some(mib) => drop(self.peak_mib.fetch_max(mib, Ordering::Relaxed)),

@@ -20,7 +20,7 @@ use super::{
     write::{ChangedRow, remove, values_at},
 };
 use crate::{
-    catalog::{ColumnId, ForeignKeyAction, Relation, change::partly_null, routine::Event},
+    catalog::{ColumnId, ForeignKeyAction, Relation, details::partly_null, routine::Event},
     error::{Result, SqlError, SqlState},
     exec::{
         Run,
@@ -30,13 +30,9 @@ use crate::{
         spill::{File, Item, TapeWriter},
         spool::Spool,
     },
-    expr::{
-        EvalContext, Expr,
-        cast::{self, CastContext},
-        function,
-    },
+    expr::{EvalContext, Expr, cast, function},
     plan::{IncomingKey, OutgoingKey, Target, Targets, table_of},
-    types::{DataType, Row, Value, registry, row_bytes},
+    types::{DataType, FormatOptions, Row, Value, convert::CastContext, registry, row_bytes, to_text},
 };
 
 /// Values that are looked up by one request.
@@ -47,6 +43,8 @@ type Which = (TableId, usize);
 
 /// What is still to be looked up. It goes to disk when there is much of it.
 pub(super) struct Pending {
+    /// Off under `session_replication_role = replica`.
+    enforces_keys: bool,
     needed: Needed,
     gone: Spool<Gone>,
     /// Keys that may be there twice.
@@ -157,7 +155,14 @@ impl Pending {
     pub fn new(assigned: Assigned, run: &Run<'_>) -> Pending {
         let needed = Needed { values: BTreeMap::new(), memory: run.reservation(), tape: None };
         let (gone, happened) = (Spool::new(run.reservation()), Spool::new(run.reservation()));
-        Pending { needed, gone, unique: Written::new(run), happened, assigned }
+        Pending {
+            enforces_keys: !run.eval.session.is_replica(),
+            needed,
+            gone,
+            unique: Written::new(run),
+            happened,
+            assigned,
+        }
     }
 
     /// A row was inserted (`old` is `None`) or changed.
@@ -168,7 +173,7 @@ impl Pending {
         }
         self.unique.add(target, old, new)?;
         let table = target.relation.id;
-        for (number, outgoing) in target.outgoing.iter().enumerate() {
+        for (number, outgoing) in target.outgoing.iter().enumerate().filter(|_| self.enforces_keys) {
             // A NULL among the values: nothing to find.
             let Some(values) = values_at(new, &outgoing.slots) else {
                 let is_full = table_of(&target.relation).details.full_matches.contains(&outgoing.key.oid);
@@ -182,10 +187,11 @@ impl Pending {
             }
         }
         let Some(old) = old else { return Ok(()) };
-        for (number, incoming) in target.incoming.iter().enumerate() {
+        for (number, incoming) in target.incoming.iter().enumerate().filter(|_| self.enforces_keys) {
             let Some(values) = values_at(old, &incoming.referenced_slots) else { continue };
-            let replaced = incoming.referenced_slots.iter().map(|&slot| new[slot].clone()).collect();
-            if values != replaced {
+            let replaced: Row = incoming.referenced_slots.iter().map(|&slot| new[slot].clone()).collect();
+            let cascades = incoming.key.on_update == ForeignKeyAction::Cascade;
+            if values != replaced || cascades && values.iter().zip(&replaced).any(is_respelled) {
                 self.gone.push(Gone { which: (table, number), values, replaced: Some(replaced) }).await?;
             }
         }
@@ -196,7 +202,7 @@ impl Pending {
         if let Some(happened) = Happened::row(target, Event::Delete, Some(old), None, &self.assigned) {
             self.happened.push(happened).await?;
         }
-        for (number, incoming) in target.incoming.iter().enumerate() {
+        for (number, incoming) in target.incoming.iter().enumerate().filter(|_| self.enforces_keys) {
             if let Some(values) = values_at(old, &incoming.referenced_slots) {
                 self.gone.push(Gone { which: (target.relation.id, number), values, replaced: None }).await?;
             }
@@ -210,7 +216,10 @@ impl Pending {
             let mut gone = std::mem::replace(&mut self.gone, Spool::new(run.reservation())).finish().await?;
             while let Some(gone) = gone.next().await? {
                 run.step().await?;
+                // Triggers, checks and defaults of the referencing table are its owner's code, and get no more privileges.
+                run.act_for(Some(&find(targets, gone.which.0)?.incoming[gone.which.1].referencing.owner));
                 self.act(gone, targets, run).await?;
+                run.act_for(None);
             }
         }
         self.needed.check(targets, run).await?;
@@ -246,14 +255,13 @@ impl Pending {
             return Ok(());
         }
         let child = find(targets, incoming.referencing.id)?;
-        let calls = run.state.calls;
         if action == ForeignKeyAction::Cascade && replaced.is_none() {
             while let Some(found) = referencing.next(Some(LockMode::Removal), run).await? {
                 for (row, key) in found {
                     run.step().await?;
                     let kept = trigger::before_row(child, Event::Delete, Some(&row), None, &self.assigned, run).await?;
                     if kept.is_some() {
-                        trigger::check_unchanged(child, (&row, &key), true, calls, run).await?;
+                        trigger::check_unchanged(child, (&row, &key), true, run).await?;
                         self.removed(child, &row).await?;
                         remove(child, row, &key, run)?;
                     }
@@ -285,12 +293,18 @@ impl Pending {
                 changes.push(ChangedRow::new(child, old, key, new, run.eval)?);
             }
             for change in &changes {
-                trigger::check_unchanged(child, (&change.old, &change.old_key), false, calls, run).await?;
+                trigger::check_unchanged(child, (&change.old, &change.old_key), false, run).await?;
             }
             apply(child, &changes, self, run).await?;
         }
         Ok(())
     }
+}
+
+/// Whether two equal values look different, as `Ab` and `AB` of `citext`, or 1.0 and 1.00.
+fn is_respelled((old, new): (&Value, &Value)) -> bool {
+    let text = |value| to_text(value, DataType::UNKNOWN, &FormatOptions::default());
+    matches!(old, Value::Described(_) | Value::Numeric(_)) && text(old) != text(new)
 }
 
 pub(super) fn find(targets: &Targets, table: TableId) -> Result<&Target> {

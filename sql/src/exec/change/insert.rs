@@ -14,12 +14,13 @@ use super::{
     write::{ChangedRow, store, unique_keys},
 };
 use crate::{
-    catalog::{
-        change::backfill::{BulkFailure, write_entries},
-        routine::Event,
-    },
+    catalog::routine::Event,
     error::{Result, SqlError, SqlState},
-    exec::{Context, Reservation, Run, StatementState, rows, sequence},
+    exec::{
+        Context, Reservation, Run, StatementState,
+        bulk::{BulkFailure, write_entries},
+        rows, sequence,
+    },
     plan::{ConflictAction, Insert, OnConflict, Plan, Target},
     types::{Row, Value},
 };
@@ -86,8 +87,13 @@ impl Inserting<'_> {
         let keys = keys?;
         let if_taken = insert.if_taken();
         let mut claimed = claim(target, &keys, if_taken, run).await?;
+        let mut calls = run.state.calls;
         for (row, keys) in rows.into_iter().zip(keys) {
             run.step().await?;
+            if run.is_changed_since(calls, target.relation.id) {
+                // A function in RETURNING or DO UPDATE may have taken or freed any key.
+                (claimed, calls) = (Claimed::default(), run.state.calls);
+            }
             if claimed.taken(&keys).is_none() {
                 // An earlier row of the statement may have given up what this one needs.
                 claimed.claim(keys.iter().cloned(), if_taken, target, run).await?;
@@ -155,6 +161,7 @@ impl Inserting<'_> {
         let width = target.relation.columns().len();
         let mut both = old[..width].to_vec();
         both.extend(new);
+        let calls = run.state.calls;
         if let Some(filter) = filter
             && !run.holds(filter, &both).await?
         {
@@ -164,13 +171,15 @@ impl Inserting<'_> {
         for (slot, expr) in assignments {
             updated[*slot] = run.value(expr, &both).await?;
         }
-        let calls = run.state.calls;
         let assigned = &self.outcome.pending.assigned;
         let updated = trigger::before_row(target, Event::Update, Some(&old), Some(updated), assigned, run).await?;
         let Some(mut updated) = updated else { return Ok(()) };
         target.generate(&mut updated, run.eval)?;
         validate(target, &updated, run).await?;
-        trigger::check_unchanged(target, (&old, &old_key), false, calls, run).await?;
+        trigger::check_unchanged(target, (&old, &old_key), false, run).await?;
+        if run.is_changed_since(calls, target.relation.id) {
+            *claimed = Claimed::default();
+        }
         let changed = ChangedRow::new(target, old, old_key, updated, run.eval)?;
         let wanted = changed.wanted(target)?;
         hold_for_removal(target, std::slice::from_ref(&changed), run).await?;
@@ -245,7 +254,7 @@ impl Inserter {
     }
 
     /// As [`Inserter::insert`], past the write buffer: for a table whose key spaces nobody else can see and that bulk writes
-    /// were prepared for (`catalog::change::backfill`).
+    /// were prepared for (`ddl::backfill`).
     pub async fn insert_bulk(&mut self, rows: Vec<Row>, context: &mut Context<'_>) -> Result<()> {
         let mut run = context.begun(&mut self.state);
         run.step().await?;

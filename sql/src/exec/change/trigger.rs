@@ -154,7 +154,9 @@ impl<'c> Triggering<'c> {
         for position in due {
             let call = &target.triggers[position];
             let firing = Firing { trigger: &call.trigger, table: &target.relation, event, old: None, new: None };
-            run.fire(firing).await?;
+            if applies(call, target, None, None, run).await? {
+                run.fire(firing).await?;
+            }
         }
         Ok(())
     }
@@ -167,6 +169,9 @@ async fn applies(
     new: Option<&[Value]>,
     run: &mut Run<'_>,
 ) -> Result<bool> {
+    if !call.trigger.fires_in(&run.eval.session) {
+        return Ok(false);
+    }
     let Some(condition) = &call.condition else { return Ok(true) };
     let nulls = vec![Value::Null; target.relation.columns().len()];
     let both = [old.unwrap_or(&nulls), new.unwrap_or(&nulls)].concat();
@@ -231,20 +236,21 @@ impl Item for Happened {
 }
 
 /// A row that is about to be changed or removed must still be what the statement has read: a trigger or a function may have written to
-/// it since. `calls` is how many there had been when the statement began.
+/// it since.
 pub(super) async fn check_unchanged(
     target: &Target,
     (old, key): (&Row, &Bytes),
     removed: bool,
-    calls: u64,
     run: &mut Run<'_>,
 ) -> Result<()> {
-    if run.state.calls == calls || !run.txn.has_writes_in(&Span::point(key.clone())) {
+    let may_be_written = || run.txn.has_early_writes() || run.txn.has_writes_in(&Span::point(key.clone()));
+    if !run.is_changed_since(0, target.relation.id) || !may_be_written() {
         return Ok(());
     }
-    let found = run.txn.get(std::slice::from_ref(key)).await?.pop().flatten();
+    let found = run.txn.get_latest(std::slice::from_ref(key)).await?.pop().flatten();
     let found = found.map(|value| rows::storage_row(&target.layouts, key, &value)).transpose()?;
-    if found.as_ref() == Some(old) {
+    // `old` may have the computed keys of its indexes behind it.
+    if found.is_some_and(|found| old.starts_with(&found)) {
         return Ok(());
     }
     let verb = if removed { "deleted" } else { "updated" };

@@ -33,7 +33,6 @@ type Changed = (ChangedRow, Option<Row>);
 pub(super) async fn update(update: &Update, outcome: &mut Outcome, run: &mut Run<'_>) -> Result<()> {
     let (source, mode) = (&update.source, (!update.locked).then_some(LockMode::NoKeyUpdate));
     let mut found = Found::new(source, update.mark, &update.target, &update.assignments, mode, run).await?;
-    let calls = run.state.calls;
     if !changes_unique_key(update) {
         // A trigger that decides sees what the rows before have left.
         let at_once = if update.target.decides_rows(Event::Update) { 1 } else { PORTION_ROWS };
@@ -41,7 +40,7 @@ pub(super) async fn update(update: &Update, outcome: &mut Outcome, run: &mut Run
             let mut rows = std::mem::take(&mut portion.rows).into_iter();
             while !rows.as_slice().is_empty() {
                 portion.rows = rows.by_ref().take(at_once).collect();
-                let (changes, sources) = changed(update, &mut portion, calls, outcome, run).await?;
+                let (changes, sources) = changed(update, &mut portion, outcome, run).await?;
                 apply(&update.target, &changes, &mut outcome.pending, run).await?;
                 count(update, changes, sources, outcome, run).await?;
             }
@@ -51,7 +50,7 @@ pub(super) async fn update(update: &Update, outcome: &mut Outcome, run: &mut Run
     // Keys may change hands: all rows give up theirs before any takes a new one.
     let mut vacated: Spool<Changed> = Spool::new(run.reservation());
     while let Some(mut portion) = found.next(run).await? {
-        let (changes, sources) = changed(update, &mut portion, calls, outcome, run).await?;
+        let (changes, sources) = changed(update, &mut portion, outcome, run).await?;
         vacate(&update.target, &changes, run).await?;
         for changed in changes.into_iter().zip(sources) {
             vacated.push(changed).await?;
@@ -64,6 +63,10 @@ pub(super) async fn update(update: &Update, outcome: &mut Outcome, run: &mut Run
             && let Some((change, source)) = vacated.next().await?
         {
             run.step().await?;
+            if !change.moved() {
+                // Functions have run for the other portions since.
+                trigger::check_unchanged(&update.target, (&change.old, &change.old_key), false, run).await?;
+            }
             changes.push(change);
             sources.push(source);
         }
@@ -73,12 +76,10 @@ pub(super) async fn update(update: &Update, outcome: &mut Outcome, run: &mut Run
     Ok(())
 }
 
-/// Works out what becomes of locked rows; and gives them back where RETURNING wants them. `calls` is how many there had been when the
-/// statement began.
+/// Works out what becomes of locked rows; and gives them back where RETURNING wants them.
 async fn changed(
     update: &Update,
     portion: &mut Batch,
-    calls: u64,
     outcome: &Outcome,
     run: &mut Run<'_>,
 ) -> Result<(Vec<ChangedRow>, Vec<Option<Row>>)> {
@@ -103,7 +104,7 @@ async fn changed(
         sources.push(update.returning.is_some().then_some(row));
     }
     for change in &changes {
-        trigger::check_unchanged(target, (&change.old, &change.old_key), false, calls, run).await?;
+        trigger::check_unchanged(target, (&change.old, &change.old_key), false, run).await?;
     }
     Ok((changes, sources))
 }
@@ -191,7 +192,6 @@ pub(super) async fn delete(delete: &Delete, outcome: &mut Outcome, run: &mut Run
     let mode = (!delete.locked).then_some(LockMode::Removal);
     let mut found = Found::new(&delete.source, delete.mark, target, &[], mode, run).await?;
     let width = target.relation.columns().len();
-    let calls = run.state.calls;
     while let Some(rows) = found.next(run).await? {
         for row in rows.rows {
             run.step().await?;
@@ -201,7 +201,7 @@ pub(super) async fn delete(delete: &Delete, outcome: &mut Outcome, run: &mut Run
             if trigger::before_row(target, Event::Delete, Some(&old), None, assigned, run).await?.is_none() {
                 continue;
             }
-            trigger::check_unchanged(target, (&old, &key), true, calls, run).await?;
+            trigger::check_unchanged(target, (&old, &key), true, run).await?;
             outcome.pending.removed(target, &old).await?;
             remove(target, old, &key, run)?;
             outcome.count(delete.returning.as_ref(), &row, run).await?;

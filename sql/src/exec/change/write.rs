@@ -39,17 +39,22 @@ fn must_be_free(target: &Target, position: usize, row: &Row) -> Result<bool> {
 
 /// Stores a row whose unique keys are claimed and free.
 pub(super) fn store(target: &Target, row: &Row, claimed: &mut Claimed, run: &mut Run<'_>) -> Result<()> {
-    for position in 0..target.layouts.len() {
-        put_entry(target, position, row, claimed, run)?;
+    for (position, layout) in target.layouts.iter().enumerate() {
+        for key in layout.entry_keys(row)? {
+            put_entry(target, (position, key), row, claimed, run)?;
+        }
     }
     Ok(())
 }
 
-fn put_entry(target: &Target, position: usize, row: &Row, claimed: &mut Claimed, run: &mut Run<'_>) -> Result<()> {
-    if !target.layouts[position].has_entry(row)? {
-        return Ok(());
-    }
-    let (key, value) = target.layouts[position].encode(row)?;
+fn put_entry(
+    target: &Target,
+    (position, key): (usize, Key),
+    row: &Row,
+    claimed: &mut Claimed,
+    run: &mut Run<'_>,
+) -> Result<()> {
+    let value = target.layouts[position].encode_value(row)?;
     if must_be_free(target, position, row)? {
         claimed.set(key.clone(), value.clone());
         run.txn.put(key, value)?;
@@ -63,7 +68,7 @@ fn put_entry(target: &Target, position: usize, row: &Row, claimed: &mut Claimed,
 pub(super) fn remove(target: &Target, mut row: Row, key: &Key, run: &mut Run<'_>) -> Result<()> {
     target.complete(&mut row, run.eval)?;
     for layout in target.layouts.iter().skip(1) {
-        if let Some(entry) = entry_key(layout, &row)? {
+        for entry in layout.entry_keys(&row)? {
             run.txn.delete(entry, true)?;
         }
     }
@@ -71,7 +76,7 @@ pub(super) fn remove(target: &Target, mut row: Row, key: &Key, run: &mut Run<'_>
     Ok(())
 }
 
-/// The key of a row's entry, if it has one.
+/// The key of a row's entry in an ordered index, if it has one.
 pub(super) fn entry_key(layout: &IndexLayout, row: &Row) -> Result<Option<Key>> {
     if layout.has_entry(row)? { layout.encode_key(row).map(Some) } else { Ok(None) }
 }
@@ -133,9 +138,8 @@ impl ChangedRow {
     /// Takes the old row's keys away where the new one has others.
     pub fn vacate(&self, target: &Target, claimed: &mut Claimed, run: &mut Run<'_>) -> Result<()> {
         for layout in target.layouts.iter().skip(1) {
-            if let Some(old) = entry_key(layout, &self.old)?
-                && entry_key(layout, &self.new)?.as_ref() != Some(&old)
-            {
+            let new = layout.entry_keys(&self.new)?;
+            for old in layout.entry_keys(&self.old)?.into_iter().filter(|old| new.binary_search(old).is_err()) {
                 claimed.release(&old);
                 run.txn.delete(old, true)?;
             }
@@ -161,10 +165,12 @@ impl ChangedRow {
         }
         run.txn.put(self.new_key.clone(), value)?;
         for (position, layout) in target.layouts.iter().enumerate().skip(1) {
-            let old = entry_key(layout, &self.old)?;
-            if old.is_none() || old != entry_key(layout, &self.new)? {
-                put_entry(target, position, &self.new, claimed, run)?;
-            } else if let Some(key) = old {
+            let old = layout.entry_keys(&self.old)?;
+            for key in layout.entry_keys(&self.new)? {
+                if old.binary_search(&key).is_err() {
+                    put_entry(target, (position, key), &self.new, claimed, run)?;
+                    continue;
+                }
                 // The entry stays under its key, perhaps with other INCLUDEd columns: it was never claimed.
                 let value = layout.encode_value(&self.new)?;
                 if value != layout.encode_value(&self.old)? {

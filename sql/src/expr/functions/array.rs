@@ -4,11 +4,13 @@ use std::collections::BTreeSet;
 
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::{
-        function::{Body, Call, Registry, define},
+    expr::function::{Body, Call, Registry, define},
+    types::{
+        Array, DataType, FormatOptions, Value,
+        array::DIMENSIONS_MAX,
         limit::{check_bytes, check_items, collect_items},
+        text::write_text,
     },
-    types::{Array, DataType, FormatOptions, Value, array::DIMENSIONS_MAX, text::write_text},
 };
 
 pub(super) fn register(registry: &mut Registry) {
@@ -78,6 +80,9 @@ fn slice(array: &Array, bounds: &[Value]) -> Array {
 }
 
 fn access(registry: &mut Registry) {
+    registry
+        .add("array_subscript_assign(anyarray, anyelement, variadic int4) anyarray", Body::Many(with_element))
+        .null_aware();
     registry.add("array_subscript(anyarray, variadic int4) anyelement", Body::Many(element_at));
     registry.add("array_subscript(int2vector, int4) int2", Body::Many(element_at));
     registry.add("array_subscript(oidvector, int4) oid", Body::Many(element_at));
@@ -267,7 +272,9 @@ fn fill(call: &Call<'_>, item: &Value, lengths: &Value) -> Result<Value> {
     if count == 0 || sizes.contains(&0) {
         return Ok(result(call, Vec::new()));
     }
-    check_items(sizes.iter().fold(1, |total: usize, size| total.saturating_mul(*size)))?;
+    let items = sizes.iter().fold(1, |total: usize, size| total.saturating_mul(*size));
+    check_items(items)?;
+    check_bytes(items.saturating_mul(item.size_bytes()))?;
     let mut filled = item.clone();
     for size in sizes.into_iter().rev() {
         filled = result(call, vec![filled; size]);
@@ -401,4 +408,35 @@ fn split(text: Option<&str>, delimiter: Option<&str>, null: Option<&str>) -> Res
         Some(delimiter) => collect_items(text.split(delimiter).map(item))?,
     };
     Ok(Some(Array { element: DataType::TEXT, values }))
+}
+
+/// `array[i][j] = value`. An array of one dimension grows at its end; all arrays begin at 1.
+fn with_element(call: &Call<'_>, args: &[Value]) -> Result<Value> {
+    let [array, value, subscripts @ ..] = args else { return Ok(Value::Null) };
+    let wrong = |message| SqlError::new(SqlState("2202E"), message);
+    let mut whole = match array {
+        Value::Null => Value::Array(Box::new(Array { element: call.arg_type(1), values: Vec::new() })),
+        array => array.clone(),
+    };
+    let mut place = &mut whole;
+    for subscript in subscripts {
+        let Value::Array(array) = place else { return Err(wrong("wrong number of array subscripts")) };
+        let position = match subscript {
+            Value::Int4(position @ 1..) if *position == 1 || !array.values.is_empty() => *position as usize,
+            Value::Null => {
+                return Err(SqlError::new(SqlState("22004"), "array subscript in assignment must not be null"));
+            }
+            _ => return Err(SqlError::unsupported("an array that does not begin at 1")),
+        };
+        if subscripts.len() == 1 && !array.is_nested() {
+            check_items(position)?;
+            array.values.resize(position.max(array.values.len()), Value::Null);
+        }
+        place = array.values.get_mut(position - 1).ok_or_else(|| wrong("array subscript out of range"))?;
+    }
+    if matches!(place, Value::Array(_)) {
+        return Err(wrong("wrong number of array subscripts"));
+    }
+    *place = value.clone();
+    Ok(whole)
 }

@@ -3,11 +3,8 @@
 use super::leak;
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::{
-        function::{Registry, define},
-        limit::check_bytes,
-    },
-    types::described::Bits,
+    expr::function::{Registry, define},
+    types::{described::Bits, limit::check_bytes},
 };
 
 pub(super) fn register(registry: &mut Registry) {

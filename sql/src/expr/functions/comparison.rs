@@ -57,6 +57,8 @@ const PAIRS: &[(&str, &str)] = &[
     ("money", "money"),
     ("tsvector", "tsvector"),
     ("tsquery", "tsquery"),
+    ("citext", "citext"),
+    ("hstore", "hstore"),
 ];
 
 const OPERATORS: [(&str, Test); 6] = [

@@ -1,6 +1,8 @@
 //! Dates and times: arithmetic, `now()` and its family, `date_trunc`, `make_*`, `age`, time zones. `extract` is in
 //! `extract`, `to_char` in `format`.
 
+use jiff::tz::TimeZone;
+
 use crate::{
     error::{Result, SqlError, SqlState},
     expr::function::{Body, Call, Registry, define},
@@ -12,7 +14,6 @@ use crate::{
         timezone::{self, NoDisplacement},
     },
 };
-use jiff::tz::TimeZone;
 
 pub(super) fn register(registry: &mut Registry) {
     clocks(registry);
@@ -36,7 +37,7 @@ fn clocks(registry: &mut Registry) {
     }
     define!(registry, "statement_timestamp() timestamptz", |call| TimestampTz(call.context.statement_micros)).stable();
     define!(registry, "follower_read_timestamp() timestamptz", |call| TimestampTz(
-        call.context.statement_micros - crate::session::FOLLOWER_LAG_MICROS
+        call.context.statement_micros - crate::expr::FOLLOWER_LAG_MICROS
     ))
     .stable();
     define!(registry, "clock_timestamp() timestamptz", |call| clock(call).map(TimestampTz)).volatile();
@@ -250,6 +251,10 @@ fn making(registry: &mut Registry) {
         registry
             .add(super::leak(format!("make_interval({types}) interval")), Body::Many(|_, args| make_interval(args)));
     }
+    for ty in ["time", "timestamp", "timestamptz"] {
+        let signature = super::leak(format!("overlaps({ty}, {ty}, {ty}, {ty}) bool"));
+        registry.add(signature, Body::Many(|_, args| Ok(overlaps(args).map_or(Value::Null, Value::Bool)))).null_aware();
+    }
     define!(registry, "to_timestamp(float8) timestamptz", |_, seconds: f64| from_unix(seconds).map(TimestampTz));
 }
 
@@ -269,6 +274,18 @@ fn from_unix(seconds: f64) -> Result<i64> {
             float::rounded(seconds, 6, &mut shown);
             SqlError::new(SqlState::DATETIME_FIELD_OVERFLOW, format!("timestamp out of range: \"{shown}\""))
         })
+}
+
+/// Whether two periods, each given by its ends in any order, have a moment in common; `None` where NULLs leave that open.
+fn overlaps(ends: &[Value]) -> Option<bool> {
+    let mut periods = ends.chunks(2).map(|ends| {
+        let known = || ends.iter().filter(|end| !end.is_null());
+        Some((known().min()?, known().max().filter(|_| known().count() == 2)))
+    });
+    let (a, b) = (periods.next()??, periods.next()??);
+    let (earlier, later) = (a.min(b), a.max(b));
+    let starts_inside = later.0 < earlier.1? && later.0 != earlier.0;
+    if starts_inside { Some(true) } else { later.1.map(|_| later.0 == earlier.0) }
 }
 
 fn make_interval(args: &[Value]) -> Result<Value> {

@@ -12,12 +12,12 @@ use crate::{
     bind::bind_expression,
     catalog::SessionCatalog,
     expr::{
-        EvalContext, Expr, SessionView,
+        EvalContext, Expr,
         aggregate::State,
-        cast::{CastContext, can_cast},
+        cast::can_cast,
         function::{self, Body, Function},
     },
-    types::{DataType, Value, encode_binary, parse_type_name, to_text},
+    types::{DataType, SessionView, Value, convert::CastContext, encode_binary, parse_type_name, to_text},
 };
 
 fn context() -> EvalContext {

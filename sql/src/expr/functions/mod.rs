@@ -13,6 +13,8 @@ mod extract;
 mod format;
 mod format_number;
 mod from_char;
+mod fuzzy;
+mod hstore;
 mod json;
 mod math;
 mod md5;
@@ -33,7 +35,7 @@ mod timetz;
 pub(crate) use json::{JsonState, nulls};
 pub(crate) use math::SERIES_PART;
 pub(crate) use range::{common, gathered};
-pub use text_quote::{quote_ident, quote_literal};
+pub use text_quote::quote_literal;
 
 use super::{aggregate, function::Registry};
 
@@ -56,6 +58,8 @@ pub(super) fn register(registry: &mut Registry) {
     json::register(registry);
     system::register(registry);
     crypto::register(registry);
+    fuzzy::register(registry);
+    hstore::register(registry);
     size::register(registry);
     ordered::register(registry);
     aggregate::register(registry);

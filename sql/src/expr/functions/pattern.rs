@@ -2,12 +2,14 @@
 
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::{
-        function::{Body, Call, Registry, define},
+    expr::function::{Body, Call, Registry, define},
+    interrupt,
+    names::lower,
+    posix::{Match, Pattern, compile},
+    types::{
+        Array, DataType, Value,
         limit::{check_bytes, check_items, collect_items},
-        posix::{Match, Pattern, compile},
     },
-    types::{Array, DataType, Value},
 };
 
 pub(super) fn register(registry: &mut Registry) {
@@ -21,9 +23,9 @@ pub(super) fn register(registry: &mut Registry) {
 fn like_operators(registry: &mut Registry) {
     define!(registry, "~~(text, text) bool", |_, s: &str, p: &str| like(s, p));
     define!(registry, "!~~(text, text) bool", |_, s: &str, p: &str| like(s, p).map(|found| !found));
-    define!(registry, "~~*(text, text) bool", |_, s: &str, p: &str| like(&s.to_lowercase(), &p.to_lowercase()));
+    define!(registry, "~~*(text, text) bool", |_, s: &str, p: &str| like(&lower(s), &lower(p)));
     define!(registry, "!~~*(text, text) bool", |_, s: &str, p: &str| {
-        like(&s.to_lowercase(), &p.to_lowercase()).map(|found| !found)
+        like(&lower(s), &lower(p)).map(|found| !found)
     });
     define!(registry, "~~(bpchar, text) bool", |_, s: &str, p: &str| like(s, p));
     define!(registry, "!~~(bpchar, text) bool", |_, s: &str, p: &str| like(s, p).map(|found| !found));
@@ -47,6 +49,7 @@ fn like(text: &str, pattern: &str) -> Result<bool> {
     // Where to go on after a mismatch: behind the last `%`, one character further in the text.
     let mut retry: Option<(usize, usize)> = None;
     loop {
+        interrupt::check()?;
         let matched = match pattern.get(in_pattern) {
             Some('%') => {
                 retry = Some((in_pattern + 1, at));

@@ -1,10 +1,12 @@
 //! The session and the system: who, where, settings, types, sequences, and the functions that the catalog answers.
 
 use crate::{
-    catalog::snapshot::is_temporary,
     error::{Result, SqlError, SqlState},
-    expr::function::{Body, Call, Registry, define},
-    plan::advisory::Advisory,
+    expr::{
+        advisory::Advisory,
+        function::{Body, Call, Registry, define},
+    },
+    names::is_temporary,
     types::{Array, DataType, Value, convert::Oid, described::Inet, parse_type_name, registry as types},
 };
 
@@ -15,8 +17,7 @@ pub(super) fn register(registry: &mut Registry) {
     session(registry);
     types_and_settings(registry);
     catalog(registry);
-    sequences(registry);
-    advisory_locks(registry);
+    planned(registry);
     identifiers(registry);
 }
 
@@ -228,50 +229,21 @@ fn ask_catalog(call: &Call<'_>, args: &[Value]) -> Result<Value> {
     catalog.call(call.name, args, &call.context.session)
 }
 
-fn sequences(registry: &mut Registry) {
-    define!(registry, "nextval(regclass) int8", |call, sequence: Oid| source(call)?.nextval(sequence.0))
-        .volatile()
-        .local();
-    define!(registry, "currval(regclass) int8", |call, sequence: Oid| source(call)?.currval(sequence.0))
-        .volatile()
-        .local();
-    define!(registry, "lastval() int8", |call| source(call)?.lastval()).volatile().local();
-    define!(registry, "setval(regclass, int8) int8", |call, sequence: Oid, value: i64| {
-        source(call)?.setval(sequence.0, value, true)
-    })
-    .volatile()
-    .local();
-    define!(registry, "setval(regclass, int8, bool) int8", |call, sequence: Oid, value: i64, is_called: bool| {
-        source(call)?.setval(sequence.0, value, is_called)
-    })
-    .volatile()
-    .local();
-    // The binder makes a plan's step of it; here it is for its signature.
-    define!(registry, "pg_sleep(float8) void", |_call, _seconds: f64| {
-        Err::<i64, _>(SqlError::unsupported("pg_sleep in this place"))
-    })
-    .volatile()
-    .local();
-    define!(registry, "pg_notify(text, text) void", |_call, _channel: &str, _payload: &str| {
-        Err::<i64, _>(SqlError::unsupported("pg_notify in this place"))
-    })
-    .volatile()
-    .local();
-}
-
-/// The binder makes steps of a plan of them; here they are for their signatures.
-fn advisory_locks(registry: &mut Registry) {
-    for signature in Advisory::signatures() {
-        let refused = Body::Many(|call, _| Err(SqlError::unsupported(format!("{} in this place", call.name))));
-        registry.add(super::leak(signature), refused).volatile().local();
+/// Functions that wait or write. The binder makes steps of a plan of them; here they are for their signatures.
+fn planned(registry: &mut Registry) {
+    const SIGNATURES: [&str; 7] = [
+        "nextval(regclass) int8",
+        "currval(regclass) int8",
+        "lastval() int8",
+        "setval(regclass, int8) int8",
+        "setval(regclass, int8, bool) int8",
+        "pg_sleep(float8) void",
+        "pg_notify(text, text) void",
+    ];
+    let refused = |call: &Call<'_>, _: &[Value]| Err(SqlError::unsupported(format!("{} in this place", call.name)));
+    for signature in SIGNATURES.into_iter().chain(Advisory::signatures().map(super::leak)) {
+        registry.add(signature, Body::Many(refused)).volatile().local();
     }
-}
-
-fn source<'a>(call: &'a Call<'_>) -> Result<&'a dyn crate::expr::SequenceFunctions> {
-    call.context
-        .sequences
-        .as_deref()
-        .ok_or_else(|| SqlError::internal("a sequence function was evaluated without sequences"))
 }
 
 fn identifiers(registry: &mut Registry) {

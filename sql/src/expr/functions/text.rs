@@ -1,14 +1,12 @@
 //! Functions on text. Positions and lengths count characters.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::{
-        function::{Body, Call, Registry, define},
-        limit::check_bytes,
-    },
-    types::{Value, to_text},
+    expr::function::{Body, Call, Registry, define},
+    names::lower,
+    types::{Value, limit::check_bytes, to_text},
 };
 
 pub(super) fn register(registry: &mut Registry) {
@@ -34,7 +32,7 @@ fn lengths(registry: &mut Registry) {
 }
 
 fn cases(registry: &mut Registry) {
-    define!(registry, "lower(text) text", |_, s: &str| s.to_lowercase());
+    define!(registry, "lower(text) text", |_, s: &str| lower(s));
     define!(registry, "upper(text) text", |_, s: &str| {
         // Character by character: a sharp s stays, as the C library leaves it.
         s.chars().map(|c| one(c.to_uppercase(), c)).collect::<String>()
@@ -211,7 +209,9 @@ fn trims(registry: &mut Registry) {
 
 fn trim(text: &Value, set: &Value, start: bool, end: bool) -> Value {
     let (Value::Text(text), Value::Text(set)) = (text, set) else { return Value::Null };
-    let inside = |c: char| set.contains(c);
+    let mut members = BTreeSet::new();
+    members.extend(set.chars());
+    let inside = |c: char| members.contains(&c);
     let mut rest: &str = text;
     if start {
         rest = rest.trim_start_matches(inside);

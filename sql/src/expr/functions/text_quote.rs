@@ -1,18 +1,15 @@
 //! Quoting, `format`, hashes and encodings.
 
+use super::text::output;
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::{
-        function::{Body, Call, Registry, define},
-        limit::check_bytes,
-    },
-    types::{Value, text},
+    expr::function::{Body, Call, Registry, define},
+    names::quote_identifier,
+    types::{Value, limit::check_bytes, text},
 };
 
-use super::text::output;
-
 pub(super) fn register(registry: &mut Registry) {
-    define!(registry, "quote_ident(text) text", |_, s: &str| quote_ident(s));
+    define!(registry, "quote_ident(text) text", |_, s: &str| quote_identifier(s));
     define!(registry, "quote_literal(text) text", |_, s: &str| quote_literal(s));
     registry
         .add(
@@ -45,172 +42,6 @@ pub(super) fn register(registry: &mut Registry) {
             .stable();
     }
     bytes(registry);
-}
-
-/// Whether a word would be read as a keyword where a name stands.
-fn is_reserved(name: &str) -> bool {
-    const RESERVED: &[&str] = &[
-        "all",
-        "analyse",
-        "analyze",
-        "and",
-        "any",
-        "array",
-        "as",
-        "asc",
-        "asymmetric",
-        "authorization",
-        "between",
-        "bigint",
-        "binary",
-        "bit",
-        "boolean",
-        "both",
-        "case",
-        "cast",
-        "char",
-        "character",
-        "check",
-        "coalesce",
-        "collate",
-        "collation",
-        "column",
-        "concurrently",
-        "constraint",
-        "create",
-        "cross",
-        "current_catalog",
-        "current_date",
-        "current_role",
-        "current_schema",
-        "current_time",
-        "current_timestamp",
-        "current_user",
-        "dec",
-        "decimal",
-        "default",
-        "deferrable",
-        "desc",
-        "distinct",
-        "do",
-        "else",
-        "end",
-        "except",
-        "exists",
-        "extract",
-        "false",
-        "fetch",
-        "float",
-        "for",
-        "foreign",
-        "freeze",
-        "from",
-        "full",
-        "grant",
-        "greatest",
-        "group",
-        "grouping",
-        "having",
-        "ilike",
-        "in",
-        "initially",
-        "inner",
-        "inout",
-        "int",
-        "integer",
-        "intersect",
-        "interval",
-        "into",
-        "is",
-        "isnull",
-        "join",
-        "lateral",
-        "leading",
-        "least",
-        "left",
-        "like",
-        "limit",
-        "localtime",
-        "localtimestamp",
-        "national",
-        "natural",
-        "nchar",
-        "none",
-        "normalize",
-        "not",
-        "notnull",
-        "null",
-        "nullif",
-        "numeric",
-        "offset",
-        "on",
-        "only",
-        "or",
-        "order",
-        "out",
-        "outer",
-        "overlaps",
-        "overlay",
-        "placing",
-        "position",
-        "precision",
-        "primary",
-        "real",
-        "references",
-        "returning",
-        "right",
-        "row",
-        "select",
-        "session_user",
-        "setof",
-        "similar",
-        "smallint",
-        "some",
-        "substring",
-        "symmetric",
-        "table",
-        "tablesample",
-        "then",
-        "time",
-        "timestamp",
-        "to",
-        "trailing",
-        "treat",
-        "trim",
-        "true",
-        "union",
-        "unique",
-        "user",
-        "using",
-        "values",
-        "varchar",
-        "variadic",
-        "verbose",
-        "when",
-        "where",
-        "window",
-        "with",
-        "xmlattributes",
-        "xmlconcat",
-        "xmlelement",
-        "xmlexists",
-        "xmlforest",
-        "xmlnamespaces",
-        "xmlparse",
-        "xmlpi",
-        "xmlroot",
-        "xmlserialize",
-        "xmltable",
-    ];
-    RESERVED.binary_search(&name).is_ok()
-}
-
-/// A name as SQL must write it: quoted where it is not plain lower case, or a keyword.
-pub fn quote_ident(name: &str) -> String {
-    let plain = name.starts_with(|c: char| c.is_ascii_lowercase() || c == '_')
-        && name.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_')
-        && !is_reserved(name);
-    if plain { name.to_owned() } else { format!("\"{}\"", name.replace('"', "\"\"")) }
 }
 
 /// A text as an SQL literal.
@@ -275,7 +106,7 @@ fn format(call: &Call<'_>, template: &str, values: &[Value]) -> Result<String> {
                     "null values cannot be formatted as an SQL identifier",
                 ));
             }
-            'I' => quote_ident(&output(call, index + 1, value)),
+            'I' => quote_identifier(&output(call, index + 1, value)),
             'L' if value.is_null() => "NULL".to_owned(),
             _ => quote_literal(&output(call, index + 1, value)),
         };

@@ -14,11 +14,12 @@ use crate::{
     catalog::{Routine, routine::Mode},
     error::{Result, SqlError, SqlState},
     plpgsql::{
-        self, Prelude,
-        syntax::{Block, Condition, Statement, Type},
+        self,
+        prelude::routine_prelude,
+        syntax::{Block, Condition, Statement},
     },
     session::Session,
-    types::{DataType, RowType, Value, format_type},
+    types::{DataType, RowType, Value},
 };
 
 /// Where a block that handles exceptions goes back to. No client can name it.
@@ -52,7 +53,7 @@ impl Session {
         args: Vec<Value>,
     ) -> Result<Vec<Value>> {
         let program = self.program(routine, types, |routine| {
-            plpgsql::parse(&routine.body, prelude(routine, types)).map(Text::PlPgSql)
+            plpgsql::parse(&routine.body, routine_prelude(routine, types)).map(Text::PlPgSql)
         })?;
         let snapshot = self.snapshot().await?;
         let (_, catalog) = self.view(&snapshot)?;
@@ -76,23 +77,6 @@ impl Session {
         }
         frame.call(&returning).await
     }
-}
-
-/// The parameters as the body sees them.
-pub(crate) fn prelude(routine: &Routine, types: &[DataType]) -> Prelude {
-    let mut given = types.iter();
-    let variables = routine.parameters.iter().enumerate().map(|(at, parameter)| {
-        let counts = parameter.mode.is_input() || routine.is_procedure && parameter.mode == Mode::Out;
-        let actual = if counts { given.next() } else { None };
-        let ty = match parameter.ty {
-            DataType::RECORD => Type::Record,
-            ty => Type::Named(format_type(actual.copied().unwrap_or(ty), -1)),
-        };
-        let number = format!("${}", at + 1);
-        let names = if parameter.name.is_empty() { vec![number] } else { vec![parameter.name.clone(), number] };
-        (names, ty)
-    });
-    Prelude { label: routine.name.clone(), variables: variables.collect() }
 }
 
 impl Frame<'_> {

@@ -143,6 +143,9 @@ impl Session {
         if !self.programs.may_commit {
             return Err(refused());
         }
+        if commit && self.transaction().is_some_and(|transaction| transaction.savepoints.is_empty()) {
+            Box::pin(self.prepare_commit()).await?;
+        }
         let transaction = match std::mem::replace(&mut self.state, State::Idle) {
             State::Implicit(transaction) if transaction.savepoints.is_empty() => transaction,
             other => {
@@ -186,8 +189,8 @@ pub(super) fn arguments(call: &ast::Function) -> Result<Vec<ast::Expr>> {
 fn argument_names(call: &ast::Function) -> Vec<Option<String>> {
     let ast::FunctionArguments::List(list) = &call.args else { return Vec::new() };
     let name = |argument: &ast::FunctionArg| match argument {
-        ast::FunctionArg::Named { name, .. } => Some(crate::parse::fold(name)),
-        ast::FunctionArg::ExprNamed { name: ast::Expr::Identifier(name), .. } => Some(crate::parse::fold(name)),
+        ast::FunctionArg::Named { name, .. } => Some(crate::names::fold(name)),
+        ast::FunctionArg::ExprNamed { name: ast::Expr::Identifier(name), .. } => Some(crate::names::fold(name)),
         _ => None,
     };
     list.args.iter().map(name).collect()

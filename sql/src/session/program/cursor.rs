@@ -8,13 +8,14 @@ use super::{
 };
 use crate::{
     error::{Result, SqlError, SqlState},
+    parse::Motion,
     plpgsql::syntax::{Argument, Destination, Direction, Query, Source, Type},
-    session::{Portal, Prepared, prepare::failed_block, state::NamedCursor},
+    session::{Portal, Prepared, cursor::Fetched, prepare::failed_block},
     types::{DataType, Row, RowType, Value},
 };
 
 impl Frame<'_> {
-    pub async fn open(&mut self, cursor: usize, source: &Source) -> Result<()> {
+    pub async fn open(&mut self, cursor: usize, source: &Source, scrolls: bool) -> Result<()> {
         match source {
             Source::Bound(arguments) => self.open_bound(cursor, arguments).await,
             Source::Query(Query::Static(query)) => {
@@ -22,7 +23,7 @@ impl Frame<'_> {
                 self.session.begin_within()?;
                 let parameters = self.parameters(&inner);
                 let portal = self.session.open_within(&inner, parameters).await?;
-                self.keep(cursor, portal, &inner)
+                self.keep(cursor, portal, &inner, scrolls).await
             }
             Source::Query(Query::Dynamic { text, using }) => {
                 let text = match self.value_as(text, DataType::TEXT).await? {
@@ -41,7 +42,7 @@ impl Frame<'_> {
                 let inner = self.plan_dynamic(&statement, &types).await?;
                 self.session.begin_within()?;
                 let portal = self.session.open_within(&inner, values.into()).await?;
-                self.keep(cursor, portal, &inner)
+                self.keep(cursor, portal, &inner, scrolls).await
             }
         }
     }
@@ -81,15 +82,15 @@ impl Frame<'_> {
         self.session.begin_within()?;
         let parameters = self.parameters(&inner);
         let portal = self.session.open_within(&inner, parameters).await?;
-        self.keep(cursor, portal, &inner)
+        self.keep(cursor, portal, &inner, bound.scrolls).await
     }
 
     /// Makes a portal one of the session's cursors, under the name that the variable has, or a new one.
-    fn keep(&mut self, cursor: usize, mut portal: Portal, inner: &Inner) -> Result<()> {
+    async fn keep(&mut self, cursor: usize, mut portal: Portal, inner: &Inner, scrolls: bool) -> Result<()> {
         // Whoever fetches must know the columns.
         let bare = Prepared::bare(&inner.prepared.statement);
         portal.prepared = Arc::new(Prepared { columns: inner.columns.clone(), ..bare });
-        let (text, declared_at) = (Arc::clone(&inner.prepared.statement.text), self.session.now_micros());
+        let text = Arc::clone(&inner.prepared.statement.text);
         let transaction = self.session.transaction().ok_or_else(failed_block)?;
         let name = match &self.slots[cursor].value {
             Value::Text(name) => name.to_string(),
@@ -101,8 +102,7 @@ impl Frame<'_> {
         if transaction.cursors.contains_key(&name) {
             return Err(SqlError::new(SqlState("42P03"), format!("cursor \"{name}\" already in use")));
         }
-        let depth = transaction.savepoints.len();
-        transaction.cursors.insert(name.clone(), NamedCursor { portal, text, declared_at, held: None, depth });
+        self.session.open_cursor(name.clone(), portal, text, (false, scrolls)).await?;
         self.slots[cursor].value = Value::text(name);
         Ok(())
     }
@@ -117,21 +117,19 @@ impl Frame<'_> {
         }
     }
 
-    pub async fn fetch(&mut self, cursor: usize, direction: Direction, into: Option<&Destination>) -> Result<()> {
-        let count = match direction {
-            Direction::Next => 1,
-            Direction::All => usize::MAX,
-            Direction::Other => {
-                let message = "cursor can only scan forward";
-                return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message)
-                    .hint("Declare it with SCROLL option to enable backward scan."));
-            }
+    pub async fn fetch(&mut self, cursor: usize, direction: &Direction, into: Option<&Destination>) -> Result<()> {
+        let motion = match direction {
+            Direction::Fixed(motion) => *motion,
+            Direction::Counted(motion, count) => match self.value_as(count, DataType::INT4).await? {
+                Value::Int4(count) => motion(count.into()),
+                _ => return Err(SqlError::new(SqlState("22004"), "relative or absolute cursor position is null")),
+            },
         };
         let name = self.name(cursor)?;
         let shape = shape_of(&self.session.named_cursor_columns(&name)?.unwrap_or_default());
-        let rows = self.session.fetch(&name, count).await?;
-        self.row_count = rows.len() as i64;
-        self.found(!rows.is_empty())?;
+        let Fetched { rows, count, .. } = self.session.fetch(&name, motion, into.is_some()).await?;
+        self.row_count = count as i64;
+        self.found(count > 0)?;
         match into {
             Some(into) => self.assign_row(&into.targets, rows.into_iter().next(), &shape).await,
             None => Ok(()),
@@ -145,7 +143,7 @@ impl Frame<'_> {
         let mut rows = Vec::new();
         let mut memory = self.session.database.reserve(0)?;
         loop {
-            let more = self.session.fetch(&name, 1000).await?;
+            let more = self.session.fetch(&name, Motion::Over(1000), true).await?.rows;
             if more.is_empty() {
                 self.memory.add_bytes(memory.bytes())?;
                 return Ok((rows, shape));

@@ -9,22 +9,23 @@ use super::{
     inner::{Inner, Ran, is_query, only_expression, statements},
 };
 use crate::{
-    bind::{Precedence, Variables},
+    bind::Variables,
     catalog::{SessionCatalog, routine::declared_type},
     error::{Result, SqlError, SqlState},
     exec::{Reservation, routine::evaluate},
-    expr::{
-        EvalContext, Expr,
-        cast::{self, CastContext},
-    },
+    expr::{EvalContext, Expr, cast},
     interrupt,
+    names::always_quoted,
     plan::OutputColumn,
     plpgsql::{
         self, Function, Sql,
-        syntax::{Target, Type},
+        syntax::{Precedence, Target, Type},
     },
     session::{Prepared, Session},
-    types::{Array, DataType, Record, Row, RowType, UserTypes, Value, decode_text, to_text, user::Attribute},
+    types::{
+        Array, DataType, Record, Row, RowType, UserTypes, Value, convert::CastContext, decode_text, to_text,
+        user::Attribute,
+    },
 };
 
 /// A variable.
@@ -273,10 +274,10 @@ impl<'s> Frame<'s> {
             if count != star.names.len() || !slot.ty.is_record() {
                 continue;
             }
-            let quote = |name: &String| format!("\"{}\"", name.replace('"', "\"\""));
-            let record = star.names.iter().map(quote).collect::<Vec<_>>().join(".");
+            let record = star.names.iter().map(|name| always_quoted(name)).collect::<Vec<_>>().join(".");
             let fields = slot.shape.iter().flat_map(|shape| &shape.0);
-            let fields: Vec<String> = fields.map(|column| format!("{record}.{}", quote(&column.name))).collect();
+            let fields: Vec<String> =
+                fields.map(|column| format!("{record}.{}", always_quoted(&column.name))).collect();
             text.replace_range(star.start..star.end, &if star.is_listed { fields.join(", ") } else { record });
         }
         Ok(text)
@@ -503,7 +504,7 @@ fn put_item(array: &mut Value, element: DataType, index: Value, value: Value) ->
     let (Value::Array(array), Ok(place @ 1..)) = (array, usize::try_from(index)) else {
         return Err(SqlError::unsupported("an array that does not begin at 1"));
     };
-    crate::expr::check_items(place)?;
+    crate::types::limit::check_items(place)?;
     if array.values.len() < place {
         array.values.resize(place, Value::Null);
     }

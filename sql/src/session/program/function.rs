@@ -11,13 +11,10 @@ use crate::{
     bind::{self, Arguments},
     catalog::{CatalogView, Routine},
     error::{Result, SqlError, SqlState},
-    expr::{
-        EvalContext, Expr,
-        cast::{self, CastContext},
-    },
+    expr::{EvalContext, Expr, cast},
     plan::OutputColumn,
     session::{Prepared, Session, Statement},
-    types::{DataType, Row, Value},
+    types::{DataType, Row, Value, convert::CastContext},
 };
 
 impl Session {

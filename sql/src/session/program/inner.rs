@@ -7,19 +7,21 @@ use sqlparser::ast::{self, Statement as Ast};
 
 use super::frame::Source;
 use crate::{
-    bind::{self, BindOptions, Precedence, Variables},
-    catalog::{Snapshot, cache},
+    bind::{self, BindOptions, Variables},
+    catalog::Snapshot,
     error::{Result, SqlError, SqlState},
     exec::Reservation,
     expr::Expr,
     parse::{Body, OwnStatement, RoutineStatement},
     plan::{self, OutputColumn, Plan},
+    plpgsql::syntax::Precedence,
     session::{
         Portal, Prepared, Session, Statement, Step,
         portal::{Planned, Run},
         run::Advance,
         utility::{self, Class},
     },
+    shared::cache,
     stack,
     types::{DataType, Row, RowType, Value},
 };
@@ -113,6 +115,10 @@ impl Session {
             let message = format!("{} is not allowed in a non-volatile function", change.command());
             return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
         }
+        if inner.planned.statement.writes().is_some() {
+            self.programs.changed.extend(&inner.planned.relations);
+            self.finish_cursors_on(&inner.planned.relations).await?;
+        }
         if let Some(transaction) = self.transaction() {
             cache::depend_on(&mut transaction.txn, inner.planned.relations.iter().copied());
         }
@@ -185,13 +191,16 @@ impl Session {
                 (Body::SplitAt { .. }, _) => None,
             };
             if self.programs.fixed {
-                let command = crate::catalog::change::tag(&parsed.body);
+                let command = crate::ddl::tag(&parsed.body);
                 let message = format!("{command} is not allowed in a non-volatile function");
                 return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
             }
             let advance = match syntax {
                 Some(Ast::Call(call)) => return self.call_within(call).await,
                 Some(Ast::Lock(lock)) => self.lock_tables(lock).await?,
+                Some(signal @ (Ast::LISTEN { .. } | Ast::UNLISTEN { .. } | Ast::NOTIFY { .. })) => {
+                    self.signal_statement(signal).await?
+                }
                 Some(Ast::Copy { .. }) => return Err(SqlError::unsupported("COPY within a function")),
                 Some(Ast::Prepare { .. } | Ast::Execute { .. } | Ast::Declare { .. } | Ast::Fetch { .. }) => {
                     return Err(SqlError::unsupported("this statement within a function"));

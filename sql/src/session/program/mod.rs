@@ -24,14 +24,16 @@ mod raise;
 mod statement;
 mod trigger;
 
-use std::{collections::HashMap, sync::Arc};
+use std::{
+    collections::{BTreeSet, HashMap},
+    sync::Arc,
+};
 
-use base::BoxFuture;
+use base::{BoxFuture, TableId};
 use parking_lot::Mutex;
 use txn::{Isolation, Stamp, Txn};
 
 use self::inner::Inner;
-pub(crate) use self::{block::prelude as routine_prelude, trigger::prelude as trigger_prelude};
 use super::{Session, Statement, identity, prepare::failed_block};
 use crate::{
     catalog::{Routine, routine::Language},
@@ -60,6 +62,14 @@ pub(super) struct Programs {
     may_commit: bool,
     /// It has done so.
     committed: bool,
+    /// The function runs with the privileges of an owner, and must not change them.
+    pub is_restricted: bool,
+    /// OIDs of the relations of the plans that wait for a call.
+    pub in_use: Vec<u32>,
+    /// OIDs of the relations that statements of functions may have written to.
+    changed: BTreeSet<u32>,
+    /// Bytes that RAISE has queued for the client.
+    notice_bytes: usize,
     kept: HashMap<(u32, Vec<DataType>), Arc<Program>>,
 }
 
@@ -112,6 +122,7 @@ impl Program {
 struct Outside {
     fixed: bool,
     may_commit: bool,
+    is_restricted: bool,
     identity: Option<Identity>,
     settings: Vec<(String, Option<String>)>,
 }
@@ -145,27 +156,38 @@ impl Session {
                 .hint(format!("Functions may call each other up to {DEPTH_MAX} levels deep.")));
         }
         let programs = &self.programs;
-        let mut outside =
-            Outside { fixed: programs.fixed, may_commit: programs.may_commit, identity: None, settings: Vec::new() };
+        let mut outside = Outside {
+            fixed: programs.fixed,
+            may_commit: programs.may_commit,
+            is_restricted: programs.is_restricted,
+            identity: None,
+            settings: Vec::new(),
+        };
         self.programs.depth += 1;
-        let Some(routine) = routine else { return Ok(outside) };
+        match routine.map_or(Ok(()), |routine| self.adopt(routine, &mut outside)) {
+            Ok(()) => Ok(outside),
+            Err(error) => self.leave(outside).and(Err(error)),
+        }
+    }
+
+    fn adopt(&mut self, routine: &Routine, outside: &mut Outside) -> Result<()> {
         self.programs.fixed = routine.volatility != Volatility::Volatile;
         self.programs.may_commit &= routine.is_procedure && !routine.security_definer && routine.settings.is_empty();
         if routine.security_definer {
-            let before = self.settings.identity();
-            outside.identity = Some(before);
-            self.act_as(&routine.owner, before)?;
+            self.act_as(&routine.owner, outside)?;
         }
         for (name, value) in &routine.settings {
-            outside.settings.push((name.clone(), self.settings.show(name)));
+            let before = self.settings.show(name);
             self.settings.set(name, Some(value.as_str()), true)?;
+            outside.settings.push((name.clone(), before));
         }
-        Ok(outside)
+        Ok(())
     }
 
     fn leave(&mut self, outside: Outside) -> Result<()> {
         self.programs.depth = self.programs.depth.saturating_sub(1);
         (self.programs.fixed, self.programs.may_commit) = (outside.fixed, outside.may_commit);
+        self.programs.is_restricted = outside.is_restricted;
         for (name, value) in outside.settings.into_iter().rev() {
             self.settings.set(&name, value.as_deref(), true)?;
         }
@@ -176,7 +198,9 @@ impl Session {
         Ok(())
     }
 
-    fn act_as(&mut self, owner: &str, before: Identity) -> Result<()> {
+    fn act_as(&mut self, owner: &str, outside: &mut Outside) -> Result<()> {
+        let before = *outside.identity.insert(self.settings.identity());
+        self.programs.is_restricted = true;
         let view = self.view.as_ref().ok_or_else(|| SqlError::internal("a function runs before any statement"))?;
         let roles = &view.snapshot.roles;
         let identity = Identity { role: Some(roles.oid(owner)), ..before };
@@ -210,24 +234,30 @@ impl Session {
 pub(super) struct Lent<'s> {
     session: &'s mut Session,
     txn: Txn,
+    /// The length of [`Programs::in_use`] without this plan.
+    used_before: usize,
 }
 
 impl Lent<'_> {
-    pub fn new(session: &mut Session) -> Result<Lent<'_>> {
+    /// Lends the transaction to a plan that works on `relations`.
+    pub fn new<'s>(session: &'s mut Session, relations: &[u32]) -> Result<Lent<'s>> {
         // Somebody must stand in its place; nothing is asked of it.
         let standin = session.database.client.begin();
         let transaction = session.transaction().ok_or_else(failed_block)?;
         let txn = std::mem::replace(&mut transaction.txn, standin);
-        Ok(Lent { session, txn })
+        let used_before = session.programs.in_use.len();
+        session.programs.in_use.extend(relations);
+        Ok(Lent { session, txn, used_before })
     }
 
     pub fn parts(&mut self) -> (&mut Txn, Host<'_>) {
-        (&mut self.txn, Host { session: &mut *self.session })
+        (&mut self.txn, Host { session: &mut *self.session, owner: None })
     }
 }
 
 impl Drop for Lent<'_> {
     fn drop(&mut self) {
+        self.session.programs.in_use.truncate(self.used_before);
         exchange(self.session, &mut self.txn);
     }
 }
@@ -241,6 +271,8 @@ fn exchange(session: &mut Session, txn: &mut Txn) {
 /// The session as a running plan calls it.
 pub(super) struct Host<'s> {
     session: &'s mut Session,
+    /// See [`Routines::act_for`].
+    owner: Option<String>,
 }
 
 /// The session with its transaction, for the time of a call.
@@ -253,6 +285,14 @@ impl<'c> Whole<'c> {
     fn new(session: &'c mut Session, txn: &'c mut Txn) -> Whole<'c> {
         exchange(session, txn);
         Whole { session, txn }
+    }
+
+    /// Takes the privileges of `owner`, if there is one, until [`Session::leave`].
+    fn act_for(&mut self, owner: Option<&str>) -> Result<Option<Outside>> {
+        let Some(owner) = owner else { return Ok(None) };
+        let mut outside = self.session.enter(None)?;
+        self.session.act_as(owner, &mut outside)?;
+        Ok(Some(outside))
     }
 
     /// When the plan reads, where that is a time of its statement's own.
@@ -282,6 +322,14 @@ impl Drop for Whole<'_> {
 }
 
 impl Routines for Host<'_> {
+    fn act_for(&mut self, owner: Option<&str>) {
+        self.owner = owner.map(str::to_owned);
+    }
+
+    fn may_have_changed(&self, table: TableId) -> bool {
+        self.session.programs.changed.contains(&table.0)
+    }
+
     fn call<'a>(
         &'a mut self,
         call: &'a RoutineCall,
@@ -291,7 +339,9 @@ impl Routines for Host<'_> {
         Box::pin(async move {
             let mut whole = Whole::new(&mut *self.session, txn);
             let time = whole.time().await?;
-            let values = whole.session.call_routine(call, args).await?;
+            let outside = whole.act_for(self.owner.as_deref())?;
+            let values = whole.session.call_routine(call, args).await;
+            let values = outside.map_or(Ok(()), |outside| whole.session.leave(outside)).and(values)?;
             whole.return_to(time).await?;
             Ok(values)
         })
@@ -301,7 +351,9 @@ impl Routines for Host<'_> {
         Box::pin(async move {
             let mut whole = Whole::new(&mut *self.session, txn);
             let time = whole.time().await?;
-            let row = whole.session.fire_trigger(firing).await?;
+            let outside = whole.act_for(self.owner.as_deref())?;
+            let row = whole.session.fire_trigger(firing).await;
+            let row = outside.map_or(Ok(()), |outside| whole.session.leave(outside)).and(row)?;
             whole.return_to(time).await?;
             Ok(row)
         })

@@ -77,8 +77,8 @@ impl Frame<'_> {
             Action::Raise(raise) => self.raise(raise).await?,
             Action::Assert { condition, message } => self.assert(condition, message.as_ref()).await?,
             Action::Diagnostics { stacked, items } => self.diagnostics(*stacked, items).await?,
-            Action::Open { cursor, source } => self.open(*cursor, source).await?,
-            Action::Fetch { cursor, direction, into } => self.fetch(*cursor, *direction, into.as_ref()).await?,
+            Action::Open { cursor, source, scrolls } => self.open(*cursor, source, *scrolls).await?,
+            Action::Fetch { cursor, direction, into } => self.fetch(*cursor, direction, into.as_ref()).await?,
             Action::Close(cursor) => self.close(*cursor)?,
             Action::Commit { chain } => self.session.end_within(true, *chain).await?,
             Action::Rollback { chain } => self.session.end_within(false, *chain).await?,
@@ -345,7 +345,7 @@ impl Frame<'_> {
                 );
                 return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
             };
-            let names = [crate::parse::fold(name)];
+            let names = [crate::names::fold(name)];
             if let Some((variable, _)) = crate::plpgsql::find(&function.scopes, sql.scope, &names) {
                 self.set(variable, Typed { value, ty: parameter.ty })?;
             }

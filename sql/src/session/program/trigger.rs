@@ -13,36 +13,11 @@ use crate::{
     catalog::{Column, Routine},
     error::{Result, SqlError, SqlState},
     exec::routine::Firing,
-    plpgsql::{self, Prelude, syntax::Type},
+    plpgsql::{self, prelude::trigger_prelude},
     session::Session,
     stack,
     types::{Array, DataType, Record, Row, RowType, Value, user::Attribute},
 };
-
-/// What a trigger function is told, in this order: the rows, then text and numbers.
-const VARIABLES: [(&str, &str); 12] = [
-    ("new", "record"),
-    ("old", "record"),
-    ("tg_name", "name"),
-    ("tg_when", "text"),
-    ("tg_level", "text"),
-    ("tg_op", "text"),
-    ("tg_relid", "oid"),
-    ("tg_relname", "name"),
-    ("tg_table_name", "name"),
-    ("tg_table_schema", "name"),
-    ("tg_nargs", "integer"),
-    ("tg_argv", "text[]"),
-];
-
-/// The variables of a trigger function, before those that it declares.
-pub(crate) fn prelude(routine: &Routine) -> Prelude {
-    let variables = VARIABLES.iter().map(|(name, ty)| {
-        let ty = if *ty == "record" { Type::Record } else { Type::Named((*ty).to_owned()) };
-        (vec![(*name).to_owned()], ty)
-    });
-    Prelude { label: routine.name.clone(), variables: variables.collect() }
-}
 
 impl Session {
     /// Runs a trigger; the row that it returns.
@@ -63,8 +38,9 @@ impl Session {
     async fn run_trigger(&mut self, routine: &Arc<Routine>, firing: Firing<'_>) -> Result<Option<Row>> {
         // Its plans are for the rows of this table.
         let key = [DataType(firing.table.id.0)];
-        let program =
-            self.program(routine, &key, |routine| plpgsql::parse(&routine.body, prelude(routine)).map(Text::PlPgSql))?;
+        let program = self.program(routine, &key, |routine| {
+            plpgsql::parse(&routine.body, trigger_prelude(routine)).map(Text::PlPgSql)
+        })?;
         let field = |column: &Column| Attribute { name: column.name.clone(), ty: column.ty, typmod: column.typmod };
         let shape = Arc::new(RowType(firing.table.columns().iter().map(field).collect()));
         let mut frame = Frame::new(self, program).await?;

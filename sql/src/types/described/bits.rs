@@ -8,8 +8,10 @@ use serde::{Deserialize, Serialize};
 use super::{Conversion, DataType, Describe, FormatOptions, Value, ordered};
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::cast::CastContext,
-    types::{binary::take, convert::IntoValue},
+    types::{
+        binary::take,
+        convert::{CastContext, IntoValue},
+    },
 };
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -39,7 +41,7 @@ impl Bits {
         Bits { is_varying: true, ..self }
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.count as usize
     }
 

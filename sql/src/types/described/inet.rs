@@ -12,8 +12,11 @@ use serde::{Deserialize, Serialize};
 use super::{Conversion, DataType, Describe, FormatOptions, Value, ordered};
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::cast::CastContext,
-    types::{binary::take, convert::IntoValue, text::invalid_input},
+    types::{
+        binary::take,
+        convert::{CastContext, IntoValue},
+        text::invalid_input,
+    },
 };
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]

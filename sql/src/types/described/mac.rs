@@ -8,8 +8,11 @@ use serde::{Deserialize, Serialize};
 use super::{Conversion, DataType, Describe, FormatOptions, Value, ordered};
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::cast::CastContext,
-    types::{binary::take, convert::IntoValue, text::invalid_input},
+    types::{
+        binary::take,
+        convert::{CastContext, IntoValue},
+        text::invalid_input,
+    },
 };
 
 /// Of a `macaddr` the last two octets are 0 and not part of it.

@@ -5,6 +5,8 @@
 //! `registry` (what `pg_type` shows) and its functions (`expr::functions`).
 
 mod bits;
+mod citext;
+mod hstore;
 mod inet;
 mod mac;
 mod money;
@@ -16,22 +18,24 @@ mod tsvector;
 use std::{collections::BTreeMap, sync::LazyLock};
 
 use bytes::BytesMut;
-use serde::{Deserialize, Serialize};
-
-pub use bits::{BITS_MAX, Bits};
-pub use inet::Inet;
-pub use mac::Mac;
-pub use money::{Money, out_of_range as money_out_of_range};
 use range::{Multirange, Range};
-pub use timetz::TimeTz;
-pub use tsquery::{Item, TsQuery, parse as parse_query, parse_typed};
-pub use tsvector::{Lexeme, Place, TsVector, weight};
+use serde::{Deserialize, Serialize};
 
 use super::{
     DataType, FormatOptions, Value,
-    convert::{FromValue, IntoValue, wrong},
+    convert::{CastContext, FromValue, IntoValue, wrong},
 };
-use crate::{error::Result, expr::cast::CastContext};
+use crate::error::Result;
+
+pub use bits::{BITS_MAX, Bits};
+pub use citext::CiText;
+pub use hstore::Hstore;
+pub use inet::Inet;
+pub use mac::Mac;
+pub use money::{Money, out_of_range as money_out_of_range};
+pub use timetz::TimeTz;
+pub use tsquery::{Item, TsQuery, parse as parse_query, parse_typed};
+pub use tsvector::{Lexeme, Place, TsVector, weight};
 
 /// What a type tells of its values. Their order, which decides what is equal, is that of `Ord`.
 pub trait Describe: Sized {
@@ -175,6 +179,8 @@ described! {
     Money(Money): MONEY;
     TsVector(TsVector): TSVECTOR;
     TsQuery(TsQuery): TSQUERY;
+    CiText(CiText): CITEXT;
+    Hstore(Hstore): HSTORE;
 }
 
 static CONVERSIONS: LazyLock<BTreeMap<(DataType, DataType), &'static Conversion>> = LazyLock::new(|| {
@@ -185,6 +191,8 @@ static CONVERSIONS: LazyLock<BTreeMap<(DataType, DataType), &'static Conversion>
         bits::CONVERSIONS,
         range::CONVERSIONS,
         money::CONVERSIONS,
+        citext::CONVERSIONS,
+        hstore::CONVERSIONS,
     ];
     all.into_iter().flatten().map(|found| ((found.from, found.to), found)).collect()
 });
@@ -226,5 +234,4 @@ macro_rules! ordered {
 use ordered;
 
 #[cfg(test)]
-#[path = "tests.rs"]
 pub(crate) mod tests;

@@ -8,8 +8,12 @@ use serde::{Deserialize, Serialize};
 use super::{Conversion, DataType, Describe, FormatOptions, Value};
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::cast::CastContext,
-    types::{Numeric, binary::take, convert::IntoValue, text::invalid_input},
+    types::{
+        Numeric,
+        binary::take,
+        convert::{CastContext, IntoValue},
+        text::invalid_input,
+    },
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -81,7 +85,7 @@ impl Describe for Money {
         out.push_str(if self.0 < 0 { "-$" } else { "$" });
         let whole = (cents / 100).to_string();
         for (at, digit) in whole.chars().enumerate() {
-            if at > 0 && (whole.len() - at) % 3 == 0 {
+            if at > 0 && (whole.len() - at).is_multiple_of(3) {
                 out.push(',');
             }
             out.push(digit);

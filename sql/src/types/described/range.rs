@@ -11,16 +11,14 @@ use serde::{Deserialize, Serialize};
 use super::{Conversion, DataType, Describe, FormatOptions, Value};
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::cast::CastContext,
     types::{
         binary::{decode_prefixed, encode_prefixed, malformed, take},
-        convert::{FromValue, IntoValue},
+        convert::{CastContext, FromValue, IntoValue},
         datetime, decode_text,
         text::write_text,
     },
 };
 
-#[path = "multirange.rs"]
 mod multirange;
 
 pub use multirange::{Multirange, contains, hull, intersection, minus, overlaps, union};

@@ -8,10 +8,9 @@ use serde::{Deserialize, Serialize};
 use super::{Conversion, DataType, Describe, FormatOptions, Value, ordered};
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::cast::CastContext,
     types::{
         binary::take,
-        convert::IntoValue,
+        convert::{CastContext, IntoValue},
         datetime::{self, MICROS_PER_DAY, MICROS_PER_SECOND},
         timezone,
     },

@@ -1,7 +1,11 @@
 //! Documents as text.
 
 use super::{Container, Json, Node, Sink};
-use crate::{error::Result, expr::check_bytes, stack, types::Numeric};
+use crate::{
+    error::Result,
+    stack,
+    types::{Numeric, limit::check_bytes},
+};
 
 /// Appends a string in quotes, escaped.
 pub(crate) fn write_string(text: &str, out: &mut String) {

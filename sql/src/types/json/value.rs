@@ -6,7 +6,7 @@ use super::{Container, Sink};
 use crate::{
     error::Result,
     stack,
-    types::{Array, DataType, FormatOptions, Numeric, Record, Value, format::DateStyle, to_text},
+    types::{Array, DataType, FormatOptions, Numeric, Record, Value, described::Described, format::DateStyle, to_text},
 };
 
 /// Tells a value of a type: numbers, booleans, arrays and records by their like, everything else as the text that it has.
@@ -23,6 +23,7 @@ pub(crate) fn tell_value(value: &Value, ty: DataType, options: &FormatOptions, s
         }
         Value::Text(text) if ty == DataType::JSON => sink.json(text),
         Value::Text(text) => sink.string(text),
+        Value::Described(Described::Hstore(pairs)) => sink.json(&pairs.to_json()),
         Value::Jsonb(jsonb) => sink.jsonb(jsonb.root()),
         Value::Array(array) => tell_array(array, options, sink),
         Value::Record(record) => stack::level(|| tell_record(record, ty, options, sink)),

@@ -9,8 +9,7 @@ use super::{
 };
 use crate::{
     error::{Result, SqlError},
-    expr::check_bytes,
-    types::Numeric,
+    types::{Numeric, limit::check_bytes},
 };
 
 /// Takes a document piece by piece and writes it as `node` has it. The containers that are not complete are `open`.

@@ -9,13 +9,11 @@ use super::{
 };
 use crate::{
     error::Result,
-    expr::{
-        function::{Body, Registry},
-        limit::check_bytes,
-    },
+    expr::function::{Body, Registry},
     types::{
         DataType, FormatOptions, Value,
         json::{Container, Sink, Writer, tell_value, write_string},
+        limit::check_bytes,
     },
 };
 

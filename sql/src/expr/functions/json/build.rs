@@ -37,7 +37,7 @@ pub(super) fn register(registry: &mut Registry) {
                 registry.add(named("object"), Body::Many(build_object)).null_aware().stable();
             }
         }
-        registry.add(signature(ty, "$_object(text[]) $"), Body::One(|call, list| object_of_list(call, list)));
+        registry.add(signature(ty, "$_object(text[]) $"), Body::One(object_of_list));
         registry.add(signature(ty, "$_object(text[], text[]) $"), Body::Two(object_of_lists));
     }
 }

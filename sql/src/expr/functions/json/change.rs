@@ -3,14 +3,12 @@
 use super::{access::texts, invalid, one_dimension, subscript};
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::{
-        function::{Body, Registry, define},
-        limit::check_items,
-    },
+    expr::function::{Body, Registry, define},
     stack,
     types::{
         Array, Jsonb, Value,
         json::{Container, DEPTH_MAX, Json, Node, Sink, Writer},
+        limit::check_items,
     },
 };
 

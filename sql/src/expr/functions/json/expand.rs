@@ -5,14 +5,12 @@ use std::sync::Arc;
 use super::{array_of, invalid, signature};
 use crate::{
     error::Result,
-    expr::{
-        function::{Body, Call, Registry, define},
-        limit::check_items,
-    },
+    expr::function::{Body, Call, Registry, define},
     types::{
         DataType, Numeric, Record, RowType, Value,
         convert::FromValue,
         json::{Container, Document, Kind, Node, Sink, TextWriter, Writer, parse},
+        limit::check_items,
         user::Attribute,
     },
 };

@@ -5,13 +5,14 @@ use jiff::tz::TimeZone;
 use super::moment::Moment;
 use crate::{
     error::Result,
-    expr::{compile_regex, limit::check_items},
+    posix::compile,
     types::{
         Jsonb, Numeric, Value,
         json::{
             Json, Sink, Writer,
             path::{Operator, RegexFlags},
         },
+        limit::check_items,
     },
 };
 
@@ -162,7 +163,7 @@ impl Item {
 
 pub(super) fn matches_regex(value: &Item, pattern: &str, flags: RegexFlags) -> Result<Option<bool>> {
     let Some(text) = value.as_text() else { return Ok(None) };
-    Ok(Some(compile_regex(pattern, flags.letters())?.is_match(text)))
+    Ok(Some(compile(pattern, flags.letters())?.is_match(text)))
 }
 
 /// Values of one kind compare, containers do not. Null is unequal to everything else.

@@ -7,15 +7,15 @@ use crate::{
     error::{Result, SqlError, SqlState},
     expr::{
         Expr,
-        cast::apply_typmod,
         function::{Body, Call, Registry},
-        limit::check_items,
     },
     types::{
         Array, DataType, FormatOptions, Record, RowType, Value,
         convert::FromValue,
         decode_text,
         json::{Document, Kind, parse_jsonb},
+        limit::check_items,
+        typmod::apply_typmod,
     },
 };
 

@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::compile_regex,
+    posix::compile,
     stack,
     types::Numeric,
 };
@@ -214,7 +214,7 @@ impl Parser<'_> {
             let Token::String(letters) = self.advance()? else { return Err(self.syntax_error()) };
             flags = read_flags(&letters)?;
         }
-        compile_regex(&pattern, flags.letters())?;
+        compile(&pattern, flags.letters())?;
         Ok(vec![Step::LikeRegex { operand, pattern, flags }])
     }
 

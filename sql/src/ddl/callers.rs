@@ -1,0 +1,103 @@
+//! Functions of users in texts that are kept: defaults, constraints, conditions and views.
+
+use std::ops::ControlFlow;
+
+use sqlparser::ast::{self, TableFactor, VisitMut};
+
+use super::Change;
+use crate::{
+    catalog::{CatalogView, Routine, SessionCatalog},
+    expr::function,
+    names::object_name,
+    parse::{
+        self, Body,
+        walk::{WalkerMut, walk_mut},
+    },
+};
+
+impl Change<'_> {
+    /// Defaults, constraints and views that call a routine.
+    pub(super) fn users_of(&self, routine: &Routine) -> Vec<String> {
+        let mut users = Vec::new();
+        let calls = |text: &str| {
+            text.contains(&routine.name) && {
+                let mut finder = Names { catalog: &self.catalog, wanted: Some(routine), found: false };
+                match parse::parse_expression(text) {
+                    Ok(mut expression) => drop(walk_mut(&mut expression, &mut finder)),
+                    Err(_) => {
+                        for parsed in parse::parse(text).into_iter().flatten() {
+                            if let Body::Sql(mut statement) = parsed.body {
+                                let _ = walk_mut(&mut statement, &mut finder);
+                            }
+                        }
+                    }
+                }
+                finder.found
+            }
+        };
+        for relation in self.catalog.snapshot.relations() {
+            for column in relation.columns() {
+                if column.default.as_deref().is_some_and(calls) {
+                    users.push(format!("default value for column {} of table {}", column.name, relation.name));
+                }
+            }
+            for check in relation.table().into_iter().flat_map(|table| &table.checks) {
+                if calls(&check.expression) {
+                    users.push(format!("constraint {} on table {}", check.name, relation.name));
+                }
+            }
+            if relation.view().is_some_and(|view| calls(&view.query)) {
+                users.push(format!("view {}", relation.name));
+            }
+        }
+        users
+    }
+
+    /// Functions in a text that is kept are named with their schemas, so that they mean the same whatever the search path.
+    pub(super) fn qualify_routines<T: VisitMut>(&self, tree: &mut T) {
+        if !self.catalog.snapshot.routines.is_empty() {
+            let _ = walk_mut(tree, &mut Names { catalog: &self.catalog, wanted: None, found: false });
+        }
+    }
+}
+
+/// Qualifies the names of functions of users; or looks for one of them.
+struct Names<'a> {
+    catalog: &'a SessionCatalog,
+    wanted: Option<&'a Routine>,
+    found: bool,
+}
+
+impl Names<'_> {
+    fn name(&mut self, name: &mut ast::ObjectName) {
+        let Ok((schema, plain)) = object_name(name) else { return };
+        match self.wanted {
+            Some(wanted) => {
+                self.found |= plain == wanted.name && schema.is_none_or(|schema| schema == wanted.schema);
+            }
+            None if schema.is_none() && !function::exists(&plain) => {
+                if let Some(routine) = self.catalog.routines(None, &plain).first() {
+                    let parts = [&routine.schema, &routine.name].map(|part| ast::Ident::with_quote('"', part.as_str()));
+                    *name = ast::ObjectName::from(parts.to_vec());
+                }
+            }
+            None => {}
+        }
+    }
+}
+
+impl WalkerMut for Names<'_> {
+    fn pre_visit_expr(&mut self, expr: &mut ast::Expr) -> ControlFlow<()> {
+        if let ast::Expr::Function(call) = expr {
+            self.name(&mut call.name);
+        }
+        ControlFlow::Continue(())
+    }
+
+    fn pre_visit_table_factor(&mut self, factor: &mut TableFactor) -> ControlFlow<()> {
+        if let TableFactor::Table { name, args: Some(_), .. } | TableFactor::Function { name, .. } = factor {
+            self.name(name);
+        }
+        ControlFlow::Continue(())
+    }
+}

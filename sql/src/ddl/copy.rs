@@ -1,0 +1,126 @@
+//! Fills a new database with a copy of another one. Others may go on using that: they only wait where they would write a table of it.
+
+use std::sync::Arc;
+
+use base::{IndexId, TableId};
+use bytes::Bytes;
+use txn::{ScanRequest, SpanMode};
+
+use super::{
+    Change, backfill,
+    renumber::{Renumbering, oids_of},
+};
+use crate::{
+    catalog::{
+        Column, DatabaseInfo, Relation, RelationKind, Schema, Snapshot,
+        records::index_prefix,
+        store::{self, Counter},
+    },
+    encode::index_span,
+    error::{Result, SqlError, SqlState},
+};
+
+impl Change<'_> {
+    /// Copies all that a template has. The schema `public` becomes the new owner's, as PostgreSQL has it belong to whoever owns the
+    /// database.
+    pub(super) async fn copy_database(&mut self, template: &DatabaseInfo, to: u32, owner: &str) -> Result<()> {
+        let home = self.turn_to(template.oid)?;
+        let source = Arc::clone(&self.catalog.snapshot);
+        let tables: Vec<&Arc<Relation>> = source.relations().filter(|relation| relation.table().is_some()).collect();
+        for table in &tables {
+            must_be_plain(table)?;
+            self.hold(table.id, SpanMode::Share).await?;
+        }
+        let numbers = self.renumbering(&source).await?;
+        self.turn_to(to)?;
+        for mut object in source.objects() {
+            numbers.apply(&mut object);
+            self.store(object)?;
+        }
+        let public = self.catalog.snapshot.schema("public").filter(|schema| schema.owner == template.owner);
+        if let Some(public) = public.map(|schema| Schema::clone(schema)) {
+            self.give_schema(public, owner)?;
+        }
+        for relation in source.relations() {
+            match &relation.kind {
+                RelationKind::Sequence(_) => self.copy_sequence(relation.id, numbers.table(relation.id)).await?,
+                RelationKind::Table(table) => {
+                    let spaces =
+                        table.indexes.iter().filter_map(|index| Some((index.id, *numbers.spaces.get(&index.id)?)));
+                    self.copy_rows(relation.id, numbers.table(relation.id), spaces.collect()).await?;
+                }
+                RelationKind::View(_) | RelationKind::System { .. } => {}
+            }
+        }
+        self.settle().await?;
+        self.turn_to(home).map(|_| ())
+    }
+
+    async fn renumbering(&mut self, source: &Snapshot) -> Result<Renumbering> {
+        let mut numbers = Renumbering::default();
+        let old: Vec<u32> = source.objects().iter().flat_map(oids_of).collect();
+        if let Some(count) = u32::try_from(old.len()).ok().filter(|count| *count > 0) {
+            let first = self.oids(count).await?;
+            numbers.oids.extend(old.into_iter().zip(first..));
+        }
+        for ty in source.types() {
+            let number = self.database.sequences.numbers(Counter::Type, 1).await?;
+            let new = ty.oid.user_kind().and_then(|kind| kind.oid(number));
+            let new =
+                new.ok_or_else(|| SqlError::new(SqlState::PROGRAM_LIMIT_EXCEEDED, "out of object identifiers"))?;
+            numbers.oids.insert(ty.oid.0, new.0);
+        }
+        for index in source.relations().filter_map(|relation| relation.table()).flat_map(|table| &table.indexes) {
+            numbers.spaces.insert(index.id, self.key_space().await?);
+        }
+        Ok(numbers)
+    }
+
+    async fn copy_sequence(&mut self, from: TableId, to: TableId) -> Result<()> {
+        let state = self.txn.get(&[store::sequence_key(from)]).await?.into_iter().flatten().next();
+        let state = state.ok_or_else(|| SqlError::internal("a sequence without a state"))?;
+        self.txn.put_blind(store::sequence_key(to), state)?;
+        self.state.own_sequences.insert(to);
+        Ok(())
+    }
+
+    /// Rows and entries say nothing of the table that they are in but by their keys.
+    async fn copy_rows(&mut self, from: TableId, to: TableId, spaces: Vec<(IndexId, IndexId)>) -> Result<()> {
+        self.settle().await?;
+        backfill::prepare_bulk(self.database, self.txn, self.state, to, spaces.iter().map(|(_, new)| *new)).await?;
+        for (old, new) in spaces {
+            let (begins, prefix) = (index_prefix(from, old).len(), index_prefix(to, new));
+            let mut rest = Some(index_span(from, old));
+            while let Some(span) = rest {
+                // Storage in this process answers at once: others would have no turn.
+                self.database.client.runtime.yield_now().await;
+                self.txn.read_for_good(true);
+                let page = self.txn.scan(&ScanRequest { span, ..ScanRequest::default() }).await;
+                self.txn.read_for_good(false);
+                let page = page?;
+                let moved = |key: &Bytes| Bytes::from([&prefix, &key[begins..]].concat());
+                let entries: Vec<_> = page.rows.into_iter().map(|(key, value)| (moved(&key), value)).collect();
+                if !entries.is_empty() {
+                    self.txn.bulk_write(entries, false).await?;
+                }
+                rest = page.resume;
+            }
+        }
+        Ok(())
+    }
+}
+
+fn must_be_plain(relation: &Relation) -> Result<()> {
+    let Some(table) = relation.table() else { return Ok(()) };
+    if let Some(index) = table.indexes.iter().find(|index| !index.is_whole()) {
+        let message = format!("index \"{}\" of the template is being built", index.name);
+        return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message));
+    }
+    // Their values say of which types their fields are.
+    let is_composite = |column: &Column| column.ty.element().unwrap_or(column.ty).is_composite();
+    match table.columns.iter().find(|column| is_composite(column)) {
+        Some(column) => Err(SqlError::unsupported("a template with columns of composite types")
+            .detail(format!("Column \"{}\" of table \"{}\" is one.", column.name, relation.name))),
+        None => Ok(()),
+    }
+}

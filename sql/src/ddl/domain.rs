@@ -1,0 +1,199 @@
+//! CREATE and ALTER DOMAIN. (DROP is that of types.)
+
+use std::sync::Arc;
+
+use base::TableId;
+use sqlparser::ast;
+use txn::SpanMode;
+
+use super::{Change, names::free_among, qualified, rename::renamed};
+use crate::{
+    bind,
+    catalog::{Column, Relation, deparse, types::data_type},
+    error::{Result, SqlError, SqlState},
+    names::quote_identifier,
+    parse::types::{DomainChange, DomainCheckSpec, NewDomain},
+    types::{
+        DataType,
+        user::{Definition, Domain, DomainCheck, Kind},
+    },
+};
+
+impl Change<'_> {
+    pub(super) async fn create_domain(&mut self, name: &ast::ObjectName, new: &NewDomain) -> Result<()> {
+        let written = data_type(&new.base.to_string(), &self.catalog)?;
+        self.may_use_type(written.0)?;
+        let (over, base, typmod) = self.base_of(written)?;
+        let inherited = over.and_then(|over| self.catalog.snapshot.user_type(over)?.domain()?.default.clone());
+        let mut domain = Domain {
+            base,
+            typmod,
+            over,
+            not_null: new.not_null,
+            default: new.default.as_ref().and_then(|default| self.default_of_domain(default, base)).or(inherited),
+            checks: Vec::new(),
+        };
+        let (_, domain_name) = crate::names::object_name(name)?;
+        for spec in &new.checks {
+            let check = self.domain_check(&domain_name, &domain, spec).await?;
+            domain.checks.push(check);
+        }
+        if let Some(default) = &domain.default {
+            bind::bind_expression(default, None, Some((base, typmod)), &self.catalog)?;
+        }
+        self.create_type(name, Kind::Domain, Definition::Domain(domain)).await
+    }
+
+    /// Of a domain: itself, and what it is made of in the end.
+    pub(super) fn base_of(&self, (ty, typmod): (DataType, i32)) -> Result<(Option<DataType>, DataType, i32)> {
+        if ty.relation().is_some() {
+            return Err(SqlError::unsupported("a column of the type of a table's rows"));
+        }
+        if !ty.is_domain() {
+            if ty.element().is_some_and(DataType::is_domain) {
+                return Err(SqlError::unsupported("an array of a domain"));
+            }
+            return Ok((None, ty, typmod));
+        }
+        let found = self.catalog.snapshot.user_type(ty).and_then(|found| found.domain());
+        let domain = found.ok_or_else(|| SqlError::internal(format!("domain {ty} has lost its definition")))?;
+        Ok((Some(ty), domain.base, domain.typmod))
+    }
+
+    fn default_of_domain(&self, default: &ast::Expr, base: DataType) -> Option<String> {
+        let mut default = default.clone();
+        self.settle_types(&mut default);
+        deparse::default_text(&default, base)
+    }
+
+    async fn domain_check(&self, name: &str, domain: &Domain, spec: &DomainCheckSpec) -> Result<DomainCheck> {
+        let mut condition = spec.condition.clone();
+        self.settle_types(&mut condition);
+        // The value goes by `VALUE`, as PostgreSQL shows it.
+        let expression = renamed(&deparse::expression(&condition), "value", "VALUE")?.replace("\"VALUE\"", "VALUE");
+        let bound = bind::bind_domain_check(&expression, (domain.base, domain.typmod), &self.catalog);
+        bound.map_err(SqlError::without_position)?;
+        let taken: Vec<String> = domain.checks.iter().map(|check| check.name.clone()).collect();
+        let name = match &spec.name {
+            Some(given) if taken.contains(given) => {
+                let message = format!("constraint \"{given}\" for domain \"{name}\" already exists");
+                return Err(SqlError::new(SqlState::DUPLICATE_OBJECT, message));
+            }
+            Some(given) => given.clone(),
+            None => free_among(name, None, "check", &taken),
+        };
+        Ok(DomainCheck { oid: self.oid().await?, name, expression, is_valid: spec.is_valid })
+    }
+
+    pub(super) async fn alter_domain(&mut self, name: &ast::ObjectName, change: &DomainChange) -> Result<()> {
+        let mut ty = self.own_type(name)?;
+        let type_name = ty.name.clone();
+        let Definition::Domain(domain) = &mut ty.definition else {
+            return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("{type_name} is not a domain")));
+        };
+        match change {
+            DomainChange::Default(default) => {
+                domain.default = default.as_ref().and_then(|default| self.default_of_domain(default, domain.base));
+                if let Some(default) = &domain.default {
+                    bind::bind_expression(default, None, Some((domain.base, domain.typmod)), &self.catalog)?;
+                }
+            }
+            DomainChange::NotNull(false) => domain.not_null = false,
+            DomainChange::NotNull(true) => {
+                domain.not_null = true;
+                self.verify_domain(ty.oid, None).await?;
+            }
+            DomainChange::AddCheck(spec) => {
+                let check = self.domain_check(&type_name, domain, spec).await?;
+                if check.is_valid {
+                    self.verify_domain(ty.oid, Some(&check)).await?;
+                }
+                domain.checks.push(check);
+            }
+            DomainChange::Validate(name) => {
+                let position = find_check(domain, &type_name, name)?;
+                let check = domain.checks[position].clone();
+                self.verify_domain(ty.oid, Some(&check)).await?;
+                domain.checks[position].is_valid = true;
+            }
+            DomainChange::DropCheck { name, if_exists } => match find_check(domain, &type_name, name) {
+                Ok(position) => drop(domain.checks.remove(position)),
+                Err(error) if *if_exists => {
+                    self.notice(SqlState("00000"), format!("{}, skipping", error.fields().message));
+                    return Ok(());
+                }
+                Err(error) => return Err(error),
+            },
+            DomainChange::RenameCheck { from, to } => {
+                let position = find_check(domain, &type_name, from)?;
+                if domain.checks.iter().any(|check| check.name == *to) {
+                    let message = format!("constraint \"{to}\" for domain {type_name} already exists");
+                    return Err(SqlError::new(SqlState::DUPLICATE_OBJECT, message));
+                }
+                domain.checks[position].name.clone_from(to);
+            }
+        }
+        self.put_type(ty)
+    }
+
+    /// Fails when a stored value violates a check of the domain; without one: when one is NULL.
+    async fn verify_domain(&mut self, domain: DataType, check: Option<&DomainCheck>) -> Result<()> {
+        for (relation, column) in self.columns_of_domain(domain) {
+            let test = match check {
+                Some(check) => format!("NOT ({})", renamed(&check.expression, "value", &column.name)?),
+                None => format!("{} IS NULL", quote_identifier(&column.name)),
+            };
+            let text = format!("SELECT 1 FROM {} WHERE {test} LIMIT 1", qualified(&relation));
+            self.hold(relation.id, SpanMode::Redefinition).await?;
+            if self.query_for_good(&text).await?.is_empty() {
+                continue;
+            }
+            let shown = format!("column \"{}\" of table \"{}\" contains", column.name, relation.name);
+            let (state, message) = match check {
+                Some(_) => (SqlState::CHECK_VIOLATION, format!("{shown} values that violate the new constraint")),
+                None => (SqlState::NOT_NULL_VIOLATION, format!("{shown} null values")),
+            };
+            return Err(SqlError::new(state, message).table(&relation.schema, &relation.name).column(&column.name));
+        }
+        Ok(())
+    }
+
+    /// The columns of a domain, and of those made over it.
+    fn columns_of_domain(&self, domain: DataType) -> Vec<(Arc<Relation>, Column)> {
+        let rests_on = |mut ty: DataType| loop {
+            if ty == domain {
+                return true;
+            }
+            match self.catalog.snapshot.user_type(ty).and_then(|found| found.domain()?.over) {
+                Some(over) => ty = over,
+                None => return false,
+            }
+        };
+        let mut found = Vec::new();
+        for relation in self.catalog.snapshot.relations() {
+            let Some(table) = relation.table() else { continue };
+            let columns = table.domains.iter().filter(|(_, ty)| rests_on(**ty)).filter_map(|(id, _)| table.column(*id));
+            found.extend(columns.map(|column| (Arc::clone(relation), column.clone())));
+        }
+        found
+    }
+
+    /// A new column, or one that has become one of a domain, holds values that nobody has checked yet.
+    pub(super) async fn verify_domain_column(&mut self, id: TableId, name: &str) -> Result<()> {
+        let relation = self.stored(id)?;
+        let Some(table) = relation.table() else { return Ok(()) };
+        let column = table.columns.iter().find(|column| column.name == name);
+        let Some(domain) = column.and_then(|column| table.domains.get(&column.id)) else { return Ok(()) };
+        let name = quote_identifier(name);
+        // The cast checks.
+        self.hold(relation.id, SpanMode::Redefinition).await?;
+        self.query_for_good(&format!("SELECT count({name}::{domain}) FROM {}", qualified(&relation))).await.map(|_| ())
+    }
+}
+
+fn find_check(domain: &Domain, domain_name: &str, name: &str) -> Result<usize> {
+    domain.checks.iter().position(|check| check.name == name).ok_or_else(|| {
+        let message = format!("constraint \"{name}\" of domain \"{domain_name}\" does not exist");
+        SqlError::new(SqlState::UNDEFINED_OBJECT, message)
+    })
+}

@@ -1,0 +1,136 @@
+//! Operations of ALTER TABLE that have syntax of our own.
+
+use base::TableId;
+use sqlparser::ast;
+
+use super::{Change, no_column, table_mut, table_of};
+use crate::{
+    catalog::{Relation, details::ColumnDetails},
+    error::{Result, SqlError, SqlState},
+    names::fold,
+    parse::TableChange,
+};
+
+/// Storage parameters of tables besides those of autovacuum. They are kept and shown.
+const OPTIONS: [&str; 6] = [
+    "fillfactor",
+    "parallel_workers",
+    "toast_tuple_target",
+    "user_catalog_table",
+    "log_autovacuum_min_duration",
+    "vacuum_truncate",
+];
+
+impl Change<'_> {
+    pub(super) async fn change_table(&mut self, id: TableId, change: &TableChange) -> Result<()> {
+        let relation = self.stored(id)?;
+        self.must_be_settled(&relation, "ALTER TABLE")?;
+        match change {
+            TableChange::Constraint { name, deferrable } => self.retime_constraint(relation, name, *deferrable),
+            TableChange::Statistics { column, target } => {
+                self.describe_column(relation, column, |details| details.statistics = *target)
+            }
+            TableChange::Storage { column, storage } => {
+                self.describe_column(relation, column, |details| details.storage = Some(*storage))
+            }
+            TableChange::Options(options) => self.set_options(relation, options),
+            TableChange::Schema(name) => self.move_to_schema(relation, name),
+            TableChange::Cluster(index) => self.note_cluster(relation, index.as_deref()),
+        }
+    }
+
+    fn describe_column(
+        &mut self,
+        mut relation: Relation,
+        name: &ast::Ident,
+        describe: impl FnOnce(&mut ColumnDetails),
+    ) -> Result<()> {
+        let name = fold(name);
+        let Some(id) = relation.columns().iter().find(|column| column.name == name).map(|column| column.id) else {
+            return Err(no_column(&relation, &name));
+        };
+        describe(table_mut(&mut relation)?.details.columns.entry(id).or_default());
+        self.put(relation).map(|_| ())
+    }
+
+    fn set_options(&mut self, mut relation: Relation, options: &[(String, Option<String>)]) -> Result<()> {
+        let known = |name: &str| {
+            let name = name.strip_prefix("toast.").unwrap_or(name);
+            name.starts_with("autovacuum_") || OPTIONS.contains(&name)
+        };
+        let details = &mut table_mut(&mut relation)?.details;
+        for (name, value) in options {
+            if !known(name) {
+                let message = format!("unrecognized parameter \"{name}\"");
+                return Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message));
+            }
+            match value {
+                Some(value) => details.options.insert(name.clone(), value.clone()),
+                None => details.options.remove(name),
+            };
+        }
+        self.put(relation).map(|_| ())
+    }
+
+    fn note_cluster(&mut self, mut relation: Relation, name: Option<&str>) -> Result<()> {
+        let table = table_mut(&mut relation)?;
+        let found = table.indexes.iter().find(|index| Some(&*index.name) == name).map(|index| index.oid);
+        if let (Some(name), None) = (name, found) {
+            let message = format!("index \"{name}\" for table \"{}\" does not exist", relation.name);
+            return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, message));
+        }
+        table.details.clustered = found;
+        self.put(relation).map(|_| ())
+    }
+
+    /// Moves a table with its indexes and the sequences of its columns.
+    fn move_to_schema(&mut self, relation: Relation, name: &str) -> Result<()> {
+        let schema = self.target_schema(Some(name), &relation.name)?;
+        if schema.oid == relation.schema_oid {
+            return Ok(());
+        }
+        let owned = relation.columns().iter().filter_map(|column| column.owned_sequence);
+        let mut moving = vec![relation.clone()];
+        for sequence in owned {
+            moving.push(self.stored(sequence)?);
+        }
+        for mut relation in moving {
+            let indexes = relation.table().into_iter().flat_map(|table| &table.indexes).map(|index| &index.name);
+            let mut names = std::iter::once(&relation.name).chain(indexes);
+            if let Some(taken) = names.find(|name| self.catalog.snapshot.named(&schema.name, name).is_some()) {
+                let message = format!("relation \"{taken}\" already exists in schema \"{}\"", schema.name);
+                return Err(SqlError::new(SqlState::DUPLICATE_TABLE, message));
+            }
+            (relation.schema_oid, relation.schema) = (schema.oid, schema.name.clone());
+            self.put(relation)?;
+        }
+        Ok(())
+    }
+
+    /// Checks that were put off are about the rows as they are stored now.
+    pub(super) fn must_be_settled(&self, relation: &Relation, command: &str) -> Result<()> {
+        if !self.environment.deferral.has_written(relation.id) {
+            return Ok(());
+        }
+        let message = format!("cannot {command} \"{}\" because it has pending trigger events", relation.name);
+        Err(SqlError::new(SqlState("55006"), message))
+    }
+
+    fn retime_constraint(&mut self, mut relation: Relation, name: &str, deferrable: Option<bool>) -> Result<()> {
+        let table = table_of(&relation)?;
+        let Some(key) = table.foreign_keys.iter().find(|key| key.name == name).map(|key| key.oid) else {
+            let (message, state) = match table.constraint_oid(name) {
+                Some(_) => ("is not a foreign key constraint", SqlState::WRONG_OBJECT_TYPE),
+                None => ("does not exist", SqlState::UNDEFINED_OBJECT),
+            };
+            let message = format!("constraint \"{name}\" of relation \"{}\" {message}", relation.name);
+            return Err(SqlError::new(state, message));
+        };
+        let details = &mut table_mut(&mut relation)?.details;
+        match deferrable {
+            Some(deferred) => details.deferrable.insert(key, deferred),
+            None => details.deferrable.remove(&key),
+        };
+        self.put(relation).map(|_| ())
+    }
+}

@@ -1,0 +1,98 @@
+//! Texts that are nearly the same: the extensions `pg_trgm` and `unaccent`.
+
+use unicode_normalization::char::decompose_canonical;
+
+use crate::{
+    error::{Result, SqlError, SqlState},
+    expr::function::{Call, Registry, define},
+    interrupt,
+    search::trigram::{self, similarity, word_similarity},
+    types::{Array, DataType, Value},
+};
+
+pub(super) fn register(registry: &mut Registry) {
+    for name in ["similarity", "word_similarity", "strict_word_similarity"] {
+        define!(registry, super::leak(format!("{name}(text, text) float4")), |call, a: &str, b: &str| measure(
+            call, a, b
+        ))
+        .local();
+    }
+    for name in ["<->", "<<->", "<->>", "<<<->", "<->>>"] {
+        define!(registry, super::leak(format!("{name}(text, text) float4")), |call, a: &str, b: &str| measure(
+            call, a, b
+        )
+        .map(|share| 1.0 - share))
+        .local();
+    }
+    for name in ["%", "<%", "%>", "<<%", "%>>"] {
+        define!(registry, super::leak(format!("{name}(text, text) bool")), |call, a: &str, b: &str| measure(
+            call, a, b
+        )
+        .map(|share| f64::from(share) >= threshold(call)))
+        .stable()
+        .local();
+    }
+    define!(registry, "show_limit() float4", |call| threshold(call) as f32).stable().local();
+    define!(registry, "show_trgm(text) text[]", |_, text: &str| {
+        let values = trigram::of(text)?.iter().map(|trigram| Value::text(String::from_iter(trigram))).collect();
+        Array { element: DataType::TEXT, values }
+    });
+    define!(registry, "unaccent(text) text", |_, text: &str| unaccent(text)).stable();
+    define!(registry, "unaccent(text, text) text", |_, dictionary: &str, text: &str| {
+        if dictionary.rsplit('.').next() == Some("unaccent") {
+            return unaccent(text).map(Value::text);
+        }
+        Err::<Value, _>(SqlError::new(
+            SqlState::UNDEFINED_OBJECT,
+            format!("text search dictionary \"{dictionary}\" does not exist"),
+        ))
+    })
+    .stable();
+}
+
+/// The similarity that the name of the function or operator asks for.
+fn measure(call: &Call<'_>, a: &str, b: &str) -> Result<f32> {
+    match call.name {
+        "word_similarity" | "<%" | "<<->" => word_similarity(a, b, false),
+        "%>" | "<->>" => word_similarity(b, a, false),
+        "strict_word_similarity" | "<<%" | "<<<->" => word_similarity(a, b, true),
+        "%>>" | "<->>>" => word_similarity(b, a, true),
+        _ => similarity(a, b),
+    }
+}
+
+fn threshold(call: &Call<'_>) -> f64 {
+    let (setting, default) = match call.name {
+        "<%" | "%>" => ("pg_trgm.word_similarity_threshold", 0.6),
+        "<<%" | "%>>" => ("pg_trgm.strict_word_similarity_threshold", 0.5),
+        _ => ("pg_trgm.similarity_threshold", 0.3),
+    };
+    call.context.session.settings.get(setting).and_then(|value| value.parse().ok()).unwrap_or(default)
+}
+
+/// Letters and signs that have a plain form, though Unicode does not decompose them into it.
+#[rustfmt::skip]
+const PLAIN: &[(&str, &str)] = &[
+    ("Æ", "AE"), ("æ", "ae"), ("Œ", "OE"), ("œ", "oe"), ("Ø", "O"), ("ø", "o"), ("ÐĐ", "D"), ("ðđ", "d"), ("Þ", "TH"), ("þ", "th"),
+    ("ŁĿ", "L"), ("łŀ", "l"), ("Ħ", "H"), ("ħ", "h"), ("Ŋ", "N"), ("ŋ", "n"), ("Ŧ", "T"), ("ŧ", "t"), ("Ĳ", "IJ"), ("ĳ", "ij"),
+    ("ẞ", "SS"), ("ß", "ss"), ("ı", "i"), ("ſ", "s"), ("ﬀ", "ff"), ("ﬁ", "fi"), ("ﬂ", "fl"), ("Ё", "Е"), ("ё", "е"),
+    ("‘’", "'"), ("“”", "\""), ("‐‑‒–—", "-"), ("…", "..."), ("«", "<<"), ("»", ">>"), ("©", "(C)"), ("®", "(R)"), ("¡", "!"), ("¿", "?"),
+];
+
+/// Takes the diacritics off Latin and Greek letters.
+fn unaccent(text: &str) -> Result<String> {
+    let mut plain = String::with_capacity(text.len());
+    for letter in text.chars().filter(|letter| !('\u{300}'..='\u{362}').contains(letter)) {
+        interrupt::check()?;
+        let mut base = None;
+        decompose_canonical(letter, |part| base = base.or(Some(part)));
+        match base.filter(|base| base.is_ascii_alphabetic() || ('Α'..='ω').contains(base)) {
+            Some(base) => plain.push(base),
+            None => match PLAIN.iter().find(|(letters, _)| letters.contains(letter)) {
+                Some((_, form)) => plain.push_str(form),
+                None => plain.push(letter),
+            },
+        }
+    }
+    Ok(plain)
+}

@@ -1,0 +1,102 @@
+//! Short or old spellings, rewritten as those that the parser knows.
+//!
+//! | PostgreSQL | parsed as |
+//! |---|---|
+//! | `a ISNULL`, `a NOTNULL` | `a IS NULL`, `a IS NOT NULL` |
+//! | `TRIM(BOTH FROM a)` | `TRIM(BOTH ' ' FROM a)` |
+//! | `RESET TIME ZONE` | `RESET timezone` |
+//! | `CREATE VIEW v WITH (security_barrier)` | `… WITH (security_barrier = TRUE)` |
+//! | `CREATE TABLE t (a, b) AS` | `CREATE TABLE t (a text, b text) AS`; the query decides the types |
+//! | `SELECT a INTO TEMP t FROM …` | `CREATE TEMP TABLE t AS SELECT a FROM …` |
+
+use sqlparser::tokenizer::{Token, TokenWithSpan};
+
+use super::rescue::{is_word, starts};
+
+fn keywords<'w>(words: &'w [&str], at: &'w TokenWithSpan) -> impl Iterator<Item = TokenWithSpan> {
+    words.iter().map(|word| TokenWithSpan { token: Token::make_keyword(word), span: at.span })
+}
+
+fn is_one_of(token: &TokenWithSpan, words: &[&str]) -> bool {
+    words.iter().any(|word| is_word(token, word))
+}
+
+pub(super) fn null_test(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let test = rest.first().filter(|token| is_one_of(token, &["ISNULL", "NOTNULL"]))?;
+    let is_label = output.last().is_none_or(|before| is_word(before, "AS") || before.token == Token::Period);
+    if is_label || rest.get(1).is_some_and(|next| next.token == Token::LParen) {
+        return None;
+    }
+    output.extend(keywords(if is_word(test, "ISNULL") { &["IS", "NULL"] } else { &["IS", "NOT", "NULL"] }, test));
+    Some(1)
+}
+
+pub(super) fn trim_spaces(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let [trim, _, side, from, ..] = rest else { return None };
+    (is_word(trim, "TRIM") && is_one_of(side, &["BOTH", "LEADING", "TRAILING"]) && is_word(from, "FROM")).then(|| {
+        output.extend_from_slice(&rest[..3]);
+        output.push(TokenWithSpan { token: Token::SingleQuotedString(" ".to_owned()), span: side.span });
+        3
+    })
+}
+
+pub(super) fn reset_time_zone(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    (output.is_empty() && starts(rest, &["RESET", "TIME", "ZONE"])).then(|| {
+        output.extend(keywords(&["RESET", "timezone"], &rest[0]));
+        3
+    })
+}
+
+pub(super) fn view_options(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let is_list = is_word(rest.first()?, "WITH") && rest.get(1)?.token == Token::LParen;
+    if !is_list || !creates(output, "VIEW") {
+        return None;
+    }
+    let end = rest.iter().position(|token| token.token == Token::RParen)?;
+    output.extend_from_slice(&rest[..2]);
+    complete_names(output, &rest[2..=end], &[Token::Eq, Token::make_keyword("TRUE")]);
+    Some(end + 1)
+}
+
+pub(super) fn column_names(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    const HEAD_TOKENS_MAX: usize = 12;
+    let is_head = output.len() <= HEAD_TOKENS_MAX && !output.iter().any(|token| is_word(token, "AS"));
+    if rest.first()?.token != Token::LParen || !is_head || !creates(output, "TABLE") {
+        return None;
+    }
+    let end = rest.iter().position(|token| token.token == Token::RParen)?;
+    is_word(rest.get(end + 1)?, "AS").then(|| {
+        output.push(rest[0].clone());
+        complete_names(output, &rest[1..=end], &[Token::make_keyword("TEXT")]);
+        end + 1
+    })
+}
+
+fn creates(statement: &[TokenWithSpan], kind: &str) -> bool {
+    starts(statement, &["CREATE"]) && statement.iter().take(5).any(|token| is_word(token, kind))
+}
+
+/// Appends a list and its closing parenthesis, with `missing` behind each item that is only a name.
+fn complete_names(output: &mut Vec<TokenWithSpan>, list: &[TokenWithSpan], missing: &[Token]) {
+    for item in list.split_inclusive(|token| token.token == Token::Comma) {
+        output.push(item[0].clone());
+        if let [name, _separator] = item {
+            output.extend(missing.iter().map(|token| TokenWithSpan { token: token.clone(), span: name.span }));
+        }
+        output.extend_from_slice(&item[1..]);
+    }
+}
+
+pub(super) fn select_into(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let into = rest.first().filter(|token| is_word(token, "INTO") && starts(output, &["SELECT"]))?;
+    let before = output.last()?;
+    if is_one_of(before, &["AS", "INSERT"]) || before.token == Token::Period {
+        return None;
+    }
+    let kind = 1 + usize::from(is_one_of(rest.get(1)?, &["TEMP", "TEMPORARY", "UNLOGGED"]));
+    let name = kind + usize::from(is_word(rest.get(kind)?, "TABLE"));
+    let end = name + if rest.get(name + 1).is_some_and(|token| token.token == Token::Period) { 3 } else { 1 };
+    let head = keywords(&["CREATE"], into).chain(rest[1..kind].iter().cloned()).chain(keywords(&["TABLE"], into));
+    output.splice(0..0, head.chain(rest.get(name..end)?.iter().cloned()).chain(keywords(&["AS"], into)));
+    Some(end)
+}

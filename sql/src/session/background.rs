@@ -1,0 +1,44 @@
+//! The work that each gateway does beside its sessions.
+
+use std::{
+    sync::{Arc, Weak},
+    time::Duration,
+};
+
+use super::temporary::drop_orphans;
+use crate::shared::{Database, garbage::collect};
+
+impl Database {
+    /// Starts the work that each gateway does in the background: clearing dropped key spaces, dropping old versions, and building indexes
+    /// that another gateway has left.
+    pub fn start_background(self: &Arc<Database>) {
+        let task = crate::ddl::build::run(Arc::downgrade(self));
+        self.client.runtime.spawn(Box::pin(task));
+        if let Some(interval) = self.options.garbage_interval {
+            let task = sweep(Arc::downgrade(self), interval);
+            self.client.runtime.spawn(Box::pin(task));
+        }
+    }
+}
+
+/// Runs until the gateway is gone.
+async fn sweep(database: Weak<Database>, interval: Duration) {
+    loop {
+        let Some(strong) = database.upgrade() else { return };
+        let client = strong.client.clone();
+        let retention = strong.options.retention;
+        if let Err(error) = strong.sweep_security().await {
+            tracing::debug!(%error, "removing tickets that have ended: trying again later");
+        }
+        if let Err(error) = drop_orphans(&strong).await {
+            tracing::debug!(%error, "dropping temporary tables of dead gateways: trying again later");
+        }
+        drop(strong);
+        // Gateways that start together spread out.
+        let jitter = Duration::from_millis(client.runtime.random_u64() % (interval.as_millis() as u64).max(1));
+        client.runtime.sleep(interval / 2 + jitter).await;
+        if let Err(error) = collect(&client, retention).await {
+            tracing::warn!(%error, "collecting garbage: trying again later");
+        }
+    }
+}

@@ -1,0 +1,114 @@
+//! What each gateway does in the background: key spaces that nobody names any more are cleared, versions that nobody can read
+//! any more are dropped. All of it may be done by several gateways at once, and be broken off anywhere.
+//!
+//! One order for all of it: first every transaction is settled that began before the retention, in all ranges; then key spaces are
+//! cleared that were dropped before it; then versions are dropped. A transaction that is decided by its key in a table that was
+//! dropped since is thus decided before that key is gone.
+
+use std::{slice, time::Duration};
+
+use base::{IndexId, Span, TableId, Timestamp};
+use bytes::Bytes;
+use txn::{LockMode, Settled, Txn, TxnClient, WaitPolicy};
+
+use super::{cache::CHANGES_KEPT_MILLIS, notification};
+use crate::{
+    catalog::store::{self, Garbage},
+    error::{Result, SqlError},
+};
+
+/// The least retention, in operations that take as long as they may. Who has lost the answer to a commit looks for its traces during two
+/// of them, and their timestamp may be older than the commit by a third.
+const OPERATIONS_MIN: u32 = 4;
+
+/// A build that has not ended after so long, and whose lock nobody holds, is one of a dead gateway.
+const BUILD_MILLIS_MAX: u64 = 600_000;
+
+/// Clears what was dropped, and drops what was replaced, before the retention.
+pub async fn collect(client: &TxnClient, retention: Duration) -> Result<()> {
+    let retention = retention.max(client.options.operation_timeout * OPERATIONS_MIN);
+    let mut txn = client.begin();
+    let now = txn.stamp().await?.timestamp;
+    txn.rollback().await;
+    let below = Timestamp::from_millis(now.millis().saturating_sub(retention.as_millis() as u64));
+    if below == Timestamp::ZERO {
+        return Ok(());
+    }
+    let start = crate::catalog::records::index_prefix(TableId(0), IndexId(0));
+    let settled = client.settle_below(Span::new(start, Bytes::new()), below).await?;
+    clear_spaces(client, &settled, now).await?;
+    client.drop_versions(&settled).await?;
+    forget_changes(client, now).await?;
+    notification::forget(client, now.millis()).await
+}
+
+/// Removes lists of changes that no gateway reads any more.
+async fn forget_changes(client: &TxnClient, now: Timestamp) -> Result<()> {
+    let below = Timestamp::from_millis(now.millis().saturating_sub(CHANGES_KEPT_MILLIS));
+    let mut txn = client.begin();
+    for (key, _) in store::scan(&mut txn, store::old_changes_span(below)).await? {
+        txn.delete(key, true)?;
+    }
+    if txn.is_read_only() {
+        txn.rollback().await;
+        return Ok(());
+    }
+    Ok(txn.commit().await.map(|_| ())?)
+}
+
+/// Clears the key spaces whose garbage records are due.
+async fn clear_spaces(client: &TxnClient, settled: &Settled, now: Timestamp) -> Result<()> {
+    let mut txn = client.begin();
+    let records = store::scan(&mut txn, store::garbage_span()).await?;
+    txn.rollback().await;
+    for (key, value) in records {
+        let Some((table, index)) = store::garbage_subject(&key) else {
+            return Err(SqlError::internal("a damaged garbage record"));
+        };
+        let may_be_due = match store::decode::<Garbage>(&value)? {
+            Garbage::Dropped { since_millis } => since_millis <= settled.below().millis(),
+            Garbage::Building { since_millis } => since_millis + BUILD_MILLIS_MAX <= now.millis(),
+        };
+        if may_be_due {
+            clear_space(client, settled, key, Span::prefix(&crate::catalog::records::index_prefix(table, index)))
+                .await?;
+        }
+    }
+    Ok(())
+}
+
+/// Clears a key space if it is due, and removes its record in the end.
+async fn clear_space(client: &TxnClient, settled: &Settled, key: Bytes, space: Span) -> Result<()> {
+    let Some((mut txn, garbage, version)) = take(client, &key).await? else { return Ok(()) };
+    // Whoever wrote there has committed before the record was: all of them are settled then.
+    let mut is_due = version <= settled.below();
+    if let Garbage::Building { since_millis } = garbage {
+        // The schema change can no longer commit: it would find the record changed. Nobody else has written there.
+        txn.put(key.clone(), store::encode(&Garbage::Dropped { since_millis })?)?;
+        txn.commit().await?;
+        let Some((next, ..)) = take(client, &key).await? else { return Ok(()) };
+        (txn, is_due) = (next, true);
+    }
+    if is_due {
+        client.clear_span(settled, space).await?;
+        txn.delete(key, false)?;
+        txn.commit().await?;
+    } else {
+        txn.rollback().await;
+    }
+    Ok(())
+}
+
+/// Locks a record; `None` where somebody is at work, a schema change or another gateway that clears, or where it is gone.
+async fn take(client: &TxnClient, key: &Bytes) -> Result<Option<(Txn, Garbage, Timestamp)>> {
+    let mut txn = client.begin();
+    let locked = txn.lock(slice::from_ref(key), LockMode::Update, WaitPolicy::NoWait).await;
+    let row = locked.ok().and_then(|rows| rows.into_iter().next());
+    match row.and_then(|row| Some((row.value?, row.version))) {
+        Some((value, version)) => Ok(Some((txn, store::decode(&value)?, version))),
+        None => {
+            txn.rollback().await;
+            Ok(None)
+        }
+    }
+}

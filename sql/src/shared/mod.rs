@@ -1,0 +1,20 @@
+//! State that outlives a statement and lies below the session: what all sessions of a gateway share ([`Database`]), and the
+//! handles that a session lends to its statements.
+
+pub(crate) mod activity;
+pub(crate) mod advisory;
+pub(crate) mod cache;
+pub(crate) mod conflict_statistics;
+pub(crate) mod database;
+pub(crate) mod garbage;
+pub(crate) mod notification;
+pub(crate) mod presence;
+pub(crate) mod sequence;
+pub(crate) mod signals;
+pub(crate) mod size;
+pub(crate) mod statistics;
+
+pub use self::{
+    activity::Canceller,
+    database::{Database, Faults, Options},
+};

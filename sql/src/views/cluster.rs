@@ -1,0 +1,185 @@
+//! Databases, roles, settings, sessions, and the cluster as it reports itself.
+
+use auth::privilege;
+use base::TableId;
+
+use super::{Output, SystemViews, array, flag, int4, int8, letter, observe::instant, oid, text};
+use crate::{
+    catalog::{role::BOOTSTRAP_ROLE, system::LOCUS},
+    encode,
+    error::Result,
+    settings::{self, Kind},
+    types::{DataType, Value, convert::IntoValue, described::Inet},
+};
+
+impl SystemViews {
+    pub(super) fn pg_database(&self, output: &mut Output<'_>) {
+        for database in self.catalog.snapshot.databases.iter() {
+            output.row([
+                ("oid", oid(database.oid)),
+                ("datname", text(database.name.as_str())),
+                ("datdba", self.role_oid(&database.owner)),
+                ("encoding", int4(6)),
+                ("datlocprovider", letter('c')),
+                ("datistemplate", flag(database.is_template)),
+                ("datallowconn", flag(database.allows_connections)),
+                ("datconnlimit", int4(i64::from(database.connection_limit))),
+                ("datfrozenxid", oid(0)),
+                ("datminmxid", oid(0)),
+                ("dattablespace", oid(1663)),
+                ("datcollate", text(database.collate.as_str())),
+                ("datctype", text(database.ctype.as_str())),
+                ("datacl", self.acl(database.acl.as_ref())),
+            ]);
+        }
+    }
+
+    pub(super) fn pg_tablespace(&self, output: &mut Output<'_>) {
+        for (id, name) in [(1663, "pg_default"), (1664, "pg_global")] {
+            output.row([("oid", oid(id)), ("spcname", text(name)), ("spcowner", self.role_oid(BOOTSTRAP_ROLE))]);
+        }
+    }
+
+    pub(super) fn pg_settings(&self, output: &mut Output<'_>) {
+        for (name, value, description) in self.settings.all() {
+            let known = settings::definition(&name);
+            let (kind, unit) = match known.map(|known| known.kind) {
+                Some(Kind::Bool) => ("bool", None),
+                Some(Kind::Int(..)) => ("integer", None),
+                Some(Kind::Millis(..)) => ("integer", Some("ms")),
+                Some(Kind::KiloBytes(..)) => ("integer", Some("kB")),
+                Some(Kind::Real(..)) => ("real", None),
+                Some(Kind::Enum(_)) => ("enum", None),
+                _ => ("string", None),
+            };
+            let choices = match known.map(|known| known.kind) {
+                Some(Kind::Enum(choices)) => {
+                    array(DataType::TEXT, choices.iter().map(|choice| text(*choice)).collect())
+                }
+                _ => Value::Null,
+            };
+            let read_only = matches!(known.map(|known| known.kind), Some(Kind::ReadOnly));
+            let default = known.map_or(Value::Null, |known| text(known.default));
+            output.row([
+                ("name", text(name)),
+                ("setting", text(value)),
+                ("unit", unit.map_or(Value::Null, text)),
+                ("category", text("Settings")),
+                ("short_desc", text(description)),
+                ("context", text(if read_only { "internal" } else { "user" })),
+                ("vartype", text(kind)),
+                ("source", text("session")),
+                ("enumvals", choices),
+                ("boot_val", default.clone()),
+                ("reset_val", default),
+                ("pending_restart", flag(false)),
+            ]);
+        }
+    }
+
+    pub(super) fn pg_stat_activity(&self, output: &mut Output<'_>) {
+        let reader = self.reader();
+        for activity in self.database.activities() {
+            let now = activity.now.lock().clone();
+            let waits = match now.state {
+                "active" if self.is_waiting(&activity) => Some(("Lock", "tuple")),
+                "active" => None,
+                _ => Some(("Client", "ClientRead")),
+            };
+            let own = |value| reader.of_session(&activity, value);
+            output.row([
+                ("datid", oid(activity.database.oid)),
+                ("datname", text(activity.database.name.as_str())),
+                ("pid", int4(i64::from(activity.pid))),
+                ("usesysid", oid(activity.role)),
+                ("usename", self.role_name(activity.role)),
+                ("application_name", text(now.application_name)),
+                ("backend_start", own(instant(Some(activity.backend_start)))),
+                ("xact_start", own(instant(now.transaction_start))),
+                ("query_start", own(instant(now.query_start))),
+                ("state_change", own(instant(now.state_change))),
+                ("state", own(text(now.state))),
+                ("query", reader.statement(activity.role, &now.query)),
+                (
+                    "client_addr",
+                    own(activity.client.address.map_or(Value::Null, |address| Inet::host(address).into_value())),
+                ),
+                ("backend_type", text("client backend")),
+                ("wait_event_type", own(waits.map_or(Value::Null, |(kind, _)| text(kind)))),
+                ("wait_event", own(waits.map_or(Value::Null, |(_, event)| text(event)))),
+            ]);
+        }
+    }
+
+    /// For each session what its last transaction that wrote something has cost on the client's path.
+    pub(super) fn locus_last_commits(&self, output: &mut Output<'_>) {
+        for activity in self.database.activities() {
+            let Some(commit) = activity.now.lock().last_commit else { continue };
+            let count = |value: u64| int8(value as i64);
+            output.row([
+                ("pid", int4(i64::from(activity.pid))),
+                ("commit_timestamp", count(commit.commit_ts.0)),
+                ("round_trips", count(commit.stats.round_trips)),
+                ("consensus_rounds", count(commit.stats.consensus_rounds)),
+                ("range_requests", count(commit.stats.range_requests)),
+                ("oracle_requests", count(commit.stats.stamps)),
+                ("refreshes", count(commit.stats.refreshes)),
+                ("lock_waits", count(commit.stats.lock_waits)),
+            ]);
+        }
+    }
+
+    pub(super) fn locus_settings(&self, output: &mut Output<'_>) {
+        for (name, value, description) in self.settings.all() {
+            output.row([("name", text(name)), ("value", text(value)), ("description", text(description))]);
+        }
+    }
+
+    pub(super) async fn locus_ranges(&self, output: &mut Output<'_>) -> Result<()> {
+        let client = &self.database.client;
+        let deadline = client.runtime.now() + client.options.operation_timeout;
+        let reader = self.reader();
+        for range in client.cluster.ranges(deadline).await.map_err(txn::Error::from)? {
+            let span = &range.descriptor.span;
+            let (table, index) = self.names_at(&span.start);
+            let replicas = range.descriptor.replicas.iter().map(|node| int8(node.0 as i64)).collect();
+            output.row([
+                ("range_id", int8(range.descriptor.id.0 as i64)),
+                ("epoch", int8(range.descriptor.epoch as i64)),
+                ("start_key", reader.key(&span.start)),
+                ("end_key", reader.key(&span.end)),
+                ("table_name", table.map_or(Value::Null, text)),
+                ("index_name", index.map_or(Value::Null, text)),
+                ("leader", range.leader.map_or(Value::Null, |node| int8(node.0 as i64))),
+                ("replicas", array(DataType::INT8, replicas)),
+                ("size_bytes", int8(range.size_bytes as i64)),
+                ("applied_index", int8(range.applied_index as i64)),
+                ("term", int8(range.term as i64)),
+            ]);
+        }
+        Ok(())
+    }
+
+    /// The name of a table of another database, for whoever looks after the cluster.
+    fn name_elsewhere(&self, id: TableId) -> Option<String> {
+        let snapshot = &self.catalog.snapshot;
+        if !privilege::is_superuser(snapshot.roles.facts(), self.settings.identity().acting()) {
+            return None;
+        }
+        let database = snapshot.databases.get(snapshot.home_of(id.0)?)?;
+        let relation = snapshot.relations_everywhere().find(|relation| relation.id == id)?;
+        Some(format!("{}.{}.{}", database.name, relation.schema, relation.name))
+    }
+
+    /// Table and index whose keys a range begins with.
+    pub(super) fn names_at(&self, key: &[u8]) -> (Option<String>, Option<String>) {
+        let Some((id, space)) = encode::locate(key) else { return (None, None) };
+        if id == crate::catalog::store::CATALOG_TABLE {
+            return (Some(format!("{LOCUS}.catalog")), None);
+        }
+        let Some(relation) = self.catalog.snapshot.get(id) else { return (self.name_elsewhere(id), None) };
+        let index = relation.table().and_then(|table| table.indexes.iter().find(|index| index.id == space));
+        let table = format!("{}.{}", relation.schema, relation.name);
+        (Some(table), index.map(|index| index.name.clone()).filter(|name| !name.is_empty()))
+    }
+}

@@ -1,0 +1,73 @@
+//! Comments as `pg_catalog` shows them.
+
+use super::{Output, SystemViews, int4, oid, text};
+use crate::catalog::{
+    Snapshot,
+    comment::{Subject, class},
+    extension::{self, Available},
+    system::{LOCUS, PG_CATALOG, PG_CATALOG_OID},
+};
+
+/// What is said of things that are built in, by catalog and OID.
+fn built_in() -> impl Iterator<Item = (u32, u32, &'static str)> {
+    let extensions = [(extension::LOCUS_OID, LOCUS), (extension::LANGUAGE_OID, "plpgsql")];
+    let extensions = extensions
+        .into_iter()
+        .filter_map(|(oid, name)| Available::named(name).map(|available| (extension::CLASS, oid, available.comment)));
+    extensions.chain([(class::SCHEMA, PG_CATALOG_OID, "system catalog schema")])
+}
+
+impl SystemViews {
+    pub(super) fn pg_description(&self, output: &mut Output<'_>) {
+        for (class, object, comment) in built_in() {
+            output.row([
+                ("objoid", oid(object)),
+                ("classoid", oid(class)),
+                ("objsubid", int4(0)),
+                ("description", text(comment)),
+            ]);
+        }
+        for comment in self.catalog.snapshot.comments.iter().filter(|comment| !class::is_shared(comment.subject.class))
+        {
+            output.row([
+                ("objoid", oid(comment.subject.object)),
+                ("classoid", oid(comment.subject.class)),
+                ("objsubid", int4(i64::from(comment.subject.column))),
+                ("description", text(comment.text.as_str())),
+            ]);
+        }
+    }
+
+    pub(super) fn pg_shdescription(&self, output: &mut Output<'_>) {
+        for comment in self.catalog.snapshot.comments.iter().filter(|comment| class::is_shared(comment.subject.class)) {
+            output.row([
+                ("objoid", oid(comment.subject.object)),
+                ("classoid", oid(comment.subject.class)),
+                ("description", text(comment.text.as_str())),
+            ]);
+        }
+    }
+}
+
+/// `obj_description(object[, catalog])` and `shobj_description(object, catalog)`.
+pub(crate) fn description(snapshot: &Snapshot, object: u32, catalog: Option<&str>, shared: bool) -> Option<String> {
+    let comments = &snapshot.comments;
+    let found = match catalog {
+        None => comments.on_object(object),
+        Some(catalog) => {
+            let table = crate::catalog::system::relation(PG_CATALOG, catalog)?;
+            if let Some((.., comment)) = built_in().find(|(class, known, _)| (*class, *known) == (table.id.0, object)) {
+                return Some(comment.to_owned());
+            }
+            comments.get(Subject::whole(table.id.0, object)).filter(|_| class::is_shared(table.id.0) == shared)
+        }
+    };
+    found.map(|comment| comment.text.clone())
+}
+
+/// `col_description(table, number)`
+pub(crate) fn column_description(snapshot: &Snapshot, table: u32, column: i64) -> Option<String> {
+    let column = u16::try_from(column).ok()?;
+    let subject = Subject { class: class::RELATION, object: table, column };
+    snapshot.comments.get(subject).map(|comment| comment.text.clone())
+}

@@ -1,0 +1,562 @@
+//! Functions that look at the catalog: definitions as text, visibility, comments, sizes, and those that act on sessions.
+
+use std::sync::Arc;
+
+use auth::privilege;
+use base::TableId;
+use parking_lot::Mutex;
+
+use super::{
+    comments,
+    privileges::{self, Privileged},
+    routine_text,
+    types::{INPUT_FUNCTIONS, function_oid},
+};
+use crate::{
+    catalog::{
+        CatalogView, Column, ColumnId, ForeignKey, ForeignKeyAction, Index, Relation, RelationKind, SessionCatalog,
+        Snapshot, Table, definition::view_definition, snapshot::Named, types,
+    },
+    error::{Result, SqlError, SqlState},
+    names::quote_identifier,
+    settings,
+    shared::Database,
+    types::{
+        CatalogFunctions, DataType, SessionView, UserTypes, Value, format_type, name::split_qualified, registry,
+        user::with_names,
+    },
+};
+
+const REGROLE: DataType = DataType(4096);
+
+/// The functions as one statement calls them.
+pub struct SessionFunctions {
+    database: Arc<Database>,
+    catalog: SessionCatalog,
+    pending: Arc<Mutex<Vec<PendingSetting>>>,
+}
+
+impl SessionFunctions {
+    pub(crate) fn new(
+        database: Arc<Database>,
+        catalog: SessionCatalog,
+        pending: Arc<Mutex<Vec<PendingSetting>>>,
+    ) -> SessionFunctions {
+        SessionFunctions { database, catalog, pending }
+    }
+
+    fn snapshot(&self) -> &Snapshot {
+        &self.catalog.snapshot
+    }
+
+    fn index_def(&self, args: &[Value]) -> Value {
+        let Some((relation, index)) = oid_arg(args, 0).and_then(|oid| self.snapshot().index_by_oid(oid)) else {
+            return Value::Null;
+        };
+        match args.get(1).and_then(integer) {
+            // One column only.
+            Some(position) if position > 0 => {
+                let Some(table) = relation.table() else { return Value::Null };
+                let mut parts = table.key_parts(index, quote_identifier);
+                parts.extend(
+                    index
+                        .include
+                        .iter()
+                        .filter_map(|id| table.column(*id))
+                        .map(|column| quote_identifier(&column.name)),
+                );
+                parts.into_iter().nth(position as usize - 1).map_or(Value::Null, Value::text)
+            }
+            _ => Value::text(index_definition(&self.catalog, relation, index, self.qualify(relation, args))),
+        }
+    }
+
+    /// Pretty printing leaves out the schema of what is on the search path.
+    fn qualify(&self, relation: &Relation, args: &[Value]) -> bool {
+        let pretty = args.iter().any(|arg| matches!(arg, Value::Bool(true)));
+        !pretty || !self.is_visible(relation)
+    }
+
+    fn is_visible(&self, relation: &Relation) -> bool {
+        let found = self.catalog.relation(None, &relation.name);
+        found.is_some_and(|found| found.id == relation.id)
+    }
+
+    fn table_is_visible(&self, oid: u32) -> Value {
+        if let Some(relation) = self.catalog.relation_by_id(TableId(oid)) {
+            return Value::Bool(self.is_visible(&relation));
+        }
+        match self.snapshot().index_by_oid(oid) {
+            Some((_, index)) => {
+                let found = self.catalog.named(None, &index.name);
+                Value::Bool(matches!(found, Some(Named::Index { oid: other, .. }) if other == oid))
+            }
+            None if self.snapshot().user_type(DataType(oid)).is_some() => {
+                Value::Bool(self.type_is_visible(DataType(oid)))
+            }
+            None => Value::Null,
+        }
+    }
+
+    fn type_is_visible(&self, ty: DataType) -> bool {
+        let ty = ty.element().filter(|_| ty.user_kind().is_some()).unwrap_or(ty);
+        let found = self.snapshot().user_type(ty);
+        found.is_none_or(|found| self.catalog.type_named(None, &found.name) == Some(ty))
+    }
+
+    fn constraint_def(&self, args: &[Value]) -> Value {
+        let Some(oid) = oid_arg(args, 0) else { return Value::Null };
+        let pretty = args.iter().any(|arg| matches!(arg, Value::Bool(true)));
+        let domains = self.snapshot().types().filter_map(|ty| ty.domain());
+        if let Some(check) = domains.flat_map(|domain| &domain.checks).find(|check| check.oid == oid) {
+            let shown = check_definition(&check.expression, pretty);
+            let valid = if check.is_valid { "" } else { " NOT VALID" };
+            return Value::text(format!("{}{valid}", with_names(&shown, &self.catalog)));
+        }
+        for relation in self.snapshot().relations() {
+            let Some(table) = relation.table() else { continue };
+            if let Some(index) = table.indexes.iter().find(|index| index.oid == oid && index.constraint) {
+                return Value::text(key_definition(table, index));
+            }
+            if let Some(check) = table.checks.iter().find(|check| check.oid == oid) {
+                let shown = check_definition(&check.expression, pretty);
+                return Value::text(&*with_names(&shown, &self.catalog));
+            }
+            if let Some(key) = table.foreign_keys.iter().find(|key| key.oid == oid) {
+                return Value::text(self.foreign_key_definition(table, key));
+            }
+        }
+        Value::Null
+    }
+
+    fn foreign_key_definition(&self, table: &Table, key: &ForeignKey) -> String {
+        let parent = self.snapshot().get(key.referenced_table);
+        let name = parent.map_or("?".to_owned(), |parent| self.shown_name(parent));
+        let parent_columns = parent
+            .and_then(|parent| parent.table())
+            .map_or(String::new(), |parent| column_list(parent, &key.referenced_columns));
+        let mut text =
+            format!("FOREIGN KEY ({}) REFERENCES {name}({parent_columns})", column_list(table, &key.columns));
+        if table.details.full_matches.contains(&key.oid) {
+            text.push_str(" MATCH FULL");
+        }
+        for (event, action) in [("UPDATE", key.on_update), ("DELETE", key.on_delete)] {
+            if action != ForeignKeyAction::NoAction {
+                text.push_str(&format!(" ON {event} {}", action_text(action)));
+            }
+        }
+        text.push_str(timing_text(table, key.oid));
+        text
+    }
+
+    /// A relation's name, qualified unless the search path finds it.
+    fn shown_name(&self, relation: &Relation) -> String {
+        let name = quote_identifier(&relation.name);
+        if self.is_visible(relation) { name } else { format!("{}.{name}", quote_identifier(&relation.schema)) }
+    }
+
+    /// `pg_get_expr`: the catalog keeps expressions as text.
+    fn expression_text(&self, args: &[Value]) -> Value {
+        let (Some(Value::Text(stored)), Some(oid)) = (args.first(), oid_arg(args, 1)) else { return Value::Null };
+        let column = self.snapshot().get(TableId(oid)).and_then(|relation| {
+            let owned = |column: &&Column| column.default.as_deref() == Some(&**stored);
+            relation.columns().iter().find(owned).cloned()
+        });
+        let shown = column.and_then(|column| shown_default(&self.catalog, &column));
+        shown.map_or_else(|| Value::text(&*with_names(stored, &self.catalog)), Value::text)
+    }
+
+    fn view_def(&self, args: &[Value]) -> Value {
+        let relation = match args.first() {
+            Some(Value::Text(name)) => self.relation_named(name),
+            _ => oid_arg(args, 0).and_then(|oid| self.catalog.relation_by_id(TableId(oid))),
+        };
+        match relation.as_deref().map(|relation| &relation.kind) {
+            Some(RelationKind::View(view)) => Value::text(format!(" {};", view_definition(&self.catalog, view))),
+            _ => Value::Null,
+        }
+    }
+
+    fn relation_named(&self, name: &str) -> Option<Arc<Relation>> {
+        let parts = split_qualified(name);
+        match &parts[..] {
+            [name] => self.catalog.relation(None, name),
+            [schema, name] => self.catalog.relation(Some(schema), name),
+            [_, schema, name] => self.catalog.relation(Some(schema), name),
+            _ => None,
+        }
+    }
+
+    fn serial_sequence(&self, args: &[Value]) -> Result<Value> {
+        let (Some(Value::Text(table)), Some(Value::Text(column))) = (args.first(), args.get(1)) else {
+            return Ok(Value::Null);
+        };
+        let relation = self
+            .relation_named(table)
+            .ok_or_else(|| SqlError::new(SqlState::UNDEFINED_TABLE, format!("relation \"{table}\" does not exist")))?;
+        let found = relation.columns().iter().find(|other| *other.name == **column).ok_or_else(|| {
+            let message = format!("column \"{column}\" of relation \"{table}\" does not exist");
+            SqlError::new(SqlState::UNDEFINED_COLUMN, message)
+        })?;
+        let sequence = found.owned_sequence.and_then(|id| self.snapshot().get(id));
+        Ok(sequence.map_or(Value::Null, |sequence| {
+            Value::text(format!("{}.{}", quote_identifier(&sequence.schema), quote_identifier(&sequence.name)))
+        }))
+    }
+
+    fn user_by_oid(&self, oid: u32) -> Value {
+        let found = self.snapshot().roles.get(oid).map(|role| role.name.clone());
+        Value::text(found.unwrap_or_else(|| format!("unknown (OID={oid})")))
+    }
+
+    /// Members of the role whose session it is may stop what it runs.
+    /// `pg_cancel_backend` and `pg_terminate_backend`.
+    fn cancel(&self, name: &str, pid: i32, session: &SessionView) -> Result<Value> {
+        let roles = &self.snapshot().roles;
+        if let Some(user) = self.database.user_of(pid) {
+            let acting = session.role;
+            let message = if privilege::is_superuser(roles.facts(), user) {
+                "must be a superuser to cancel superuser query"
+            } else {
+                "must be a member of the role whose query is being canceled or member of pg_signal_backend"
+            };
+            let superuser = privilege::is_superuser(roles.facts(), acting);
+            let allowed = superuser
+                || !privilege::is_superuser(roles.facts(), user) && privilege::acts_as(roles.facts(), acting, user);
+            if !allowed {
+                return Err(SqlError::new(SqlState("42501"), message));
+            }
+        }
+        let act = if name == "pg_cancel_backend" { Database::cancel } else { Database::terminate };
+        if !act(&self.database, pid) {
+            let message = format!("PID {pid} is not a session of this gateway");
+            let hint = "Sessions of other gateways are cancelled there.";
+            return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, message).hint(hint));
+        }
+        Ok(Value::Bool(true))
+    }
+
+    fn set_config(&self, args: &[Value]) -> Result<Value> {
+        let (Some(Value::Text(name)), value, Some(Value::Bool(local))) = (args.first(), args.get(1), args.get(2))
+        else {
+            return Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, "SET requires parameter name"));
+        };
+        // NULL: back to the default.
+        let value = match value {
+            Some(Value::Text(value)) => Some(value.to_string()),
+            _ => None,
+        };
+        if matches!(name.to_ascii_lowercase().as_str(), "role" | "session_authorization") {
+            return Err(SqlError::unsupported(format!("set_config of \"{name}\"")));
+        }
+        if settings::definition(name).is_none() && !name.contains('.') {
+            return Err(settings::unknown(name));
+        }
+        let pending = PendingSetting { name: name.to_string(), value: value.clone(), local: *local };
+        let mut all = self.pending.lock();
+        all.retain(|earlier| (&earlier.name, earlier.local) != (&pending.name, pending.local));
+        let size = |setting: &PendingSetting| setting.name.len() + setting.value.as_ref().map_or(0, String::len);
+        settings::check_size(all.iter().chain([&pending]).map(size))?;
+        all.push(pending);
+        Ok(value.map_or(Value::Null, Value::text))
+    }
+}
+
+impl CatalogFunctions for SessionFunctions {
+    fn call(&self, name: &str, args: &[Value], session: &SessionView) -> Result<Value> {
+        let oid = oid_arg(args, 0);
+        Ok(match name {
+            "pg_get_indexdef" => self.index_def(args),
+            "pg_get_constraintdef" => self.constraint_def(args),
+            "pg_get_expr" => self.expression_text(args),
+            "pg_get_viewdef" => self.view_def(args),
+            "pg_get_serial_sequence" => return self.serial_sequence(args),
+            "pg_get_userbyid" => self.user_by_oid(oid.unwrap_or(0)),
+            "pg_table_is_visible" => self.table_is_visible(oid.unwrap_or(0)),
+            "pg_type_is_visible" => Value::Bool(self.type_is_visible(DataType(oid.unwrap_or(0)))),
+            "pg_function_is_visible"
+            | "pg_operator_is_visible"
+            | "pg_collation_is_visible"
+            | "pg_opclass_is_visible"
+            | "pg_conversion_is_visible"
+            | "pg_ts_config_is_visible"
+            | "pg_statistics_obj_is_visible" => Value::Bool(true),
+            name if name.starts_with("has_") && name.ends_with("_privilege") => {
+                return Privileged { catalog: &self.catalog, session }.has(name, args);
+            }
+            "acldefault" => return Ok(privileges::default_acl(self.snapshot(), args)),
+            "pg_has_role" => return Privileged { catalog: &self.catalog, session }.has_role(args),
+            "row_security_active" => Value::Bool(false),
+            "pg_encoding_to_char" => Value::text(if integer(&args[0]) == Some(6) { "UTF8" } else { "" }),
+            "pg_char_to_encoding" => Value::Int4(6),
+            "pg_relation_is_publishable" => {
+                Value::Bool(oid.and_then(|oid| self.snapshot().get(TableId(oid))).is_some())
+            }
+            "pg_tablespace_location" => Value::text(""),
+            "pg_is_in_recovery" => Value::Bool(false),
+            "pg_cancel_backend" | "pg_terminate_backend" => {
+                return self.cancel(name, integer(&args[0]).unwrap_or(0) as i32, session);
+            }
+            "set_config" => return self.set_config(args),
+            "to_regclass" => match args.first() {
+                Some(Value::Text(name)) => {
+                    self.object_id(DataType::REGCLASS, name, session).map_or(Value::Null, Value::Oid)
+                }
+                _ => Value::Null,
+            },
+            name if name.starts_with("pg_get_function") || name == "pg_get_triggerdef" => {
+                let pretty = args.iter().any(|arg| matches!(arg, Value::Bool(true)));
+                routine_text::call(&self.catalog, name, oid.unwrap_or(0), pretty)
+            }
+            "obj_description" | "shobj_description" => {
+                let catalog = match args.get(1) {
+                    Some(Value::Text(name)) => Some(&**name),
+                    _ => None,
+                };
+                let shared = name == "shobj_description";
+                comments::description(self.snapshot(), oid.unwrap_or(0), catalog, shared)
+                    .map_or(Value::Null, Value::text)
+            }
+            "col_description" => {
+                let column = args.get(1).and_then(integer).unwrap_or(0);
+                let found = comments::column_description(self.snapshot(), oid.unwrap_or(0), column);
+                found.map_or(Value::Null, Value::text)
+            }
+            // No partitions and no statistics objects.
+            "pg_get_partkeydef"
+            | "pg_get_ruledef"
+            | "pg_get_statisticsobjdef"
+            | "pg_get_statisticsobjdef_columns"
+            | "pg_get_partition_constraintdef"
+            | "pg_sequence_last_value"
+            | "pg_describe_object" => Value::Null,
+            other => {
+                let message = format!("function {other}() is not available here");
+                return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
+            }
+        })
+    }
+
+    fn object_id(&self, ty: DataType, name: &str, _session: &SessionView) -> Option<u32> {
+        let parts = split_qualified(name);
+        match ty {
+            DataType::REGCLASS => {
+                if let Some(relation) = self.relation_named(name) {
+                    return Some(relation.id.0);
+                }
+                let (schema, name) = match &parts[..] {
+                    [name] => (None, name),
+                    [schema, name] => (Some(schema.as_str()), name),
+                    _ => return None,
+                };
+                match self.catalog.named(schema, name)? {
+                    Named::Index { oid, .. } => Some(oid),
+                    Named::Relation(id) => Some(id.0),
+                }
+            }
+            DataType::REGTYPE => types::data_type(name, &self.catalog).ok().map(|(ty, _)| ty.0),
+            DataType::REGNAMESPACE => {
+                let name = parts.first()?;
+                self.catalog.schemas().iter().find(|schema| schema.name == *name).map(|schema| schema.oid)
+            }
+            DataType::REGPROC => {
+                let name = parts.last()?;
+                let input = INPUT_FUNCTIONS.iter().find(|(known, _)| *known == *name).map(|(_, oid)| *oid);
+                let built_in = match &parts[..] {
+                    [schema, _] if schema != "pg_catalog" => None,
+                    _ => crate::expr::function::candidates(name, false).first(),
+                };
+                let built_in = built_in.map(|id| function_oid(*id));
+                input.or(built_in).or_else(|| routine_text::named(&self.catalog, &parts))
+            }
+            REGROLE => {
+                let name = parts.first()?;
+                self.snapshot().roles.named(name).map(|role| role.oid)
+            }
+            _ => None,
+        }
+    }
+
+    fn object_name(&self, ty: DataType, oid: u32) -> Option<String> {
+        match ty {
+            DataType::REGCLASS => match self.catalog.relation_by_id(TableId(oid)) {
+                Some(relation) => Some(self.shown_name(&relation)),
+                None => {
+                    let (relation, index) = self.snapshot().index_by_oid(oid)?;
+                    let name = quote_identifier(&index.name);
+                    let visible = self.catalog.named(None, &index.name)
+                        == Some(Named::Index { table: relation.id, oid: index.oid });
+                    Some(if visible { name } else { format!("{}.{name}", quote_identifier(&relation.schema)) })
+                }
+            },
+            DataType::REGTYPE if DataType(oid).user_kind().is_some() => self.catalog.type_name(DataType(oid)),
+            DataType::REGTYPE => registry::get(DataType(oid)).map(|_| format_type(DataType(oid), -1)),
+            DataType::REGNAMESPACE => {
+                let schemas = self.catalog.schemas();
+                schemas.iter().find(|schema| schema.oid == oid).map(|schema| quote_identifier(&schema.name))
+            }
+            REGROLE => self.snapshot().roles.get(oid).map(|role| quote_identifier(&role.name)),
+            DataType::REGPROC => match INPUT_FUNCTIONS.iter().find(|(_, known)| *known == oid) {
+                Some((name, _)) => Some((*name).to_owned()),
+                None => self.snapshot().routines.get(oid).map(|routine| {
+                    let name = quote_identifier(&routine.name);
+                    let visible = self.catalog.routines(None, &routine.name).iter().any(|found| found.oid == oid);
+                    if visible { name } else { format!("{}.{name}", quote_identifier(&routine.schema)) }
+                }),
+            },
+            _ => None,
+        }
+    }
+
+    fn types(&self) -> Arc<dyn UserTypes> {
+        Arc::new(self.catalog.clone())
+    }
+}
+
+/// `CREATE INDEX …`, as `pg_get_indexdef` gives it.
+pub fn index_definition(catalog: &SessionCatalog, relation: &Relation, index: &Index, qualified: bool) -> String {
+    let unique = if index.unique || index.constraint { "UNIQUE " } else { "" };
+    let table_name = quote_identifier(&relation.name);
+    let table_name =
+        if qualified { format!("{}.{table_name}", quote_identifier(&relation.schema)) } else { table_name };
+    let Some(table) = relation.table() else { return String::new() };
+    let (mut columns, options) = (Vec::new(), table.index_options(index));
+    for (key, mut column) in index.columns.iter().zip(table.key_parts(index, quote_identifier)) {
+        match options.classes.get(&columns.len()) {
+            Some(class) if class.ends_with("_trgm_ops") => {
+                column += &format!(" {}", catalog.extension_member("pg_trgm", class))
+            }
+            Some(class) => column += &format!(" {class}"),
+            None => {}
+        }
+        match (key.descending, key.nulls_first) {
+            (false, false) => {}
+            (false, true) => column.push_str(" NULLS FIRST"),
+            (true, true) => column.push_str(" DESC"),
+            (true, false) => column.push_str(" DESC NULLS LAST"),
+        }
+        columns.push(column);
+    }
+    let mut text = format!(
+        "CREATE {unique}INDEX {} ON {table_name} USING {} ({})",
+        quote_identifier(&index.name),
+        options.method.name(),
+        columns.join(", ")
+    );
+    if !index.include.is_empty() {
+        text.push_str(&format!(" INCLUDE ({})", column_list(table, &index.include)));
+    }
+    if options.nulls_are_equal {
+        text.push_str(" NULLS NOT DISTINCT");
+    }
+    if let Some(predicate) = table.details.predicates.get(&index.oid) {
+        let is_enclosed = predicate.starts_with('(');
+        text.push_str(&if is_enclosed { format!(" WHERE {predicate}") } else { format!(" WHERE ({predicate})") });
+    }
+    text
+}
+
+/// A default as it is shown: relations and types by their names of today, qualified only where the search path does not find them.
+pub fn shown_default(catalog: &SessionCatalog, column: &Column) -> Option<String> {
+    let SessionCatalog { snapshot, search_path } = catalog;
+    if column.identity.is_some() {
+        return None;
+    }
+    let name = |oid: &str| {
+        let relation = snapshot.get(TableId(oid.parse().ok()?))?;
+        let visible = search_path.iter().find_map(|schema| snapshot.named(schema, &relation.name))
+            == Some(Named::Relation(relation.id));
+        let name = quote_identifier(&relation.name);
+        Some(if visible { name } else { format!("{}.{name}", quote_identifier(&relation.schema)) })
+    };
+    let default = column.default.as_ref()?;
+    let mut parts = default.split("'::regclass").peekable();
+    let mut shown = String::new();
+    while let Some(part) = parts.next() {
+        let literal = part.rsplit_once('\'').filter(|_| parts.peek().is_some());
+        match literal.and_then(|(before, oid)| Some((before, name(oid)?))) {
+            Some((before, name)) => shown.push_str(&format!("{before}'{}", name.replace('\'', "''"))),
+            None => shown.push_str(part),
+        }
+        if parts.peek().is_some() {
+            shown.push_str("'::regclass");
+        }
+    }
+    Some(with_names(&shown, catalog).into_owned())
+}
+
+fn key_definition(table: &Table, index: &Index) -> String {
+    let ids: Vec<ColumnId> = index.columns.iter().map(|key| key.column).collect();
+    let kind = if table.is_primary_key(index) {
+        "PRIMARY KEY"
+    } else if table.index_options(index).nulls_are_equal {
+        "UNIQUE NULLS NOT DISTINCT"
+    } else {
+        "UNIQUE"
+    };
+    let mut text = format!("{kind} ({})", column_list(table, &ids));
+    if !index.include.is_empty() {
+        text.push_str(&format!(" INCLUDE ({})", column_list(table, &index.include)));
+    }
+    text.push_str(timing_text(table, index.oid));
+    text
+}
+
+/// When a constraint is checked, if not at once.
+fn timing_text(table: &Table, constraint: u32) -> &'static str {
+    match table.details.deferrable.get(&constraint) {
+        None => "",
+        Some(false) => " DEFERRABLE",
+        Some(true) => " DEFERRABLE INITIALLY DEFERRED",
+    }
+}
+
+/// Printed prettily, the expression's own parentheses are those of the constraint.
+fn check_definition(expression: &str, pretty: bool) -> String {
+    match (expression.starts_with('('), pretty) {
+        (true, true) => format!("CHECK {expression}"),
+        (true, false) | (false, true) => format!("CHECK ({expression})"),
+        (false, false) => format!("CHECK (({expression}))"),
+    }
+}
+
+fn column_list(table: &Table, ids: &[ColumnId]) -> String {
+    let names: Vec<String> =
+        ids.iter().filter_map(|id| table.column(*id)).map(|column| quote_identifier(&column.name)).collect();
+    names.join(", ")
+}
+
+fn action_text(action: ForeignKeyAction) -> &'static str {
+    match action {
+        ForeignKeyAction::NoAction => "NO ACTION",
+        ForeignKeyAction::Restrict => "RESTRICT",
+        ForeignKeyAction::Cascade => "CASCADE",
+        ForeignKeyAction::SetNull => "SET NULL",
+        ForeignKeyAction::SetDefault => "SET DEFAULT",
+    }
+}
+
+fn oid_arg(args: &[Value], position: usize) -> Option<u32> {
+    match args.get(position)? {
+        Value::Oid(oid) => Some(*oid),
+        other => integer(other).and_then(|number| u32::try_from(number).ok()),
+    }
+}
+
+fn integer(value: &Value) -> Option<i64> {
+    match value {
+        Value::Int2(number) => Some(i64::from(*number)),
+        Value::Int4(number) => Some(i64::from(*number)),
+        Value::Int8(number) => Some(*number),
+        Value::Oid(number) => Some(i64::from(*number)),
+        _ => None,
+    }
+}
+
+/// `set_config(name, value, is_local)`: applied after the evaluation that called it.
+#[derive(Clone, Debug)]
+pub(crate) struct PendingSetting {
+    pub name: String,
+    pub value: Option<String>,
+    pub local: bool,
+}

@@ -1,0 +1,142 @@
+//! The readable listings: tables, indexes, views and sequences in `pg_catalog`, work that goes on for long in `locus`.
+
+use base::TableId;
+use txn::Txn;
+
+use super::{
+    Output, SystemViews, flag, functions::index_definition, int8, objects::shown_indexes, observe::instant, oid, text,
+};
+use crate::{
+    catalog::{
+        CatalogView, Relation, RelationKind, Sequence,
+        definition::view_definition,
+        store::{self, SequenceState},
+    },
+    error::Result,
+    types::Value,
+};
+
+impl SystemViews {
+    pub(super) async fn locus_jobs(&self, output: &mut Output<'_>, txn: &mut Txn) -> Result<()> {
+        for (id, build) in store::builds(txn).await? {
+            let Some((relation, index)) = self.catalog.snapshot.index_by_oid(id.index) else { continue };
+            output.row([
+                ("kind", text("CREATE INDEX")),
+                ("schema_name", text(relation.schema.as_str())),
+                ("table_name", text(relation.name.as_str())),
+                ("index_name", text(index.name.as_str())),
+                ("rows_done", int8(build.rows as i64)),
+                ("started_at", instant(Some(build.since_micros))),
+            ]);
+        }
+        Ok(())
+    }
+
+    pub(super) fn pg_tables(&self, output: &mut Output<'_>) {
+        for relation in self.catalog.relations() {
+            let table = relation.table();
+            let system = matches!(relation.kind, RelationKind::System { .. }) && relation.id.0 < 12000;
+            if table.is_none() && !system {
+                continue;
+            }
+            output.row([
+                ("schemaname", text(relation.schema.as_str())),
+                ("tablename", text(relation.name.as_str())),
+                ("tableowner", text(relation.owner.as_str())),
+                ("hasindexes", flag(table.is_some_and(|table| shown_indexes(table).next().is_some()))),
+                ("hasrules", flag(false)),
+                ("hastriggers", flag(table.is_some_and(|table| !table.foreign_keys.is_empty()))),
+                ("rowsecurity", flag(false)),
+            ]);
+        }
+    }
+
+    pub(super) fn pg_indexes(&self, output: &mut Output<'_>) {
+        for relation in self.catalog.snapshot.relations() {
+            for index in relation.table().into_iter().flat_map(shown_indexes) {
+                output.row([
+                    ("schemaname", text(relation.schema.as_str())),
+                    ("tablename", text(relation.name.as_str())),
+                    ("indexname", text(index.name.as_str())),
+                    ("indexdef", text(index_definition(&self.catalog, relation, index, true))),
+                ]);
+            }
+        }
+    }
+
+    pub(super) fn pg_views(&self, output: &mut Output<'_>) {
+        for relation in self.catalog.snapshot.relations() {
+            if let RelationKind::View(view) = &relation.kind {
+                output.row([
+                    ("schemaname", text(relation.schema.as_str())),
+                    ("viewname", text(relation.name.as_str())),
+                    ("viewowner", text(relation.owner.as_str())),
+                    ("definition", text(format!(" {};", view_definition(&self.catalog, view)))),
+                ]);
+            }
+        }
+    }
+
+    pub(super) fn pg_stat_tables(&self, output: &mut Output<'_>) {
+        for relation in self.catalog.snapshot.relations().filter(|relation| relation.table().is_some()) {
+            output.row([
+                ("relid", oid(relation.id.0)),
+                ("schemaname", text(relation.schema.as_str())),
+                ("relname", text(relation.name.as_str())),
+            ]);
+        }
+    }
+
+    pub(super) fn pg_stat_indexes(&self, output: &mut Output<'_>) {
+        for relation in self.catalog.snapshot.relations() {
+            for index in relation.table().into_iter().flat_map(shown_indexes) {
+                output.row([
+                    ("relid", oid(relation.id.0)),
+                    ("indexrelid", oid(index.oid)),
+                    ("schemaname", text(relation.schema.as_str())),
+                    ("relname", text(relation.name.as_str())),
+                    ("indexrelname", text(index.name.as_str())),
+                ]);
+            }
+        }
+    }
+
+    /// Where a sequence stands, as far as this gateway knows.
+    async fn sequence_state(&self, id: TableId, sequence: &Sequence, txn: &mut Txn) -> Result<Option<SequenceState>> {
+        let state = txn.get(&[store::sequence_key(id)]).await?.into_iter().flatten().next();
+        let state = state.map(|state| store::decode::<SequenceState>(&state)).transpose()?;
+        Ok(state.map(|state| self.database.sequences.handed_out(id, state, sequence.increment)))
+    }
+
+    /// The one row of a sequence that is read like a table.
+    pub(super) async fn sequence(&self, relation: &Relation, output: &mut Output<'_>, txn: &mut Txn) -> Result<()> {
+        let stored = self.catalog.snapshot.get(relation.id);
+        let Some(RelationKind::Sequence(sequence)) = stored.map(|stored| &stored.kind) else { return Ok(()) };
+        if let Some(state) = self.sequence_state(relation.id, sequence, txn).await? {
+            output.row([("last_value", int8(state.last)), ("log_cnt", int8(0)), ("is_called", flag(state.called))]);
+        }
+        Ok(())
+    }
+
+    pub(super) async fn pg_sequences(&self, output: &mut Output<'_>, txn: &mut Txn) -> Result<()> {
+        for relation in self.catalog.snapshot.relations() {
+            let RelationKind::Sequence(sequence) = &relation.kind else { continue };
+            let state = self.sequence_state(relation.id, sequence, txn).await?;
+            let last = state.filter(|state| state.called).map_or(Value::Null, |state| int8(state.last));
+            output.row([
+                ("schemaname", text(relation.schema.as_str())),
+                ("sequencename", text(relation.name.as_str())),
+                ("sequenceowner", text(relation.owner.as_str())),
+                ("data_type", oid(sequence.ty.0)),
+                ("start_value", int8(sequence.start)),
+                ("min_value", int8(sequence.min)),
+                ("max_value", int8(sequence.max)),
+                ("increment_by", int8(sequence.increment)),
+                ("cycle", flag(sequence.cycle)),
+                ("cache_size", int8(sequence.cache)),
+                ("last_value", self.reader().sequence(relation, last)),
+            ]);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,220 @@
+//! The rows of the system views (`pg_catalog`, `information_schema`, `locus`) and the functions that describe the catalog. The
+//! gateway computes them from the catalog, the session and the cluster's own reports. Their columns: `catalog::system`.
+
+mod classes;
+mod cluster;
+mod comments;
+pub(crate) mod functions;
+mod information;
+mod listings;
+mod named;
+mod objects;
+mod observe;
+mod privileges;
+mod reader;
+mod roles;
+mod routine_text;
+mod routines;
+mod security;
+pub(crate) mod session_objects;
+mod types;
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use txn::Txn;
+
+use self::session_objects::Listing;
+use crate::{
+    catalog::{
+        Column, Relation, SessionCatalog,
+        store::FIRST_USER_OID,
+        system::{INFORMATION_SCHEMA, LOCUS, PG_CATALOG},
+    },
+    error::Result,
+    exec::SystemRows,
+    expr::EvalContext,
+    settings::Settings,
+    shared::Database,
+    types::{Array, DataType, Row, Value},
+};
+
+/// What the views of one statement are computed from.
+pub struct SystemViews {
+    pub(crate) database: Arc<Database>,
+    pub(crate) catalog: SessionCatalog,
+    settings: Settings,
+    listing: Listing,
+}
+
+impl SystemViews {
+    pub(crate) fn new(
+        database: Arc<Database>,
+        catalog: SessionCatalog,
+        settings: &Settings,
+        listing: Listing,
+    ) -> SystemViews {
+        SystemViews { database, catalog, settings: settings.clone(), listing }
+    }
+}
+
+impl SystemViews {
+    fn pg_catalog(&self, name: &str, output: &mut Output<'_>) {
+        match name {
+            "pg_class" => self.pg_class(output),
+            "pg_attribute" => self.pg_attribute(output),
+            "pg_attrdef" => self.pg_attrdef(output),
+            "pg_index" => self.pg_index(output),
+            "pg_constraint" => self.pg_constraint(output),
+            "pg_namespace" => self.pg_namespace(output),
+            "pg_sequence" => self.pg_sequence(output),
+            "pg_depend" => self.pg_depend(output),
+            "pg_extension" => self.pg_extension(output),
+            "pg_available_extensions" => self.pg_available_extensions(output),
+            "pg_description" => self.pg_description(output),
+            "pg_shdescription" => self.pg_shdescription(output),
+            "pg_rewrite" => self.pg_rewrite(output),
+            "pg_type" => self.pg_type(output),
+            "pg_enum" => self.pg_enum(output),
+            "pg_range" => self.pg_range(output),
+            "pg_ts_config" => self.pg_ts_config(output),
+            "pg_proc" => {
+                self.pg_proc(output);
+                self.pg_proc_of_users(output);
+            }
+            "pg_trigger" => self.pg_trigger(output),
+            "pg_am" => self.pg_am(output),
+            "pg_opclass" => self.pg_opclass(output),
+            "pg_collation" => self.pg_collation(output),
+            "pg_language" => self.pg_language(output),
+            "pg_tables" => self.pg_tables(output),
+            "pg_indexes" => self.pg_indexes(output),
+            "pg_views" => self.pg_views(output),
+            "pg_stat_user_tables" | "pg_stat_all_tables" => self.pg_stat_tables(output),
+            "pg_stat_user_indexes" | "pg_stat_all_indexes" => self.pg_stat_indexes(output),
+            "pg_database" => self.pg_database(output),
+            "pg_roles" | "pg_authid" => self.pg_roles(output),
+            "pg_user" | "pg_shadow" => self.pg_user(output),
+            "pg_auth_members" => self.pg_auth_members(output),
+            "pg_db_role_setting" => self.pg_db_role_setting(output),
+            "pg_default_acl" => self.pg_default_acl(output),
+            "pg_tablespace" => self.pg_tablespace(output),
+            "pg_settings" => self.pg_settings(output),
+            "pg_stat_activity" => self.pg_stat_activity(output),
+            "pg_locks" => self.pg_locks(output),
+            "pg_prepared_statements" => self.pg_prepared_statements(output),
+            "pg_cursors" => self.pg_cursors(output),
+            _ => {}
+        }
+    }
+}
+
+/// A view being filled.
+pub(crate) struct Output<'a> {
+    /// Whose catalog it shows.
+    database: Arc<str>,
+    columns: &'a [Column],
+    rows: Vec<Row>,
+}
+
+impl Output<'_> {
+    /// The database as `information_schema` names it in each row.
+    fn catalog(&self) -> Value {
+        Value::Text(Arc::clone(&self.database))
+    }
+
+    fn has(&self, name: &str) -> bool {
+        self.columns.iter().any(|column| column.name == name)
+    }
+
+    /// Adds a row; columns that are not given are NULL.
+    fn row(&mut self, values: impl IntoIterator<Item = (&'static str, Value)>) {
+        let mut row = vec![Value::Null; self.columns.len()];
+        for (name, value) in values {
+            let position = self.columns.iter().position(|column| column.name == name);
+            debug_assert!(position.is_some(), "no column {name}");
+            if let Some(position) = position {
+                row[position] = value;
+            }
+        }
+        self.rows.push(row);
+    }
+}
+
+#[async_trait]
+impl SystemRows for SystemViews {
+    async fn rows(&self, relation: &Relation, txn: &mut Txn, _: &EvalContext) -> Result<Vec<Row>> {
+        let database = self.catalog.snapshot.database().name.as_str().into();
+        let mut output = Output { database, columns: relation.columns(), rows: Vec::new() };
+        if relation.id.0 >= FIRST_USER_OID {
+            self.sequence(relation, &mut output, txn).await?;
+            return Ok(output.rows);
+        }
+        match (relation.schema.as_str(), relation.name.as_str()) {
+            (LOCUS, "last_commits") => self.locus_last_commits(&mut output),
+            (LOCUS, "jobs") => self.locus_jobs(&mut output, txn).await?,
+            (LOCUS, "nodes") => self.locus_nodes(&mut output).await?,
+            (LOCUS, "ranges") => self.locus_ranges(&mut output).await?,
+            (LOCUS, "sessions") => self.locus_sessions(&mut output),
+            (LOCUS, "latencies") => self.locus_latencies(&mut output).await?,
+            (LOCUS, "stores") => self.locus_stores(&mut output).await?,
+            (LOCUS, "replicas") => self.locus_replicas(&mut output).await?,
+            (LOCUS, "range_heat") => self.locus_range_heat(&mut output).await?,
+            (LOCUS, "events") => self.locus_events(&mut output).await?,
+            (LOCUS, "metrics") => self.locus_metrics(&mut output).await?,
+            (LOCUS, "statement_stats") => self.locus_statement_stats(&mut output),
+            (LOCUS, "lock_waits") => self.locus_lock_waits(&mut output),
+            (LOCUS, "conflicts") => self.locus_conflicts(&mut output),
+            (LOCUS, "settings") => self.locus_settings(&mut output),
+            (LOCUS, "role_factors") => self.locus_factors(&mut output, txn).await?,
+            (LOCUS, "tickets") => self.locus_tickets(&mut output, txn).await?,
+            (LOCUS, "certificates") => self.locus_certificates(&mut output)?,
+            (LOCUS, "hba") => self.locus_hba(&mut output, txn).await?,
+            (LOCUS, "audit") => self.locus_audit(&mut output, txn).await?,
+            (LOCUS, "verify_audit") => self.verify_audit(&mut output, txn).await?,
+            (PG_CATALOG, "pg_sequences") => self.pg_sequences(&mut output, txn).await?,
+            (PG_CATALOG, name) => self.pg_catalog(name, &mut output),
+            (INFORMATION_SCHEMA, name) => self.information_schema(name, &mut output),
+            _ => {}
+        }
+        Ok(output.rows)
+    }
+}
+
+// Values, short enough to be written in rows.
+
+fn oid(value: u32) -> Value {
+    Value::Oid(value)
+}
+
+fn text(value: impl Into<Arc<str>>) -> Value {
+    Value::Text(value.into())
+}
+
+fn flag(value: bool) -> Value {
+    Value::Bool(value)
+}
+
+fn int2(value: i64) -> Value {
+    Value::Int2(value as i16)
+}
+
+fn int4(value: i64) -> Value {
+    Value::Int4(value as i32)
+}
+
+fn int8(value: i64) -> Value {
+    Value::Int8(value)
+}
+
+fn letter(value: char) -> Value {
+    Value::Char(value as u8)
+}
+
+fn array(element: DataType, values: Vec<Value>) -> Value {
+    Value::Array(Box::new(Array { element, values }))
+}
+
+fn yes_no(value: bool) -> Value {
+    text(if value { "YES" } else { "NO" })
+}

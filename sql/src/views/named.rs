@@ -1,0 +1,63 @@
+//! What the session itself has given names to, and extensions.
+
+use super::{Output, SystemViews, array, flag, oid, text};
+use crate::{
+    catalog::extension::{AVAILABLE, Available},
+    types::{DataType, Value},
+};
+
+impl SystemViews {
+    /// How often a statement was planned is not counted.
+    pub(super) fn pg_prepared_statements(&self, output: &mut Output<'_>) {
+        for (name, statement) in &*self.listing.statements.lock() {
+            let types = statement.parameters.iter().map(|ty| oid(ty.0)).collect();
+            output.row([
+                ("name", text(name.as_str())),
+                ("statement", Value::Text(statement.text.clone())),
+                ("prepare_time", Value::TimestampTz(statement.prepared_at)),
+                ("parameter_types", array(DataType::REGTYPE, types)),
+                ("from_sql", flag(statement.from_sql)),
+            ]);
+        }
+    }
+
+    pub(super) fn pg_cursors(&self, output: &mut Output<'_>) {
+        for cursor in &self.listing.cursors {
+            output.row([
+                ("name", text(cursor.name.as_str())),
+                ("statement", Value::Text(cursor.text.clone())),
+                ("is_holdable", flag(cursor.holds)),
+                ("is_binary", flag(false)),
+                ("is_scrollable", flag(cursor.scrolls)),
+                ("creation_time", Value::TimestampTz(cursor.declared_at)),
+            ]);
+        }
+    }
+
+    pub(super) fn pg_extension(&self, output: &mut Output<'_>) {
+        for extension in self.catalog.snapshot.extensions() {
+            let version = Available::named(&extension.name).map_or("", |available| available.version);
+            output.row([
+                ("oid", oid(extension.oid)),
+                ("extname", text(extension.name)),
+                ("extowner", oid(extension.owner)),
+                ("extnamespace", oid(extension.schema_oid)),
+                ("extrelocatable", flag(false)),
+                ("extversion", text(version)),
+            ]);
+        }
+    }
+
+    pub(super) fn pg_available_extensions(&self, output: &mut Output<'_>) {
+        let created = self.catalog.snapshot.extensions();
+        for available in &AVAILABLE {
+            let is_created = created.iter().any(|extension| extension.name == available.name);
+            output.row([
+                ("name", text(available.name)),
+                ("default_version", text(available.version)),
+                ("installed_version", if is_created { text(available.version) } else { Value::Null }),
+                ("comment", text(available.comment)),
+            ]);
+        }
+    }
+}

@@ -1,0 +1,200 @@
+//! Functions and triggers as statements that make them again: `pg_get_functiondef` and its kin.
+
+use crate::{
+    catalog::{
+        CatalogView, Routine, SessionCatalog, Trigger,
+        routine::{Event, Language, Mode, Parameter},
+    },
+    expr::function::Volatility,
+    names::quote_identifier,
+    types::{DataType, UserTypes, Value, format_type},
+};
+
+/// The functions that give texts, by name.
+pub(crate) fn call(catalog: &SessionCatalog, name: &str, oid: u32, pretty: bool) -> Value {
+    let text = |text: Option<String>| text.map_or(Value::Null, Value::text);
+    if name == "pg_get_triggerdef" {
+        let trigger = catalog.snapshot.routines.triggers().find(|trigger| trigger.oid == oid);
+        return text(trigger.and_then(|trigger| trigger_definition(catalog, trigger, pretty)));
+    }
+    let Some(routine) = catalog.snapshot.routines.get(oid) else { return Value::Null };
+    match name {
+        "pg_get_functiondef" => Value::text(definition(catalog, routine)),
+        "pg_get_function_arguments" => Value::text(arguments(catalog, routine, true)),
+        "pg_get_function_identity_arguments" => Value::text(arguments(catalog, routine, false)),
+        "pg_get_function_result" => text((!routine.is_procedure).then(|| result(catalog, routine))),
+        "pg_get_function_sqlbody" => text(routine.is_standard_body.then(|| routine.body.clone())),
+        _ => Value::Null,
+    }
+}
+
+fn type_name(catalog: &SessionCatalog, ty: DataType) -> String {
+    let made_by_user = if ty.user_kind().is_some() { catalog.type_name(ty) } else { None };
+    made_by_user.unwrap_or_else(|| format_type(ty, -1))
+}
+
+fn parameter(catalog: &SessionCatalog, parameter: &Parameter, is_procedure: bool) -> String {
+    let mode = match parameter.mode {
+        Mode::In if is_procedure => "IN ",
+        Mode::In | Mode::Table => "",
+        Mode::Out => "OUT ",
+        Mode::InOut => "INOUT ",
+        Mode::Variadic => "VARIADIC ",
+    };
+    let name = if parameter.name.is_empty() { String::new() } else { quote_identifier(&parameter.name) + " " };
+    format!("{mode}{name}{}", type_name(catalog, parameter.ty))
+}
+
+/// All of them with their defaults, or (`complete` not set) as much as tells a routine from others of its name.
+fn arguments(catalog: &SessionCatalog, routine: &Routine, complete: bool) -> String {
+    let shown = routine.parameters.iter().filter(|parameter| parameter.mode != Mode::Table);
+    let shown = shown.map(|given| {
+        let text = parameter(catalog, given, routine.is_procedure);
+        match &given.default {
+            Some(default) if complete => format!("{text} DEFAULT {default}"),
+            _ => text,
+        }
+    });
+    shown.collect::<Vec<_>>().join(", ")
+}
+
+fn result(catalog: &SessionCatalog, routine: &Routine) -> String {
+    let columns = routine.parameters.iter().filter(|parameter| parameter.mode == Mode::Table);
+    let columns: Vec<String> = columns.map(|column| parameter(catalog, column, false)).collect();
+    if !columns.is_empty() {
+        return format!("TABLE({})", columns.join(", "));
+    }
+    let set = if routine.returns_set { "SETOF " } else { "" };
+    format!("{set}{}", type_name(catalog, routine.returns))
+}
+
+/// `CREATE OR REPLACE FUNCTION …`
+fn definition(catalog: &SessionCatalog, routine: &Routine) -> String {
+    let kind = routine.kind().to_uppercase();
+    let name = format!("{}.{}", quote_identifier(&routine.schema), quote_identifier(&routine.name));
+    let mut text = format!("CREATE OR REPLACE {kind} {name}({})\n", arguments(catalog, routine, true));
+    if !routine.is_procedure {
+        text.push_str(&format!(" RETURNS {}\n", result(catalog, routine)));
+    }
+    text.push_str(if routine.language == Language::Sql { " LANGUAGE sql\n" } else { " LANGUAGE plpgsql\n" });
+    let mut attributes = String::new();
+    let given = [
+        (routine.volatility == Volatility::Immutable, " IMMUTABLE"),
+        (routine.volatility == Volatility::Stable, " STABLE"),
+        (routine.parallel == 's', " PARALLEL SAFE"),
+        (routine.parallel == 'r', " PARALLEL RESTRICTED"),
+        (routine.strict, " STRICT"),
+        (routine.security_definer, " SECURITY DEFINER"),
+        (routine.leakproof, " LEAKPROOF"),
+    ];
+    given.iter().filter(|(given, _)| *given).for_each(|(_, attribute)| attributes.push_str(attribute));
+    if let Some(cost) = routine.cost.filter(|cost| *cost != 100.0) {
+        attributes.push_str(&format!(" COST {cost}"));
+    }
+    if let Some(rows) = routine.rows.filter(|rows| *rows != 1000.0) {
+        attributes.push_str(&format!(" ROWS {rows}"));
+    }
+    if !attributes.is_empty() {
+        text.push_str(&attributes);
+        text.push('\n');
+    }
+    for (name, value) in &routine.settings {
+        let is_list = name.eq_ignore_ascii_case("search_path");
+        let parts: Vec<&str> = if is_list { value.split(',').map(str::trim).collect() } else { vec![value] };
+        let quoted = parts.iter().map(|part| format!("'{}'", part.trim_matches('"').replace('\'', "''")));
+        text.push_str(&format!(" SET {name} TO {}\n", quoted.collect::<Vec<_>>().join(", ")));
+    }
+    if routine.is_standard_body {
+        text.push_str(&routine.body);
+        text.push('\n');
+        return text;
+    }
+    // A tag that the body does not have.
+    let mut tag = format!("${}$", routine.kind());
+    while routine.body.contains(&tag) {
+        tag.insert(1, 'x');
+    }
+    text.push_str(&format!("AS {tag}{}{tag}\n", routine.body));
+    text
+}
+
+/// `EXECUTE FUNCTION f('a')`
+pub(crate) fn action(catalog: &SessionCatalog, trigger: &Trigger) -> String {
+    let function = catalog.snapshot.routines.get(trigger.function).map_or("?".to_owned(), |routine| {
+        let name = quote_identifier(&routine.name);
+        let visible = catalog.routines(None, &routine.name).iter().any(|found| found.oid == routine.oid);
+        if visible { name } else { format!("{}.{name}", quote_identifier(&routine.schema)) }
+    });
+    let arguments: Vec<String> =
+        trigger.arguments.iter().map(|argument| format!("'{}'", argument.replace('\'', "''"))).collect();
+    format!("EXECUTE FUNCTION {function}({})", arguments.join(", "))
+}
+
+fn trigger_definition(catalog: &SessionCatalog, trigger: &Trigger, pretty: bool) -> Option<String> {
+    let table = catalog.snapshot.get(trigger.table)?;
+    let events: Vec<String> = trigger
+        .events
+        .iter()
+        .map(|event| {
+            let columns: Vec<String> = trigger
+                .columns
+                .iter()
+                .filter(|_| *event == Event::Update)
+                .filter_map(|id| table.columns().iter().find(|column| column.id == *id))
+                .map(|column| quote_identifier(&column.name))
+                .collect();
+            let of = if columns.is_empty() { String::new() } else { format!(" OF {}", columns.join(", ")) };
+            format!("{}{of}", event.name())
+        })
+        .collect();
+    let visible = pretty && catalog.relation(None, &table.name).is_some_and(|found| found.id == table.id);
+    let name = quote_identifier(&table.name);
+    let name = if visible { name } else { format!("{}.{name}", quote_identifier(&table.schema)) };
+    let condition =
+        trigger.condition.as_ref().map_or(String::new(), |condition| format!(" WHEN ({})", whole_rows(condition)));
+    Some(format!(
+        "CREATE TRIGGER {} {} {} ON {name} FOR EACH {}{condition} {}",
+        quote_identifier(&trigger.name),
+        trigger.timing.name(),
+        events.join(" OR "),
+        if trigger.each_row { "ROW" } else { "STATEMENT" },
+        action(catalog, trigger)
+    ))
+}
+
+/// A condition with its rows as PostgreSQL writes them: `old.*` for what the binder takes as `old`.
+fn whole_rows(condition: &str) -> String {
+    let mut text = String::with_capacity(condition.len());
+    let mut quote = None;
+    let mut word = String::new();
+    let is_word = |c: char| c.is_alphanumeric() || matches!(c, '_' | '$' | '.');
+    for c in condition.chars().chain(['\n']) {
+        if quote.is_none() && is_word(c) {
+            word.push(c);
+            continue;
+        }
+        text.push_str(&word);
+        if matches!(word.as_str(), "old" | "new") && c != '(' {
+            text.push_str(".*");
+        }
+        word.clear();
+        quote = match quote {
+            Some(open) if open == c => None,
+            None if matches!(c, '\'' | '"') => Some(c),
+            quote => quote,
+        };
+        text.push(c);
+    }
+    text.pop();
+    text
+}
+
+/// A routine by its name, or its name with the types of its arguments: for `regproc` and `regprocedure`.
+pub(crate) fn named(catalog: &SessionCatalog, parts: &[String]) -> Option<u32> {
+    let (schema, name) = match parts {
+        [name] => (None, name),
+        [schema, name] => (Some(schema.as_str()), name),
+        _ => return None,
+    };
+    catalog.routines(schema, name).first().map(|routine| routine.oid)
+}

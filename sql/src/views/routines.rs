@@ -1,0 +1,170 @@
+//! Functions and triggers of users, in `pg_proc`, `pg_trigger` and `information_schema`.
+
+use super::{Output, SystemViews, array, flag, int2, int4, letter, oid, routine_text, text, yes_no};
+use crate::{
+    catalog::routine::{Event, Language, Mode, Timing},
+    expr::function::Volatility,
+    types::{Array, DataType, Value, format_type},
+};
+
+/// `pg_language.oid` of PL/pgSQL.
+pub(super) const PLPGSQL_OID: u32 = 13563;
+
+impl SystemViews {
+    pub(super) fn pg_proc_of_users(&self, output: &mut Output<'_>) {
+        for routine in self.catalog.snapshot.routines.all() {
+            let types: Vec<Value> = routine.input_types().into_iter().map(|ty| oid(ty.0)).collect();
+            let parameters = &routine.parameters;
+            let has_outputs = routine.outputs().next().is_some() || routine.is_variadic();
+            let variadic = parameters.iter().find(|parameter| parameter.mode == Mode::Variadic);
+            let has_names = parameters.iter().any(|parameter| !parameter.name.is_empty());
+            let list =
+                |there: bool, element, values: Vec<Value>| if there { array(element, values) } else { Value::Null };
+            let settings = routine.settings.iter().map(|(name, value)| text(format!("{name}={value}"))).collect();
+            output.row([
+                ("oid", oid(routine.oid)),
+                ("proname", text(routine.name.as_str())),
+                ("pronamespace", oid(routine.schema_oid)),
+                ("proowner", self.role_oid(&routine.owner)),
+                ("prolang", oid(if routine.language == Language::Sql { 14 } else { PLPGSQL_OID })),
+                ("procost", Value::Float4(routine.cost.unwrap_or(100.0))),
+                ("prorows", Value::Float4(routine.rows.unwrap_or(if routine.returns_set { 1000.0 } else { 0.0 }))),
+                ("provariadic", oid(variadic.and_then(|last| last.ty.element()).map_or(0, |element| element.0))),
+                ("prosupport", oid(0)),
+                ("prokind", letter(if routine.is_procedure { 'p' } else { 'f' })),
+                ("prosecdef", flag(routine.security_definer)),
+                ("proleakproof", flag(routine.leakproof)),
+                ("proisstrict", flag(routine.strict)),
+                ("proretset", flag(routine.returns_set)),
+                ("provolatile", letter(volatility(routine.volatility))),
+                ("proparallel", letter(routine.parallel)),
+                ("pronargs", int2(types.len() as i64)),
+                ("pronargdefaults", int2(parameters.iter().filter(|one| one.default.is_some()).count() as i64)),
+                ("prorettype", oid(routine.returns.0)),
+                ("proargtypes", Value::Array(Box::new(Array { element: DataType::OID, values: types }))),
+                (
+                    "proallargtypes",
+                    list(has_outputs, DataType::OID, parameters.iter().map(|one| oid(one.ty.0)).collect()),
+                ),
+                (
+                    "proargmodes",
+                    list(
+                        has_outputs,
+                        DataType::INTERNAL_CHAR,
+                        parameters.iter().map(|one| letter(mode(one.mode))).collect(),
+                    ),
+                ),
+                (
+                    "proargnames",
+                    list(has_names, DataType::TEXT, parameters.iter().map(|one| text(one.name.as_str())).collect()),
+                ),
+                ("prosrc", text(if routine.is_standard_body { "" } else { &routine.body })),
+                ("prosqlbody", if routine.is_standard_body { text(routine.body.as_str()) } else { Value::Null }),
+                ("proconfig", list(!routine.settings.is_empty(), DataType::TEXT, settings)),
+                ("proacl", self.acl(routine.acl.as_ref())),
+            ]);
+        }
+    }
+
+    pub(super) fn pg_trigger(&self, output: &mut Output<'_>) {
+        for trigger in self.catalog.snapshot.routines.triggers() {
+            let bit = |event: &Event| match event {
+                Event::Insert => 4,
+                Event::Delete => 8,
+                Event::Update => 16,
+                Event::Truncate => 32,
+            };
+            let timing = match trigger.timing {
+                Timing::Before => 2,
+                Timing::After => 0,
+                Timing::InsteadOf => 64,
+            };
+            let kind = trigger.events.iter().map(bit).sum::<i64>() + timing + i64::from(trigger.each_row);
+            let columns = trigger.columns.iter().map(|column| int2(i64::from(column.0))).collect();
+            let arguments: Vec<u8> =
+                trigger.arguments.iter().flat_map(|argument| argument.bytes().chain([0])).collect();
+            let condition = trigger.condition.as_ref().map_or(Value::Null, |condition| text(condition.as_str()));
+            output.row([
+                ("oid", oid(trigger.oid)),
+                ("tgrelid", oid(trigger.table.0)),
+                ("tgparentid", oid(0)),
+                ("tgname", text(trigger.name.as_str())),
+                ("tgfoid", oid(trigger.function)),
+                ("tgtype", int2(kind)),
+                ("tgenabled", letter(trigger.enabled)),
+                ("tgisinternal", flag(false)),
+                ("tgconstrrelid", oid(0)),
+                ("tgconstrindid", oid(0)),
+                ("tgconstraint", oid(0)),
+                ("tgdeferrable", flag(false)),
+                ("tginitdeferred", flag(false)),
+                ("tgnargs", int2(trigger.arguments.len() as i64)),
+                ("tgattr", Value::Array(Box::new(Array { element: DataType::INT2, values: columns }))),
+                ("tgargs", Value::Bytea(arguments.into())),
+                ("tgqual", condition),
+            ]);
+        }
+    }
+
+    pub(super) fn information_routines(&self, output: &mut Output<'_>) {
+        for routine in self.catalog.snapshot.routines.all() {
+            let returns = if routine.is_procedure { Value::Null } else { text(format_type(routine.returns, -1)) };
+            output.row([
+                ("specific_catalog", output.catalog()),
+                ("specific_schema", text(routine.schema.as_str())),
+                ("specific_name", text(format!("{}_{}", routine.name, routine.oid))),
+                ("routine_catalog", output.catalog()),
+                ("routine_schema", text(routine.schema.as_str())),
+                ("routine_name", text(routine.name.as_str())),
+                ("routine_type", text(if routine.is_procedure { "PROCEDURE" } else { "FUNCTION" })),
+                ("data_type", returns),
+                ("routine_body", text(if routine.language == Language::Sql { "SQL" } else { "EXTERNAL" })),
+                ("routine_definition", text(routine.body.as_str())),
+                ("external_language", text(if routine.language == Language::Sql { "SQL" } else { "PLPGSQL" })),
+                ("is_deterministic", yes_no(routine.volatility == Volatility::Immutable)),
+                ("is_null_call", yes_no(routine.strict)),
+                ("security_type", text(if routine.security_definer { "DEFINER" } else { "INVOKER" })),
+            ]);
+        }
+    }
+
+    pub(super) fn information_triggers(&self, output: &mut Output<'_>) {
+        for trigger in self.catalog.snapshot.routines.triggers() {
+            let Some(table) = self.catalog.snapshot.get(trigger.table) else { continue };
+            for event in &trigger.events {
+                output.row([
+                    ("trigger_catalog", output.catalog()),
+                    ("trigger_schema", text(table.schema.as_str())),
+                    ("trigger_name", text(trigger.name.as_str())),
+                    ("event_manipulation", text(event.name())),
+                    ("event_object_catalog", output.catalog()),
+                    ("event_object_schema", text(table.schema.as_str())),
+                    ("event_object_table", text(table.name.as_str())),
+                    ("action_order", int4(1)),
+                    ("action_condition", trigger.condition.as_ref().map_or(Value::Null, |one| text(one.as_str()))),
+                    ("action_statement", text(routine_text::action(&self.catalog, trigger))),
+                    ("action_orientation", text(if trigger.each_row { "ROW" } else { "STATEMENT" })),
+                    ("action_timing", text(trigger.timing.name())),
+                ]);
+            }
+        }
+    }
+}
+
+fn volatility(volatility: Volatility) -> char {
+    match volatility {
+        Volatility::Immutable => 'i',
+        Volatility::Stable => 's',
+        Volatility::Volatile => 'v',
+    }
+}
+
+fn mode(mode: Mode) -> char {
+    match mode {
+        Mode::In => 'i',
+        Mode::Out => 'o',
+        Mode::InOut => 'b',
+        Mode::Variadic => 'v',
+        Mode::Table => 't',
+    }
+}

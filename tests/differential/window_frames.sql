@@ -1,0 +1,25 @@
+CREATE TABLE w (id int PRIMARY KEY, n int8, day date, hour time, x numeric);
+INSERT INTO w SELECT g, nullif(g * g % 7, 0), date '2026-01-01' + g * g / 5, time '00:30' + g * interval '2 hours', g / 2 * 0.5
+  FROM generate_series(1, 11) g;
+INSERT INTO w (id, n) VALUES (12, 9223372036854775807), (13, -9223372036854775807);
+
+-- Every unit, with every kind of bounds and every exclusion, in both directions.
+SELECT format('SELECT array_agg(v ORDER BY id) FROM (SELECT id, concat(sum(id) OVER f, ''/'', first_value(n) OVER f, ''/'', '
+    'nth_value(n, 2) OVER f, ''/'', last_value(n) OVER f) v FROM w WINDOW f AS (ORDER BY n %s %s BETWEEN %s EXCLUDE %s)) s', d, u, b, e)
+  FROM unnest('{ASC,DESC,DESC NULLS LAST}'::text[]) d, unnest('{", id ROWS",RANGE,GROUPS}'::text[]) u,
+    unnest('{2 PRECEDING AND 2 FOLLOWING,UNBOUNDED PRECEDING AND 1 PRECEDING,1 FOLLOWING AND UNBOUNDED FOLLOWING,
+      3 PRECEDING AND CURRENT ROW}'::text[]) b, unnest('{NO OTHERS,CURRENT ROW,GROUP,TIES}'::text[]) e ORDER BY 1 \gexec
+
+SELECT id, count(*) OVER (ORDER BY day RANGE '1 week' PRECEDING), count(*) OVER (ORDER BY hour RANGE '5 hours' PRECEDING),
+  count(*) OVER (ORDER BY x RANGE BETWEEN 0.5 PRECEDING AND 1 FOLLOWING) FROM w ORDER BY id;
+SELECT id, sum(id) OVER (b ROWS 1 PRECEDING EXCLUDE CURRENT ROW) FROM w WINDOW a AS (PARTITION BY id % 2), b AS (a ORDER BY id) ORDER BY 1;
+
+SELECT sum(id) OVER (ORDER BY id RANGE -1 PRECEDING) FROM w;
+SELECT sum(id) OVER (ORDER BY id ROWS NULL PRECEDING) FROM w;
+SELECT sum(id) OVER (ORDER BY id ROWS id PRECEDING) FROM w;
+SELECT sum(id) OVER (ORDER BY id, n RANGE 1 PRECEDING) FROM w;
+SELECT sum(id) OVER (ORDER BY id::text RANGE 1 PRECEDING) FROM w;
+SELECT sum(id) OVER (GROUPS 1 PRECEDING) FROM w;
+SELECT sum(id) OVER (ROWS 1 FOLLOWING) FROM w;
+SELECT count(DISTINCT n) OVER () FROM w;
+SELECT sum(id) OVER (a ORDER BY n) FROM w WINDOW a AS (ORDER BY id);

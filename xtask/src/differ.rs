@@ -1,0 +1,81 @@
+//! `cargo xtask differ`: runs scripts through psql on a live PostgreSQL and on Locus, each in a new database. All rows, command tags
+//! and SQLSTATEs must be the same. Then the database is dumped from Locus and restored into PostgreSQL and into Locus.
+
+use std::{
+    fs::{self, File},
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+use anyhow::{Result, ensure};
+
+use crate::bench::{
+    Scratch, System, locus,
+    pgbench::{limited, output},
+    postgres::{self, program, psql},
+};
+
+/// Time for one script on one server.
+const SECONDS_MAX: u32 = 120;
+
+#[derive(clap::Args)]
+pub struct Arguments {
+    /// Scripts for psql; by default all of tests/differential
+    scripts: Vec<PathBuf>,
+}
+
+pub fn run(arguments: &Arguments) -> Result<()> {
+    let mut scripts = arguments.scripts.clone();
+    if scripts.is_empty() {
+        for entry in fs::read_dir(crate::root()?.join("tests/differential"))? {
+            scripts.push(entry?.path());
+        }
+        scripts.sort();
+    }
+    let directory = Scratch::new("differ")?;
+    let postgres = postgres::Cluster::start(&directory, false)?;
+    let locus = locus::Cluster::start(&directory, true)?;
+    let mut failed = 0;
+    for (number, script) in scripts.iter().enumerate() {
+        let outcome = compare([&postgres, &locus], script, &format!("script{number}"), &directory);
+        failed += usize::from(outcome.is_err());
+        println!(
+            "{}: {}",
+            script.display(),
+            outcome.map_or_else(|error| error.to_string(), |()| "the same".to_owned())
+        );
+    }
+    ensure!(failed == 0, "{failed} of {} scripts differ", scripts.len());
+    Ok(())
+}
+
+fn compare(systems: [&dyn System; 2], script: &Path, name: &str, directory: &Path) -> Result<()> {
+    let answers = ["postgresql.out", "locus.out"].map(|file| directory.join(file));
+    let urls = [new_database(systems[0], name)?, new_database(systems[1], name)?];
+    for (url, path) in urls.iter().zip(&answers) {
+        let file = File::create(path)?;
+        let mut psql = limited(&program("psql")?, SECONDS_MAX);
+        psql.args(["--no-psqlrc", "--echo-queries", "--no-align", "--set=VERBOSITY=sqlstate", "--pset=null=NULL", url]);
+        let status = psql.stdin(File::open(script)?).stdout(file.try_clone()?).stderr(file).status()?;
+        ensure!(status.success(), "psql on {url}: {status}");
+    }
+    output(Command::new("diff").arg("--unified=2").args(&answers))?;
+    let dump = directory.join("dump.sql");
+    output(Command::new(program("pg_dump")?).args(["--no-owner", &urls[1], "--file"]).arg(&dump))?;
+    for system in systems {
+        let url = new_database(system, &format!("{name}_restored"))?;
+        output(
+            Command::new(program("psql")?)
+                .args(["--no-psqlrc", "-q", "--set=ON_ERROR_STOP=1", &url, "--file"])
+                .arg(&dump),
+        )?;
+    }
+    Ok(())
+}
+
+/// Returns its URL.
+fn new_database(system: &dyn System, name: &str) -> Result<String> {
+    let url = system.url();
+    psql(&url, &format!("CREATE DATABASE {name} TEMPLATE template0 LOCALE 'C.UTF-8'"))?;
+    Ok(format!("{url}?dbname={name}"))
+}

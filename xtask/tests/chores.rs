@@ -1,0 +1,21 @@
+//! The chores that are tests too, with the program that was built beside them.
+
+use std::{path::Path, process::Command};
+
+#[test]
+fn hostile_statements_hurt_nobody_else() {
+    run("hostile");
+}
+
+#[test]
+fn scripts_are_answered_as_by_postgresql() {
+    run("differ");
+}
+
+fn run(chore: &str) {
+    let xtask = Path::new(env!("CARGO_BIN_EXE_xtask"));
+    let locus = xtask.with_file_name("locus");
+    assert!(locus.exists(), "build it first: cargo build --bin locus");
+    let status = Command::new(xtask).arg(chore).env("LOCUS_BENCH_BINARY", locus).status().expect("the xtask");
+    assert!(status.success(), "the failures are printed above");
+}
