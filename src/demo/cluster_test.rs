@@ -38,7 +38,10 @@ fn commands_name_the_whole_cluster() {
         "node --id 2 --listen {two} --peers {nodes} --data /data/node-2 --secrets /data/secrets --cluster demo-test"
     );
     assert_eq!(plan.processes[1].command[1..].join(" "), expected);
-    let gateway = format!("gateway --sql-addr {} --nodes {nodes} --secrets /data/secrets", plan.processes[3].addr);
+    let gateway = format!(
+        "gateway --sql-addr {} --nodes {nodes} --temp-dir /data/temp --secrets /data/secrets",
+        plan.processes[3].addr
+    );
     assert_eq!(plan.processes[3].command[1..].join(" "), gateway + " --cluster demo-test");
     let (page, gateway) = (plan.processes[4].addr, plan.processes[3].addr);
     let expected = format!("web --listen {page} --gateway {gateway} --web-gateway-ca /data/secrets/ca.crt");
