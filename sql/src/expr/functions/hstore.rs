@@ -44,11 +44,12 @@ pub(super) fn register(registry: &mut Registry) {
 }
 
 fn of_record(call: &Call<'_>, record: &Value) -> Value {
-    let Value::Record(Record { values, row_type }) = record else { return Value::Null };
+    let Value::Record(record) = record else { return Value::Null };
+    let row_type = record.fields(call.arg_type(0), call.context.format());
     let text = |(value, field): (&Value, &Attribute)| {
         (!value.is_null()).then(|| to_text(value, field.ty, call.context.format()))
     };
-    let texts: Vec<Option<String>> = values.iter().zip(&row_type.0).map(text).collect();
+    let texts: Vec<Option<String>> = (0..).map(|position| record.get(position)).zip(&row_type.0).map(text).collect();
     Hstore::from_iter(row_type.0.iter().zip(&texts).map(|(field, text)| (field.name.as_str(), text.as_deref())))
         .into_value()
 }

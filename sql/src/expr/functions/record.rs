@@ -1,7 +1,7 @@
 //! Fields of composite values. The binder makes these calls: it knows the types.
 
 use crate::{
-    error::{Result, SqlError},
+    error::{Result, SqlError, SqlState},
     expr::{
         Expr,
         function::{self, Body, Registry},
@@ -46,14 +46,15 @@ pub(super) fn register(registry: &mut Registry) {
         .add(
             "record_with_field(record, int4, int4, any) record",
             Body::Many(|_, args| {
+                let no_field = || SqlError::new(SqlState::INVALID_PARAMETER_VALUE, "no record has such a field");
                 let [record, Value::Int4(position), Value::Int4(count), value] = args else {
-                    return Err(SqlError::internal("not the arguments of a field's assignment"));
+                    return Err(no_field());
                 };
                 // Types with more fields cannot be made.
                 let count = usize::try_from(*count).ok().filter(|count| *count <= FIELDS_MAX);
                 let position = usize::try_from(*position).ok().filter(|position| Some(*position) < count);
                 let (Some(count), Some(position)) = (count, position) else {
-                    return Err(SqlError::internal("a field that no record has"));
+                    return Err(no_field());
                 };
                 let mut fields = match record {
                     Value::Record(record) => record.values.clone(),

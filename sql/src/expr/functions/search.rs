@@ -24,7 +24,7 @@ pub(super) fn register(registry: &mut Registry) {
 fn config(oid: Oid) -> Result<Config> {
     Config::by_oid(oid.0).ok_or_else(|| {
         let message = format!("cache lookup failed for text search configuration {}", oid.0);
-        SqlError::internal(message)
+        SqlError::new(SqlState::UNDEFINED_OBJECT, message)
     })
 }
 
