@@ -7,7 +7,10 @@
 set -euo pipefail
 [ -z "${LOCUS_WITHOUT_PAGE:-}" ] || exit 0
 cd "$(dirname "$0")/.."
-page() { cargo xtask web --if-possible || echo "locus: going on without the page (see above)" >&2; }
+page() {
+    source scripts/requirements.sh with-web
+    cargo xtask web --if-possible || echo "locus: going on without the page (see above)" >&2
+}
 if [ "${1:-}" != --beside ]; then
     page
     exit 0

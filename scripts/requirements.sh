@@ -1,7 +1,7 @@
 # Sourced by ./locus and ./test: checks what a fresh machine needs and installs it where it can (Debian packages, as root
 # or with sudo); otherwise says in one line what to type.
 #
-# usage: source scripts/requirements.sh [with-postgresql] [with-jepsen] [with-web] [with-browser]
+# usage: source scripts/requirements.sh [database] [with-postgresql] [with-jepsen] [with-web] [with-browser]
 #   with-web      what compiles the page; optional: without it everything but the page is built
 #   with-browser  what tests the page; optional too
 # Whether something here can compile for the browser (`cargo xtask web` looks closer).

@@ -26,6 +26,9 @@ use std::{os::unix::process::CommandExt, path::PathBuf, process::ExitCode};
 use anyhow::{Context, Result};
 use clap::{Args, Parser, Subcommand};
 
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// Locus: a distributed transactional SQL database that speaks PostgreSQL.
 ///
 /// Every setting can be given as a flag, as an environment variable (LOCUS_…) or in the configuration file; the first of

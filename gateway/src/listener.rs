@@ -104,7 +104,16 @@ impl Gateway {
     }
 
     /// Serves clients until `shutdown` becomes true and every session has ended or been cut off.
-    pub async fn serve(self: Arc<Gateway>, listener: TcpListener, shutdown: watch::Receiver<bool>) {
+    pub fn serve(
+        self: Arc<Gateway>,
+        listener: TcpListener,
+        shutdown: watch::Receiver<bool>,
+    ) -> base::BoxFuture<'static, ()> {
+        // Boxed, or all of this crate's futures would be compiled with the caller, which is not optimised.
+        Box::pin(self.serve_until(listener, shutdown))
+    }
+
+    async fn serve_until(self: Arc<Gateway>, listener: TcpListener, shutdown: watch::Receiver<bool>) {
         let mut tasks = JoinSet::new();
         let sessions = Arc::clone(&self.registry);
         let turns = Arc::clone(&self.turns);
@@ -116,7 +125,7 @@ impl Gateway {
         let mut stop = shutdown.clone();
         loop {
             tokio::select! {
-                _ = stop.wait_for(|stop| *stop) => break,
+                () = async { drop(stop.wait_for(|stop| *stop).await) } => break,
                 Some(_) = tasks.join_next() => {}
                 accepted = listener.accept() => match accepted {
                     Ok((stream, peer)) => {

@@ -38,12 +38,15 @@ macro_rules! green {
 }
 
 green! {
+    advisory_is_green "advisory"
     ambiguous_commit_is_green "ambiguous-commit"
     bank_is_green "bank"
+    bulk_is_green "bulk"
     causal_reverse_is_green "causal-reverse"
     collected_is_green "collected"
     counter_is_green "counter"
     ddl_is_green "ddl"
+    deferred_is_green "deferred"
     foreign_key_is_green "foreign-key"
     interactive_is_green "interactive"
     kv_append_is_green "kv-append"
@@ -52,6 +55,7 @@ green! {
     migrations_is_green "migrations"
     monotonic_is_green "monotonic"
     mutex_is_green "mutex"
+    notify_is_green "notify"
     past_is_green "past"
     predicate_is_green "predicate"
     queue_is_green "queue"
@@ -62,6 +66,7 @@ green! {
     sequential_is_green "sequential"
     set_is_green "set"
     set_by_index_is_green "set-by-index"
+    triggers_is_green "triggers"
     unique_is_green "unique"
 }
 

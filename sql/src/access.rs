@@ -56,6 +56,11 @@ impl Needs {
         self.schemas.insert(oid);
     }
 
+    /// Returns only the needs for functions.
+    pub(crate) fn of_routines(self) -> Needs {
+        Needs { routines: self.routines, ..Needs::default() }
+    }
+
     pub fn routine(&mut self, oid: u32) {
         self.routines.insert(oid);
     }

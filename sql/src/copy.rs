@@ -42,15 +42,11 @@ pub struct CopyIn {
     /// In its place, for input in binary format.
     binary: Option<BinaryReader>,
     inserter: Inserter,
-    /// Rows go straight to their place: nobody else can see the table's key spaces.
-    bulk: bool,
     pub(crate) environment: Environment,
     rows: Vec<Row>,
     bytes: usize,
-    /// The line number of the first row of the batch.
-    first_line: u64,
-    /// As it came, where it is text.
-    first_text: Option<String>,
+    /// Where each of `rows` comes from.
+    lines: Vec<Line>,
 }
 
 impl CopyIn {
@@ -61,7 +57,6 @@ impl CopyIn {
         columns: &[usize],
         options: Options,
         insert: plan::Insert,
-        bulk: bool,
         environment: Environment,
     ) -> CopyIn {
         let columns: Vec<Column> = columns.iter().map(|position| relation.columns()[*position].clone()).collect();
@@ -72,13 +67,11 @@ impl CopyIn {
             binary: options.binary.then(BinaryReader::default),
             reader: Reader::new(options, &names),
             columns,
-            inserter: Inserter::new(Arc::new(insert)),
-            bulk,
+            inserter: Inserter::new(insert),
             environment,
             rows: Vec::new(),
             bytes: 0,
-            first_line: 0,
-            first_text: None,
+            lines: Vec::new(),
         }
     }
 
@@ -119,10 +112,8 @@ impl CopyIn {
         routines: &mut dyn Routines,
         canceller: &Canceller,
     ) -> Result<()> {
-        while let Some((number, bytes, row, text)) = self.next_row(last)? {
-            if self.rows.is_empty() {
-                (self.first_line, self.first_text) = (number, text);
-            }
+        while let Some((line, bytes, row)) = self.next_row(last)? {
+            self.lines.push(line);
             self.bytes += bytes;
             self.rows.push(row);
             if self.rows.len() >= BATCH_ROWS || self.bytes >= BATCH_BYTES {
@@ -132,8 +123,8 @@ impl CopyIn {
         Ok(())
     }
 
-    /// The number of a row in the input, its length there, the row, and how it was written if it may be the first of a batch.
-    fn next_row(&mut self, last: bool) -> Result<Option<(u64, usize, Row, Option<String>)>> {
+    /// Returns the next row with its line (no text, in binary format) and its length in the input.
+    fn next_row(&mut self, last: bool) -> Result<Option<(Line, usize, Row)>> {
         let name = &self.relation.name;
         let Some(binary) = &mut self.binary else {
             let number = self.reader.line_number() + 1;
@@ -141,8 +132,8 @@ impl CopyIn {
             let Some(line) = line.map_err(|error| error.context(format!("COPY {name}, line {number}")))? else {
                 return Ok(None);
             };
-            let text = self.rows.is_empty().then(|| shown(&line.raw));
-            return Ok(Some((line.number, line.raw.len(), self.parse(&line)?, text)));
+            let (bytes, row) = (line.raw.len(), self.parse(&line)?);
+            return Ok(Some((line, bytes, row)));
         };
         let number = binary.row_number() + 1;
         let fields = binary.next(self.columns.len(), last);
@@ -156,7 +147,7 @@ impl CopyIn {
                 .map_err(|error| error.context(format!("COPY {name}, line {number}, column {}", column.name))),
         };
         let row: Result<Row> = fields.into_iter().zip(&self.columns).map(value).collect();
-        Ok(Some((number, bytes, row?, None)))
+        Ok(Some((Line { number, raw: Vec::new() }, bytes, row?)))
     }
 
     fn parse(&self, line: &Line) -> Result<Row> {
@@ -172,17 +163,17 @@ impl CopyIn {
             return Err(SqlError::new(SqlState::BAD_COPY_FILE_FORMAT, message).context(whole()));
         }
         let format = self.environment.eval.format();
-        fields
-            .into_iter()
-            .zip(&self.columns)
-            .map(|(field, column)| match field {
-                None => Ok(Value::Null),
-                Some(text) => decode_text(&text, column.ty, column.typmod, format).map_err(|error| {
+        let mut row = Row::with_capacity(fields.len() + 1);
+        for (field, column) in fields.iter().zip(&self.columns) {
+            row.push(match field {
+                None => Value::Null,
+                Some(text) => decode_text(text, column.ty, column.typmod, format).map_err(|error| {
                     let shown = shown(text.as_bytes());
                     error.context(format!("COPY {name}, line {}, column {}: \"{shown}\"", line.number, column.name))
-                }),
-            })
-            .collect()
+                })?,
+            });
+        }
+        Ok(row)
     }
 
     async fn flush(&mut self, txn: &mut Txn, routines: &mut dyn Routines, canceller: &Canceller) -> Result<()> {
@@ -190,18 +181,19 @@ impl CopyIn {
             return Ok(());
         }
         self.bytes = 0;
-        let rows = std::mem::take(&mut self.rows);
-        let text = self.first_text.take().filter(|_| rows.len() == 1);
-        let text = text.map_or(String::new(), |text| format!(": \"{text}\""));
+        let (rows, lines) = (std::mem::take(&mut self.rows), std::mem::take(&mut self.lines));
         let mut context = self.environment.context(txn, canceller.flag());
         context.routines = Some(routines);
-        let inserted = if self.bulk {
-            self.inserter.insert_bulk(rows, &mut context).await
-        } else {
-            self.inserter.insert(rows, &mut context).await
-        };
-        // Which row of the batch it was is not known here; the detail tells its values.
-        inserted.map_err(|error| error.context(format!("COPY {}, line {}{text}", self.relation.name, self.first_line)))
+        let inserted = self.inserter.insert(rows, &mut context).await;
+        inserted.map_err(|error| {
+            // A streamed row that turns out to be a duplicate is long gone; the detail tells its key.
+            let place = self.inserter.failed_row().and_then(|position| lines.get(position)).map(|line| {
+                let is_shown = self.binary.is_none() && error.state() != SqlState::UNIQUE_VIOLATION;
+                let text = if is_shown { format!(": \"{}\"", shown(&line.raw)) } else { String::new() };
+                format!(", line {}{text}", line.number)
+            });
+            error.context(format!("COPY {}{}", self.relation.name, place.unwrap_or_default()))
+        })
     }
 }
 

@@ -126,10 +126,11 @@ impl IndexLayout {
             }
             columns.push(KeyColumn::plain(TERM_SLOT, DataType::BYTEA));
         }
-        let rest = match (primary, hidden) {
+        let row_key = table.coming_key_for(index).unwrap_or(primary_index);
+        let rest = match (primary, row_key.hidden_row_id) {
             (true, _) => Vec::new(),
             (false, true) => vec![hidden_column(width)],
-            (false, false) => key_columns(table, &primary_index.columns, &[])?
+            (false, false) => key_columns(table, &row_key.columns, &[])?
                 .into_iter()
                 .filter(|part| columns.iter().all(|own| own.slot != part.slot))
                 // How the rest is ordered matters to nobody: the plain form.
@@ -275,22 +276,42 @@ impl IndexLayout {
     /// The key of a row's entry in an ordered index.
     pub fn encode_key(&self, row: &[Value]) -> Result<Bytes> {
         let mut out = Vec::with_capacity(PREFIX_BYTES + 10 * (self.columns.len() + self.rest.len()));
-        out.extend_from_slice(&self.prefix);
-        self.put_columns(&mut out, &self.columns, row)?;
+        self.write_key(row, &mut out).map(|()| out.into())
+    }
+
+    /// As [`IndexLayout::encode_key`], into a buffer that is cleared first.
+    pub fn write_key(&self, row: &[Value], out: &mut Vec<u8>) -> Result<()> {
+        out.clone_from(&self.prefix);
+        self.put_columns(out, &self.columns, row)?;
         if !self.primary && (!self.unique || self.has_null(row)) {
-            self.put_columns(&mut out, &self.rest, row)?;
+            self.put_columns(out, &self.rest, row)?;
         }
-        Ok(out.into())
+        Ok(())
     }
 
     /// The value of a row's entry.
     pub fn encode_value(&self, row: &[Value]) -> Result<Bytes> {
         let mut out = Vec::with_capacity(16 + self.stored.len() * 8);
+        self.write_value(row, &mut out).map(|()| out.into())
+    }
+
+    /// As [`IndexLayout::encode_value`], into a buffer that is cleared first.
+    pub fn write_value(&self, row: &[Value], out: &mut Vec<u8>) -> Result<()> {
+        out.clear();
         out.push(value::VERSION);
-        for column in &self.stored {
-            value::put(&mut out, column.id, self.at(row, column.slot)?)?;
+        self.stored.iter().try_for_each(|column| value::put(out, column.id, self.at(row, column.slot)?))
+    }
+
+    /// Returns as much of a complete row as an entry tells, computed keys included.
+    pub fn row_of_entry(&self, key: &[u8], value: &[u8]) -> Result<Vec<Value>> {
+        let mut row = self.empty_row();
+        for (part, value) in
+            self.columns.iter().zip(self.decode_columns(key)?).filter(|(part, _)| part.slot != TERM_SLOT)
+        {
+            row.resize(row.len().max(part.slot + 1), Value::Null);
+            row[part.slot] = value;
         }
-        Ok(out.into())
+        self.decode(key, value, &mut row, None).map(|()| row)
     }
 
     pub fn encode(&self, row: &[Value]) -> Result<(Bytes, Bytes)> {
@@ -303,7 +324,10 @@ impl IndexLayout {
 
     /// A row of NULLs, to decode into.
     pub fn empty_row(&self) -> Vec<Value> {
-        vec![Value::Null; self.width]
+        // With room for the key that scans put behind it.
+        let mut row = Vec::with_capacity(self.width + 1);
+        row.resize_with(self.width, || Value::Null);
+        row
     }
 
     /// Reads the columns that an entry has into their slots; the others are left alone. With `needed`, only the slots that
@@ -329,7 +353,7 @@ impl IndexLayout {
         self.columns.iter().map(take).collect()
     }
 
-    fn decode_key(&self, key: &[u8], row: &mut [Value], wanted: &dyn Fn(usize) -> bool) -> Result<()> {
+    fn decode_key(&self, key: &[u8], row: &mut [Value], wanted: &impl Fn(usize) -> bool) -> Result<()> {
         let mut input = key.strip_prefix(&self.prefix[..]).ok_or_else(|| corrupt("a key of another index"))?;
         let rest: &[KeyColumn] = if self.unique { &[] } else { &self.rest };
         // What is after the last column wanted needs no reading.
@@ -344,7 +368,7 @@ impl IndexLayout {
         Ok(())
     }
 
-    fn decode_value(&self, value: &[u8], row: &mut [Value], wanted: &dyn Fn(usize) -> bool) -> Result<()> {
+    fn decode_value(&self, value: &[u8], row: &mut [Value], wanted: &impl Fn(usize) -> bool) -> Result<()> {
         let mut fields = value::Fields::new(value).ok_or_else(|| corrupt("a row of an unknown version"))?;
         let mut field = fields.next().map_err(|_| corrupt("a malformed row"))?;
         for column in &self.stored {
@@ -369,9 +393,13 @@ impl IndexLayout {
         let mut fields = value::Fields::new(value).ok_or_else(|| corrupt("a row of an unknown version"))?;
         let mut out = Vec::with_capacity(value.len());
         out.push(value::VERSION);
-        while let Some(field) = fields.next().map_err(|_| corrupt("a malformed row"))? {
-            let slot = self.stored.iter().find(|column| column.id == field.id).map(|column| column.slot);
-            if slot.is_some_and(|slot| needed.get(slot).copied().unwrap_or(false)) {
+        // Both are in the order of column ids.
+        let mut wanted = self.stored.iter().filter(|column| needed.get(column.slot) == Some(&true)).peekable();
+        while wanted.peek().is_some()
+            && let Some(field) = fields.next().map_err(|_| corrupt("a malformed row"))?
+        {
+            while wanted.next_if(|column| column.id < field.id).is_some() {}
+            if wanted.next_if(|column| column.id == field.id).is_some() {
                 out.extend_from_slice(field.raw);
             }
         }

@@ -21,6 +21,8 @@ pub(crate) struct Environment {
     pub memory_bytes_max: usize,
     pub workspace: exec::Workspace,
     pub deferral: exec::Deferral,
+    /// See [`exec::Context::unseen`].
+    pub unseen: Option<base::TableId>,
 }
 
 impl Environment {
@@ -36,6 +38,7 @@ impl Environment {
             workspace: &self.workspace,
             routines: None,
             deferral: &self.deferral,
+            unseen: self.unseen,
         }
     }
 

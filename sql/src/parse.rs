@@ -47,6 +47,7 @@ pub(crate) use locking::{strength, strength_marker};
 pub use own::{AlterSequence, OwnStatement};
 pub(crate) use place::Source;
 pub use routine::{Mode as ParameterMode, RoutineStatement};
+pub(crate) use spellings::{ROWS_FROM, VARIADIC, respelled};
 pub(crate) use subscripts::ASSIGNED_PART;
 pub use table::TableChange;
 pub use transaction::{Level, Mode, TransactionStatement};

@@ -20,8 +20,8 @@ mod control;
 mod copying;
 mod cursor;
 mod identity;
-mod indexing;
 mod interface;
+mod job;
 mod listen;
 mod listing;
 mod modes;
@@ -120,7 +120,7 @@ pub struct Session {
     formats: Mutex<Option<(u64, FormatOptions)>>,
     /// Counts what cannot be taken back: commits, and changes of the session that no rollback undoes.
     indelible: u64,
-    index: indexing::Later,
+    job: job::Later,
     /// When the statement that runs now began, for `statement_timeout`.
     statement_start: Option<Monotonic>,
     /// Settings changed by functions (`set_config`) of the running statement.
@@ -176,7 +176,7 @@ impl Session {
             view: None,
             formats: Mutex::default(),
             indelible: 0,
-            index: indexing::Later::default(),
+            job: job::Later::default(),
             statement_start: None,
             pending_settings: Arc::default(),
             programs: program::Programs::default(),

@@ -41,7 +41,7 @@ impl Evaluate for Bytewise {
     fn split(&mut self, _: &[u8]) -> Box<dyn Evaluate> {
         Box::new(Bytewise)
     }
-    fn split_key(&self, engine_key: &[u8]) -> Bytes {
+    fn split_key(&self, _: storage::ColumnFamily, engine_key: &[u8], _: &[u8]) -> Bytes {
         Bytes::copy_from_slice(&engine_key[..engine_key.len() - 8])
     }
 }

@@ -8,10 +8,9 @@ use base::{Monotonic, Span, Timestamp};
 use bytes::Bytes;
 
 use crate::{
-    engine::{Reader, WriteBatch},
+    engine::{ColumnFamily, Reader, WriteBatch},
     error::Result,
     range::Descriptor,
-    task::ReadWork,
 };
 
 /// Names one request inside one replica's leadership, for parking and waking.
@@ -43,8 +42,27 @@ pub enum Outcome {
     /// the place in its queue.
     Blocked,
     /// Answer what this work returns: it sees the state of this moment, and is done outside the core, when the latches are gone.
-    /// Only for reads at a timestamp below which nothing is written any more ([`crate::task`]).
-    Read(ReadWork),
+    /// Only for reads at a timestamp below which nothing is written any more ([`crate::job`]).
+    Read(Work<Bytes>),
+    /// Do this work outside the core, on the state of this moment, and keep the latches meanwhile. [`Evaluate::computed`] says
+    /// what follows.
+    Compute(Work<Computed>),
+}
+
+/// Work on a view of the engine. An error or a panic refuses the command.
+pub type Work<T> = Box<dyn FnOnce(&dyn Reader) -> Result<T> + Send>;
+
+/// The result of [`Outcome::Compute`].
+#[derive(Clone, Debug)]
+pub struct Computed {
+    pub batch: WriteBatch,
+    pub reply: Bytes,
+}
+
+impl From<Computed> for Outcome {
+    fn from(Computed { batch, reply }: Computed) -> Outcome {
+        if batch.is_empty() { Outcome::Reply(reply) } else { Outcome::Propose { batch, reply } }
+    }
 }
 
 /// The meaning of commands. Every method must be deterministic. A panic in [`Evaluate::evaluate`] refuses the command and costs the
@@ -61,6 +79,12 @@ pub trait Evaluate: Send {
         context: EvaluateContext<'_>,
         reader: &dyn Reader,
     ) -> Result<Outcome>;
+
+    /// Concludes an evaluation that has answered [`Outcome::Compute`]. The latched keys are as they were; anything else, the
+    /// evaluator's own state included, may have changed since.
+    fn computed(&mut self, _token: Token, computed: Computed) -> Result<Outcome> {
+        Ok(computed.into())
+    }
 
     /// The proposal of an evaluation is over: `applied` tells whether its batch is in the engine now. (False only at the
     /// loss of leadership, when the batch may still be applied later under another leader.)
@@ -118,9 +142,9 @@ pub trait Evaluate: Send {
     /// will be answered `RangeChanged`).
     fn split(&mut self, at: &[u8]) -> Box<dyn Evaluate>;
 
-    /// The greatest key not after `engine_key` (a raw key of the data column family) at which a range may be cut without
+    /// The greatest key not after `engine_key` (a raw key of this family, with this value) at which a range may be cut without
     /// tearing apart what belongs together, such as the versions of one row. Storage asks it before every split by size.
-    fn split_key(&self, engine_key: &[u8]) -> Bytes {
+    fn split_key(&self, _cf: ColumnFamily, engine_key: &[u8], _value: &[u8]) -> Bytes {
         Bytes::copy_from_slice(engine_key)
     }
 }

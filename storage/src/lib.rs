@@ -20,6 +20,7 @@ pub mod engine;
 pub mod error;
 pub mod evaluate;
 mod incarnation;
+pub mod job;
 mod keys;
 mod liveness;
 pub mod log;
@@ -32,16 +33,17 @@ pub mod router;
 pub mod shell;
 mod slog_adapter;
 pub mod store;
-pub mod task;
 pub mod wal;
 
 pub use cluster::{
     BUCKET_MS, Cluster, Evaluated, EventKind, FenceOp, Follower, Heat, NodeEvent, NodeStatus, PeerView, RangeStatus,
     ReplicaView, Route, Stamp,
 };
-pub use engine::{ColumnFamily, Cursor, Engine, Reader, WriteBatch, WriteOp};
+pub use engine::{
+    ColumnFamily, Cursor, Engine, PutRun, Reader, WriteBatch, WriteOp,
+    run::{Duplicate, RunBuilder, SortedRun},
+};
 pub use error::{Error, Result};
-pub use evaluate::{Access, Evaluate, EvaluateContext, EvaluateFactory, Outcome, Token};
+pub use evaluate::{Access, Computed, Evaluate, EvaluateContext, EvaluateFactory, Outcome, Token, Work};
 pub use range::Descriptor;
 pub use store::{Faults, Options, Store};
-pub use task::ReadWork;

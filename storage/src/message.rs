@@ -8,9 +8,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     cluster::{FenceOp, NodeStatus, RangeStatus, Stamp},
+    job::{Finished, Job},
     log::LogRecord,
     range::Descriptor,
-    task::ReadTask,
 };
 
 /// A request of a gateway (or of another node) to a node.
@@ -127,6 +127,8 @@ pub enum Event {
     Flushed {
         sequence: u64,
     },
+    /// One of `Effects::jobs` has ended.
+    Finished(Box<Finished>),
 }
 
 /// What a node wants done, in any order, except: `log` is appended and synced, then reported by [`Event::Persisted`].
@@ -139,26 +141,14 @@ pub struct Effects {
     /// Messages to other nodes, encoded. Order per destination matters where the transport can keep it.
     pub messages: Vec<(NodeId, Bytes)>,
     pub replies: Vec<Reply>,
-    /// Work that ends in an answer, for other threads than the core's.
-    pub reads: Vec<ReadTask>,
+    /// Work for other threads than the core's, in any order.
+    pub jobs: Vec<Job>,
     /// Flush the engine in the background, then report [`Event::Flushed`] with this number.
     pub flush: Option<u64>,
     /// For the operators' log.
     pub said: Vec<(Level, String)>,
     /// Stored state is damaged: the shell logs it and stops the process.
     pub fatal: Option<String>,
-}
-
-impl Effects {
-    /// Does all [`Effects::reads`] at once, in order: where there are no threads.
-    pub fn read_now(&mut self) {
-        for task in std::mem::take(&mut self.reads) {
-            match task.run() {
-                Ok(reply) => self.replies.push(reply),
-                Err(error) => self.fatal = Some(error.to_string()),
-            }
-        }
-    }
 }
 
 /// How loud a line of the log is.

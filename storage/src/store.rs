@@ -29,6 +29,7 @@ use crate::{
     engine::{ColumnFamily, Engine, WriteBatch},
     error::{Error, Result},
     evaluate::EvaluateFactory,
+    job::Finished,
     keys,
     liveness::Liveness,
     log::{Loaded, LogState},
@@ -108,7 +109,7 @@ pub struct ReplicaStatus {
 /// Splits the borrow of a store: a context for calls of its replicas.
 macro_rules! context {
     ($store:expr) => {
-        &mut Context { now: $store.clock.now, options: &$store.options, engine: &*$store.engine, out: &mut $store.out }
+        &mut Context { now: $store.clock.now, options: &$store.options, engine: &$store.engine, out: &mut $store.out }
     };
 }
 pub(crate) use context;
@@ -213,6 +214,24 @@ impl Store {
                 self.finish_restores()
             }
             Event::Flushed { sequence } => self.flushed(sequence),
+            Event::Finished(finished) => self.finished(*finished),
+        }
+    }
+
+    fn finished(&mut self, finished: Finished) -> Result<()> {
+        match finished {
+            Finished::Computed { range, term, token, result } => {
+                self.with(range, |replica, cx| replica.computed((term, token), result, cx))
+            }
+            Finished::Applied { range } => self.with(range, Replica::applied_by_job),
+            Finished::ChunkRead { chunk, next } => {
+                self.chunk_read(chunk, next);
+                Ok(())
+            }
+            Finished::Restored { range } => self.with(range, |replica, cx| {
+                replica.restore_written(cx);
+                Ok(())
+            }),
         }
     }
 
@@ -362,6 +381,7 @@ impl Store {
     fn look_after(&mut self, range: RangeId) -> Result<()> {
         let Some(replica) = self.replicas.get_mut(&range) else { return Ok(()) };
         while replica.process_ready(context!(self))? {}
+        self.housekeeping.logs.note(range, replica.log().bytes());
         if replica.waits_for_disk() {
             self.unsynced.insert(range);
         } else {
@@ -457,7 +477,7 @@ impl Store {
             effects.messages.push((node, peer::encode(&message)));
         }
         effects.replies = std::mem::take(&mut self.out.replies);
-        effects.reads = std::mem::take(&mut self.out.reads);
+        effects.jobs = std::mem::take(&mut self.out.jobs);
         effects.said = std::mem::take(&mut self.out.said);
         effects
     }

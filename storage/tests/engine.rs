@@ -86,7 +86,7 @@ impl Host for Rocks {
 fn files(dir: &Path) -> BTreeMap<OsString, u64> {
     let entries = std::fs::read_dir(dir).expect("read_dir").map(|entry| entry.expect("entry"));
     let lengths = entries.filter_map(|entry| Some((entry.file_name(), entry.metadata().ok()?.len())));
-    lengths.filter(|(name, _)| name != "LOG").collect()
+    lengths.filter(|(name, _)| name != "LOG" && name != "staging").collect()
 }
 
 struct Script<H> {

@@ -17,6 +17,7 @@
 //! - *Early intents* are no attempt: nothing above is about them but own traces. Their transaction is decided at its primary alone, by
 //!   `Decide` or `Abort`, whichever comes first.
 
+mod bulk;
 mod span;
 
 use std::time::Duration;
@@ -24,8 +25,12 @@ use std::time::Duration;
 use base::{Span, Timestamp, TxnId};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+use storage::Duplicate;
 
-pub use self::span::{LockSpans, SpanMode, SpanPurpose, SpanReply};
+pub use self::{
+    bulk::{BulkReply, BulkWrite, EarlyRun, Expected, IntentList},
+    span::{LockSpans, SpanMode, SpanPurpose, SpanReply},
+};
 
 /// A key of the user key space. Complete keys are prefix-free (`base::keycode`).
 pub type Key = Bytes;
@@ -115,6 +120,8 @@ pub enum Command {
     WriteEarly {
         chunk: u32,
         prewrite: Prewrite,
+        /// The keys are being created: one that has a value is answered [`PrewriteReply::Duplicate`].
+        are_new: bool,
     },
     /// Commits a transaction with early intents, if its primary is still there: that alone decides. All other intents are there.
     /// Answers [`PrewriteReply`]: `Committed`, `Aborted`, or `Pushed` when somebody who reads at or above `commit_ts` was told that it
@@ -124,11 +131,19 @@ pub enum Command {
         primary: Key,
         commit_ts: Timestamp,
     },
-    /// The keys on which a transaction has intents, in a part of the range: as many as should be resolved at a time.
+    /// Finds the next early intents of a transaction in a part of the range: as many as should be resolved at a time.
     ListIntents {
         txn: TxnId,
         span: Span,
     },
+    /// As `Resolve`, for all early intents of a decided transaction in a span that `ListIntents` has named.
+    ResolveSpan {
+        txn: TxnId,
+        span: Span,
+        commit_ts: Option<Timestamp>,
+    },
+    /// As `WriteEarly`, for a sorted run that meets nobody. Answers [`BulkReply`]: `Done`, or `Declined` whatever is in the way.
+    WriteRun(EarlyRun),
 }
 
 /// What a reader knows of a transaction with early intents: then they are not in its way.
@@ -384,6 +399,8 @@ pub enum PrewriteReply {
     Aborted,
     /// Waiting for a lock would close a cycle.
     Deadlock(Vec<WaitEdge>),
+    /// The key of this write was to be created, and has a value. Nothing written.
+    Duplicate(Duplicate),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -440,13 +457,6 @@ pub enum PreventReply {
     Superseded,
 }
 
-/// Answer to [`Command::ListIntents`].
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct IntentList {
-    pub keys: Vec<Key>,
-    pub resume: Option<Span>,
-}
-
 /// Who waits, and what for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WaitNode {
@@ -479,30 +489,6 @@ pub enum WaitReply {
     Wait,
     /// The waiter is the youngest of a cycle, the first of it, and must die.
     Deadlock(Vec<WaitEdge>),
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct BulkWrite {
-    pub txn: TxnId,
-    /// Distinguishes this batch from every other of the transaction: a repeated request is not a duplicate key.
-    pub batch: u32,
-    pub write_ts: Timestamp,
-    pub rows: Vec<(Key, Bytes)>,
-    /// Fail when a key is there already from another batch.
-    pub unique: bool,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum BulkReply {
-    Done,
-    Duplicate {
-        key: Key,
-    },
-    /// Done, at or below a timestamp that the range has closed. Whoever reads there must not miss these rows, so nobody may come
-    /// to know of them there: the transaction must commit at a timestamp that is fetched after this answer.
-    DoneLate,
-    /// The timestamp is below the range's horizon.
-    TooOld,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -19,9 +19,9 @@ pub enum Error {
     /// `lock_timeout` passed. (55P03)
     #[error("lock timeout")]
     LockTimeout { key: Bytes, other: TxnId },
-    /// A unique bulk write met a key that is there already.
+    /// A [`crate::Stream`] was to create a key that is there already.
     #[error("duplicate key")]
-    Duplicate { key: Bytes },
+    Duplicate(storage::Duplicate),
     /// The commit's answer was lost and the primary could not be asked before the deadline: it may or may not have
     /// happened. (40003)
     #[error("the outcome of the commit is unknown: {0}")]

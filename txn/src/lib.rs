@@ -25,12 +25,13 @@ pub mod server;
 pub mod testing;
 
 pub use client::{
-    CommitInfo, Faults, Isolation, LockedRow, Options, RangeWork, Savepoint, ScanPage, ScanRequest, Settled, Txn,
-    TxnClient, TxnStats, WaitView,
+    CommitInfo, Faults, Isolation, Lane, LockedRow, Options, RangeWork, Savepoint, ScanPage, ScanRequest, Settled,
+    Stream, Txn, TxnClient, TxnStats, WaitView,
 };
-pub use command::{Command, LockMode, Pushdown, RowSink, SpanMode, Verdict, WaitEdge, WaitPolicy};
+pub use command::{Command, Expected, LockMode, Pushdown, RowSink, SpanMode, Verdict, WaitEdge, WaitPolicy};
 pub use error::{Error, Result, RetryReason};
 /// What the layer above sees of the cluster besides transactions: fences, and the views of ranges and nodes.
 pub use storage::{
-    BUCKET_MS, Cluster, EventKind, FenceOp, Heat, NodeEvent, NodeStatus, PeerView, RangeStatus, ReplicaView, Stamp,
+    BUCKET_MS, Cluster, Duplicate, EventKind, FenceOp, Heat, NodeEvent, NodeStatus, PeerView, RangeStatus, ReplicaView,
+    Stamp,
 };

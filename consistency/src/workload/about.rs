@@ -14,7 +14,7 @@ const fn about(name: &'static str, judged_as: &'static str, says: &'static str) 
 }
 
 /// In the order of the alphabet.
-pub const ABOUT: &[About; 22] = &[
+pub const ABOUT: &[About; 25] = &[
     about(
         "ambiguous-commit",
         "list-append",
@@ -28,6 +28,7 @@ pub const ABOUT: &[About; 22] = &[
     ),
     about("counter", "counter", "Additions to a counter in several rows: the sum is right at every moment."),
     about("ddl", "set", "As set, while columns and indexes come and go."),
+    about("deferred", "set", "Unique and foreign keys that are checked at the commit: no snapshot breaks them."),
     about("foreign-key", "reference", "Parents and children come and go: nobody sees a child without its parent."),
     about(
         "interactive",
@@ -42,6 +43,7 @@ pub const ABOUT: &[About; 22] = &[
     about("long-fork", "long-fork", "Single writes and reads of groups: no two readers see them in opposite orders."),
     about("migrations", "set", "Applications migrate at once: the catalog shows each step whole, and none gets lost."),
     about("monotonic", "monotonic", "Counters that only grow: whoever looks later sees no less."),
+    about("notify", "set", "Listeners hear what was committed, once and in the order of commits."),
     about("past", "monotonic", "Counters read AS OF SYSTEM TIME: each read shows what had been committed by then."),
     about("predicate", "g2", "“Insert if there is nothing yet” by range reads: of those who try, one succeeds."),
     about("queue", "queue", "Jobs taken FOR UPDATE SKIP LOCKED: each is done once, and none gets lost."),
@@ -64,6 +66,7 @@ pub const ABOUT: &[About; 22] = &[
     ),
     about("set", "set", "Elements are added: every read shows all that were acknowledged before, and no other."),
     about("set-by-index", "set", "As set, read through an index, which must agree with its table."),
+    about("triggers", "set", "A trigger notes each row once, while functions, types and indexes change."),
     about("unique", "unique", "Clients race for names under a unique constraint: one gets each."),
 ];
 

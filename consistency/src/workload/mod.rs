@@ -27,9 +27,11 @@ pub mod long_fork;
 pub mod migrations;
 pub mod monotonic;
 pub mod mutex;
+pub mod notify;
 pub mod past;
 pub mod predicate;
 pub mod queue;
+pub mod recipes;
 pub mod register;
 pub mod rw_register;
 pub mod sequential;
@@ -91,19 +93,22 @@ pub trait Workload: Send + Sync {
     fn edn(&self) -> String;
 }
 
-/// The workloads of [`ABOUT`], and two for the simulator: `mutex`, which holds only while no process dies, as locks are in the
-/// leaders' memory, and `collected`, which is about a retention of seconds.
+/// The workloads of [`ABOUT`], and four for the simulator: `bulk`, `advisory` and `mutex`; the latter two hold only while no process dies, as locks are in the
+/// leaders' memory. And `collected`, which is about a retention of seconds.
 pub fn by_name(name: &str, parameters: &Parameters) -> Option<Arc<dyn Workload>> {
     fn record(scenario: impl Scenario, parameters: &Parameters) -> Option<Arc<dyn Workload>> {
         Some(Arc::new(Recorded::new(scenario, parameters.isolation)))
     }
     match name {
+        "advisory" => record(mutex::Mutex::advisory(parameters), parameters),
         "ambiguous-commit" => record(list_append::ListAppend::new(parameters, Temper::Impatient), parameters),
         "bank" => record(bank::Bank::new(parameters), parameters),
+        "bulk" => record(recipes::ByRecipe::new(recipes::BULK), parameters),
         "causal-reverse" => record(causal_reverse::CausalReverse::new(parameters), parameters),
         "collected" => record(collected::Collected::default(), parameters),
         "counter" => record(counter::Counter::new(parameters), parameters),
         "ddl" => record(set::Set::new(parameters, Variant::ChangingSchema), parameters),
+        "deferred" => record(recipes::ByRecipe::new(recipes::DEFERRED), parameters),
         "foreign-key" => record(foreign_key::ForeignKey::new(parameters), parameters),
         "interactive" => record(interactive::Interactive::new(parameters), parameters),
         "list-append" => record(list_append::ListAppend::new(parameters, Temper::Calm), parameters),
@@ -111,6 +116,7 @@ pub fn by_name(name: &str, parameters: &Parameters) -> Option<Arc<dyn Workload>>
         "migrations" => record(migrations::Migrations::new(parameters), parameters),
         "monotonic" => record(monotonic::Monotonic::new(parameters), parameters),
         "mutex" => record(mutex::Mutex::new(parameters), parameters),
+        "notify" => record(notify::Notify::default(), parameters),
         "past" => record(past::Past::new(parameters), parameters),
         "predicate" => record(predicate::Predicate::new(parameters), parameters),
         "queue" => record(queue::Queue::new(parameters), parameters),
@@ -121,6 +127,7 @@ pub fn by_name(name: &str, parameters: &Parameters) -> Option<Arc<dyn Workload>>
         "sequential" => record(sequential::Sequential::new(parameters), parameters),
         "set" => record(set::Set::new(parameters, Variant::Table), parameters),
         "set-by-index" => record(set::Set::new(parameters, Variant::Index), parameters),
+        "triggers" => record(recipes::ByRecipe::new(recipes::TRIGGERS), parameters),
         "unique" => record(unique::Unique::new(parameters), parameters),
         _ => None,
     }

@@ -34,11 +34,18 @@ pub struct Step {
 
 pub struct Mutex {
     rows: Rows,
+    /// Advisory locks instead of row locks.
+    is_advisory: bool,
 }
 
 impl Mutex {
     pub fn new(parameters: &Parameters) -> Mutex {
-        Mutex { rows: Rows::of_numbers("mutexes", KEYS, parameters) }
+        Mutex { rows: Rows::of_numbers("mutexes", KEYS, parameters), is_advisory: false }
+    }
+
+    /// The same with advisory locks, of transactions and of sessions.
+    pub fn advisory(parameters: &Parameters) -> Mutex {
+        Mutex { is_advisory: true, ..Mutex::new(parameters) }
     }
 }
 
@@ -61,13 +68,19 @@ impl Scenario for Mutex {
         Box::pin(async move {
             let mut block = client.begin().await?;
             let lock = format!("{} FOR UPDATE", self.rows.select(step.key as u64));
-            if !block.rng().chance(1, 2) || !seize(&mut block, &lock).await? {
+            if self.is_advisory {
+                let function = if block.rng().chance(1, 2) { "pg_advisory_lock" } else { "pg_advisory_xact_lock" };
+                block.query(&format!("SELECT {function}({})", step.key)).await?;
+            } else if !block.rng().chance(1, 2) || !seize(&mut block, &lock).await? {
                 block.query(&lock).await?;
             }
             let granted = block.now();
             let micros = block.rng().between(0, 30_000);
             block.sleep(Duration::from_micros(micros)).await;
             let held = Some((granted, block.now()));
+            if self.is_advisory {
+                block.query("SELECT pg_advisory_unlock_all()").await?;
+            }
             block.commit().await?;
             Ok(Step { key: step.key, held })
         })

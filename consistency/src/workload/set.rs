@@ -40,6 +40,11 @@ impl Elements {
         Step::Add { value: self.last.fetch_add(1, Ordering::Relaxed) + 1 }
     }
 
+    /// Returns the element that was drawn last.
+    pub(super) fn last(&self) -> i64 {
+        self.last.load(Ordering::Relaxed)
+    }
+
     /// Where the row of an element lies.
     pub(super) fn id(value: i64) -> u64 {
         scatter(value as u64, Self::KEYS)

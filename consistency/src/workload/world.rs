@@ -36,6 +36,8 @@ pub struct Answer {
     pub rows: Vec<Vec<Option<String>>>,
     /// Rows read or changed, as the command tag has it.
     pub affected: u64,
+    /// The payloads of NOTIFY that have arrived since the last answer.
+    pub notifications: Vec<String>,
 }
 
 impl Answer {

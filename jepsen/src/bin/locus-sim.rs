@@ -17,6 +17,9 @@ use jepsen::{
     workload::{Isolation, Shape},
 };
 
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// Deterministic simulation of a whole cluster under faults
 #[derive(Parser)]
 struct Arguments {

@@ -1,7 +1,9 @@
 //! Sessions over the PostgreSQL wire, by `tokio-postgres` and its simple query protocol.
 
 use std::{
-    fs, io,
+    fs,
+    future::poll_fn,
+    io,
     net::SocketAddr,
     path::{Path, PathBuf},
     sync::Arc,
@@ -10,9 +12,15 @@ use std::{
 
 use auth::{owner, seal::ClusterKey};
 use base::BoxFuture;
+use parking_lot::Mutex;
 use sql::session::BOOTSTRAP_ROLE;
-use tokio::{net::TcpStream, task::JoinHandle, time::timeout};
-use tokio_postgres::{Client, Config, NoTls, SimpleQueryMessage};
+use tokio::{
+    io::{AsyncRead, AsyncWrite},
+    net::TcpStream,
+    task::JoinHandle,
+    time::timeout,
+};
+use tokio_postgres::{AsyncMessage, Client, Config, NoTls, SimpleQueryMessage, tls::NoTlsStream};
 
 use super::inside::Inside;
 use crate::workload::world::{Answer, Connection, Failure};
@@ -91,7 +99,7 @@ impl Target {
 /// A session. Dropping it closes the connection.
 pub struct Session {
     client: Client,
-    driver: JoinHandle<()>,
+    driver: Driver,
 }
 
 impl Session {
@@ -108,7 +116,7 @@ impl Session {
     }
 }
 
-async fn open(place: Place, config: &Config, inside: &Inside) -> Result<(Client, JoinHandle<()>), String> {
+async fn open(place: Place, config: &Config, inside: &Inside) -> Result<(Client, Driver), String> {
     match place {
         Place::Gateway(address) => {
             let stream = TcpStream::connect(address).await.map_err(|error| error.to_string())?;
@@ -124,17 +132,32 @@ async fn open(place: Place, config: &Config, inside: &Inside) -> Result<(Client,
 }
 
 /// Drives the connection in the background; its errors reach the client's calls too.
-fn drive(
+fn drive<S: AsyncRead + AsyncWrite + Unpin + Send + 'static>(
     inside: &Inside,
-    connection: impl Future<Output = Result<(), tokio_postgres::Error>> + Send + 'static,
-) -> JoinHandle<()> {
-    inside.spawn(async move { drop(connection.await) })
+    mut connection: tokio_postgres::Connection<S, NoTlsStream>,
+) -> Driver {
+    let notifications: Arc<Mutex<Vec<String>>> = Arc::default();
+    let heard = Arc::clone(&notifications);
+    let task = inside.spawn(async move {
+        while let Some(Ok(message)) = poll_fn(|cx| connection.poll_message(cx)).await {
+            if let AsyncMessage::Notification(told) = message {
+                heard.lock().push(told.payload().to_owned());
+            }
+        }
+    });
+    Driver { task, notifications }
+}
+
+/// The task that reads a connection, and the payloads that it has heard.
+struct Driver {
+    task: JoinHandle<()>,
+    notifications: Arc<Mutex<Vec<String>>>,
 }
 
 impl Drop for Session {
     fn drop(&mut self) {
         // At once, without farewell: what is open is rolled back, and a statement that hangs is left alone.
-        self.driver.abort();
+        self.driver.task.abort();
     }
 }
 
@@ -142,7 +165,8 @@ impl Connection for Session {
     fn query<'a>(&'a mut self, sql: &'a str) -> BoxFuture<'a, Result<Answer, Failure>> {
         Box::pin(async move {
             let messages = self.client.simple_query(sql).await.map_err(|error| failure(&error))?;
-            let mut answer = Answer::default();
+            let notifications = std::mem::take(&mut *self.driver.notifications.lock());
+            let mut answer = Answer { notifications, ..Answer::default() };
             for message in messages {
                 match message {
                     SimpleQueryMessage::Row(row) => {

@@ -29,6 +29,9 @@ const CLOSE_AFTER: [Duration; 2] = [Duration::from_secs(3), Duration::from_milli
 /// How much gateways buffer before it leaves: as always, or nothing, so that every transaction writes early.
 const EARLY_WRITE_BYTES: [usize; 3] = [4 << 20, 4 << 20, 0];
 
+/// Streams leave in runs of a few rows, so that faults come between them.
+const RUN_BYTES: usize = 200;
+
 /// How often each gateway collects garbage, where that is wanted.
 const GARBAGE_INTERVAL: Duration = Duration::from_millis(300);
 
@@ -100,8 +103,14 @@ impl Cluster {
         let faults = Planted::in_coordinators(self.planted);
         let follower_reads_after = self.close_after + Duration::from_millis(1500);
         let early_write_bytes = self.early_write_bytes;
-        let mut options =
-            txn::client::Options { faults, follower_reads_after, early_write_bytes, ..txn::client::Options::default() };
+        let mut options = txn::client::Options {
+            faults,
+            follower_reads_after,
+            early_write_bytes,
+            stream_rows_min: 2,
+            run_bytes: RUN_BYTES,
+            ..txn::client::Options::default()
+        };
         if let Some(retention) = self.retention {
             // The longest operations that go with it.
             options.operation_timeout = retention / 4;
@@ -170,6 +179,7 @@ fn node(id: NodeId, ids: &[NodeId], planted: Option<Planted>, close_after: Durat
     options.split_bytes = 256 << 10;
     options.log_bytes_max = 32 << 10;
     options.snapshot_chunk_bytes = 1 << 10;
+    options.apply_job_bytes = 300;
     // Each node has its own: ranges sleep between two requests, during a fault, or seldom.
     options.sleep_after = Some(Duration::from_millis([50, 400, 2000][rng.clone().below(3) as usize]));
     options.mark_interval = Duration::from_millis(500);

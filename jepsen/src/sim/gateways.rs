@@ -152,6 +152,7 @@ async fn run(session: &mut Session, sql: &str) -> Result<Answer, SqlError> {
             }
         }
     }
+    answer.notifications = session.take_notifications()?.into_iter().map(|told| told.payload).collect();
     Ok(answer)
 }
 

@@ -133,8 +133,7 @@ impl SimNode {
     pub fn step(&mut self, event: Event, now: Monotonic, wall_ms: u64) -> Option<Effects> {
         let local = self.local(now);
         let wall_ms = wall_ms.saturating_add_signed(self.clock.wall_offset_ms);
-        let mut effects = self.store.as_mut()?.step(event, local, wall_ms);
-        effects.read_now();
+        let effects = self.store.as_mut()?.step(event, local, wall_ms);
         if !effects.log.is_empty() {
             // The memory disk cannot fail.
             let _ = self.log.append(&effects.log);
@@ -154,6 +153,12 @@ impl SimNode {
 
     pub fn sync_duration(&mut self) -> Duration {
         Duration::from_micros(self.rng.between(50, 1500)) + self.slow_disk
+    }
+
+    /// Draws the time before a job runs, or before its end is reported: seldom long.
+    pub fn job_delay(&mut self) -> Duration {
+        let micros_max = if self.rng.chance(1, 50) { 50_000 } else { 500 };
+        Duration::from_micros(self.rng.between(10, micros_max))
     }
 
     /// What the replicas believe, for looking at a failing run.

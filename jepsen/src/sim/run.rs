@@ -98,13 +98,15 @@ const SHORT_RETENTION: Duration = Duration::from_millis(1200);
 
 /// The workloads of the simulator: those of [`workload::NAMES`], one below SQL, `mutex`, which does not bear all faults, and
 /// `collected`, for which garbage is collected all the time.
-pub const NAMES: [&str; workload::NAMES.len() + 3] = {
-    let mut names = ["kv-append"; workload::NAMES.len() + 3];
+pub const NAMES: [&str; workload::NAMES.len() + 5] = {
+    let mut names = ["kv-append"; workload::NAMES.len() + 5];
     names[1] = "mutex";
     names[2] = "collected";
+    names[3] = "advisory";
+    names[4] = "bulk";
     let mut at = 0;
     while at < workload::NAMES.len() {
-        names[at + 3] = workload::NAMES[at];
+        names[at + 5] = workload::NAMES[at];
         at += 1;
     }
     names

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use futures::channel::oneshot;
 use parking_lot::Mutex;
 use storage::{
+    job::{Done, Job},
     message::{ClientId, Effects, Event, Reply, Request, RequestBody, Response, ResponseBody},
     router::{CallError, NodeClient},
 };
@@ -41,6 +42,17 @@ enum Happening {
         node: NodeId,
         life: u64,
         sequence: u64,
+    },
+    JobRuns {
+        node: NodeId,
+        life: u64,
+        job: Job,
+    },
+    /// Later than the work itself: meanwhile the engine is ahead of what the core knows.
+    JobEnds {
+        node: NodeId,
+        life: u64,
+        done: Done,
     },
     /// Effects of a step during which the process was stopped leave when it goes on.
     Released {
@@ -256,6 +268,16 @@ impl World {
                     self.step(node, Event::Flushed { sequence });
                 }
             }
+            Happening::JobRuns { node, life, .. } | Happening::JobEnds { node, life, .. }
+                if !self.lives(node, life) => {}
+            Happening::JobRuns { node, life, job } => match job.run() {
+                Ok(done) => self.schedule_job(node, Happening::JobEnds { node, life, done }),
+                Err(error) => self.fatal.push(format!("{node}: {error}")),
+            },
+            Happening::JobEnds { node, done: Done::Reply(reply), .. } => self.send_reply(node, reply),
+            Happening::JobEnds { node, done: Done::Finished(finished), .. } => {
+                self.step(node, Event::Finished(Box::new(finished)));
+            }
             Happening::Released { node, life, effects } => {
                 if self.lives(node, life) {
                     self.perform(node, *effects);
@@ -290,6 +312,11 @@ impl World {
         }
     }
 
+    fn schedule_job(&mut self, node: NodeId, happening: Happening) {
+        let delay = self.nodes.get_mut(&node).map(SimNode::job_delay).unwrap_or_default();
+        self.schedule(self.now() + delay, happening);
+    }
+
     fn perform(&mut self, id: NodeId, effects: Effects) {
         let now = self.now();
         let Some(node) = self.nodes.get_mut(&id) else { return };
@@ -304,6 +331,9 @@ impl World {
         }
         if let Some(sequence) = effects.flush {
             self.schedule(now + Duration::from_millis(5), Happening::Flushed { node: id, life, sequence });
+        }
+        for job in effects.jobs {
+            self.schedule_job(id, Happening::JobRuns { node: id, life, job });
         }
         for (to, message) in effects.messages {
             self.send_peer(id, to, message);

@@ -15,7 +15,7 @@ use super::{
     target::unique_index,
 };
 use crate::{
-    catalog::{Column, ColumnId, Identity, Relation, Table},
+    catalog::{Column, ColumnId, Identity, Relation, Table, routine::Event},
     error::{Result, SqlError, SqlState},
     expr::{Expr, cast},
     names::fold,
@@ -70,8 +70,7 @@ impl Binder<'_> {
         if insert.or.is_some() || insert.replace_into {
             return Err(SqlError::unsupported("this form of INSERT"));
         }
-        let relation = self.relation(name)?;
-        self.writable(&relation, "insert into")?;
+        let relation = self.written(&self.relation(name)?, Event::Insert, "insert into")?;
         let (target, targets) = self.targets(&relation)?;
         let columns = self.insert_columns(&relation, &insert.columns)?;
         self.need_columns(&relation, Privileges::INSERT, &columns);
@@ -374,11 +373,18 @@ impl Binder<'_> {
         let ast::TableFactor::Table { name, alias, args: None, .. } = table else {
             return Err(SqlError::unsupported("this target"));
         };
-        let relation = self.relation(name)?;
-        self.writable(&relation, verb)?;
+        let named = self.relation(name)?;
+        let relation = self.written(&named, if verb == "update" { Event::Update } else { Event::Delete }, verb)?;
         self.need(&relation, if verb == "update" { Privileges::UPDATE } else { Privileges::DELETE });
         let alias = alias.as_ref().map(|alias| fold(&alias.name));
-        let mut item = self.relation_item(&relation, alias.as_deref(), true)?;
+        let mut item = self.relation_item(&named, alias.as_deref(), true)?;
+        if let Some(view) = named.view() {
+            // Its rows have no keys, but the place of one.
+            let columns = view.columns.iter().enumerate().map(|(slot, column)| Expr::Column { slot, ty: column.ty });
+            let expressions = columns.chain([Expr::null(DataType::BYTEA)]).collect();
+            item.plan = Plan::Project { input: Box::new(item.plan), expressions };
+            item.scope = Scope::of_relation(&named, alias.as_deref(), Some((view.columns.len(), self.new_mark())));
+        }
         if !others.is_empty() {
             let right = self.from(others, Surroundings { up: None, ctes, locks: &[] })?;
             item.scope.check_aliases(&right.scope)?;

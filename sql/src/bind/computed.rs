@@ -9,6 +9,7 @@ use super::{
     scope::{Names, Scope},
 };
 use crate::{
+    access::Needs,
     catalog::{CatalogView, ColumnId, Relation, Table},
     error::{Result, SqlError, SqlState},
     expr::{Expr, cast, implied::implied},
@@ -21,6 +22,19 @@ use crate::{
 pub fn bind_index_expression(text: &str, relation: &Arc<Relation>, catalog: &dyn CatalogView) -> Result<Expr> {
     let binder = Binder::new(catalog, text, Vec::new());
     binder.computed_expression(text, None, &Scope::of_relation(relation, None, None))
+}
+
+/// Returns the privileges on functions that it takes to evaluate an expression outside of a plan. Nothing else checks those of
+/// functions that are inlined.
+pub fn routines_needed(text: &str, relation: Option<&Relation>, catalog: &dyn CatalogView) -> Needs {
+    let binder = Binder::new(catalog, text, Vec::new());
+    let scope =
+        relation.map(|relation| Scope::of_relation(&Arc::new(relation.clone()), None, None)).unwrap_or_default();
+    let names = || Names { scope: &scope, up: None };
+    let bind = || ExprBinder::new(&binder, names(), None, Clause::Check).expr(&parse::parse_expression(text)?);
+    // As it was written, and as a kept text. Errors are for whoever binds it to evaluate it.
+    let _bound = (bind(), binder.without_needs(bind));
+    binder.needs.take().of_routines()
 }
 
 impl Binder<'_> {
@@ -63,7 +77,7 @@ impl Binder<'_> {
             return self.arbiter(relation, &target, scope);
         }
         let indexes = &table_of(relation).indexes;
-        match indexes.iter().position(|index| index.constraint && index.name == name) {
+        match indexes.iter().position(|index| index.constraint && index.is_whole() && index.name == name) {
             Some(found) if indexes[found].is_deferrable_key() => Err(deferrable_arbiter()),
             Some(found) => Ok(found),
             None => {
@@ -91,6 +105,7 @@ impl Binder<'_> {
             let columns = columns.map(|slot| Expr::Column { slot, ty: table.columns[slot].ty });
             let own: Vec<Expr> = columns.chain(expressions.into_iter().map(|(_, expr)| expr.clone())).collect();
             index.unique
+                && index.is_whole()
                 && !index.hidden_row_id
                 && keys.iter().all(|key| own.contains(key))
                 && own.iter().all(|key| keys.contains(key))

@@ -12,7 +12,7 @@ use super::{
     condition::apply_filtered,
     expr::{Clause, ExprBinder},
     scope::{Names, Scope, ScopeColumn, qualified},
-    table_function::defined_columns,
+    table_function::{calls_of, defined_columns},
 };
 use crate::{
     catalog::{Relation, RelationKind, system},
@@ -106,11 +106,11 @@ impl Binder<'_> {
             }
             TableFactor::Table { name, alias, args: Some(args), with_ordinality, .. } => {
                 let call = function_syntax(name, &args.args);
-                self.table_function(&[call], alias.as_ref(), *with_ordinality, left, around)
+                self.table_function(&calls_of(call)?, alias.as_ref(), *with_ordinality, left, around)
             }
             TableFactor::Function { name, args, alias, with_ordinality, .. } => {
                 let call = function_syntax(name, args);
-                self.table_function(&[call], alias.as_ref(), *with_ordinality, left, around)
+                self.table_function(&calls_of(call)?, alias.as_ref(), *with_ordinality, left, around)
             }
             TableFactor::UNNEST { alias, array_exprs, with_ordinality, .. } => {
                 let name = ast::ObjectName::from(ast::Ident::new("unnest"));
@@ -161,6 +161,11 @@ impl Binder<'_> {
                     return Ok(Item { plan, scope: aliased(scope, alias)? });
                 }
                 cte = found.up.as_ref();
+            }
+            if let Some(relation) = self.variables().and_then(|variables| variables.relation(&table)) {
+                let mut item = self.relation_item(&relation, alias_name.as_deref(), false)?;
+                item.scope.columns.iter_mut().for_each(|column| column.origin = None);
+                return Ok(Item { scope: aliased(item.scope, alias)?, ..item });
             }
         }
         let relation = self.relation(name)?;

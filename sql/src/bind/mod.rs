@@ -63,7 +63,10 @@ use crate::{
     types::{DataType, convert::CastContext},
 };
 
-pub use self::{computed::bind_index_expression, view::Mention};
+pub use self::{
+    computed::{bind_index_expression, routines_needed},
+    view::Mention,
+};
 pub use self::{
     names::Variables,
     routine::{Arguments, bind_argument, bind_call, body_text, result_columns},
@@ -172,7 +175,10 @@ pub fn bind_expression(
 pub fn bind_domain_check(text: &str, (ty, typmod): (DataType, i32), catalog: &dyn CatalogView) -> Result<()> {
     let binder = Binder::new(catalog, text, Vec::new());
     let value = OutputColumn { name: "value".to_owned(), ty, typmod, origin: None };
-    binder.check(text, &Scope::of_columns("", &[value])).map(|_| ())
+    if binder.check(text, &Scope::of_columns("", &[value]))?.calls_routine() {
+        return Err(SqlError::unsupported("a function that is more than one SQL expression in the check of a domain"));
+    }
+    Ok(())
 }
 
 /// Binds the condition of a trigger, over rows of (old row, new row).
@@ -262,7 +268,8 @@ fn bind_with(
             if *ty == DataType::UNKNOWN {
                 *ty = binder.parameters.borrow().get(index).copied().unwrap_or(DataType::UNKNOWN);
             }
-            if *ty == DataType::UNKNOWN {
+            // A routine need not use each of its arguments.
+            if *ty == DataType::UNKNOWN && variables.is_none() {
                 let message = format!("could not determine data type of parameter ${}", index + 1);
                 return Err(SqlError::new(SqlState::INDETERMINATE_DATATYPE, message));
             }

@@ -1,10 +1,13 @@
 //! What an identifier in an expression stands for: a column, a variable of the body around, a whole row, or a function that is
 //! written without parentheses.
 
+use std::sync::Arc;
+
 use sqlparser::ast;
 
 use super::{call, expr::ExprBinder, scope::Found};
 use crate::{
+    catalog::Relation,
     error::{Result, SqlError, SqlState},
     expr::Expr,
     names::fold,
@@ -17,6 +20,11 @@ pub trait Variables {
     fn find(&self, names: &[String]) -> Result<Option<Expr>>;
 
     fn precedence(&self) -> Precedence;
+
+    /// Returns the transition table of this name, within a trigger function.
+    fn relation(&self, _name: &str) -> Option<Arc<Relation>> {
+        None
+    }
 }
 
 impl ExprBinder<'_> {

@@ -80,6 +80,13 @@ impl ExprBinder<'_> {
         }
         let (names, args) = self.named_arguments(call)?;
         let types: Vec<DataType> = args.iter().map(Expr::ty).collect();
+        // A kept text names functions of users with their schemas: none on the search path may take the place of a built-in one.
+        if self.binder.unchecked.get()
+            && schema.is_none()
+            && let Ok(built_in) = function::call(name, None, args.clone())
+        {
+            return self.set_returning(built_in).map(Some);
+        }
         let mut candidates = Vec::new();
         if names.iter().all(Option::is_none) && matches!(schema, None | Some("pg_catalog")) {
             let built_in = function::candidates(name, false).iter();
@@ -189,6 +196,7 @@ fn declared(routine: &Routine, names: &[Option<String>]) -> Option<Vec<DataType>
     let mut declared = Vec::with_capacity(names.len());
     for (position, name) in names.iter().enumerate() {
         let place = match name {
+            Some(name) if name == parse::VARIADIC => position,
             Some(name) => inputs.iter().position(|input| input.name == *name)?,
             None if routine.is_variadic() => position.min(inputs.len() - 1),
             None => position,

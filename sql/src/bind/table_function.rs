@@ -35,6 +35,18 @@ pub(super) fn defined_columns(binder: &Binder<'_>, alias: Option<&ast::TableAlia
     columns.iter().map(field).collect::<Result<_>>().map(|fields| Some(RowType(fields)))
 }
 
+/// Returns the calls of `ROWS FROM (…)`, or the one that stands alone.
+pub(super) fn calls_of(call: ast::Function) -> Result<Vec<ast::Function>> {
+    if qualified(&call.name)?.1 != crate::parse::ROWS_FROM {
+        return Ok(vec![call]);
+    }
+    let inner = plain_args(&call)?.into_iter().map(|arg| match arg {
+        ast::Expr::Function(call) => Ok(call.clone()),
+        other => Err(SqlError::new(SqlState::SYNTAX_ERROR, format!("syntax error at or near \"{other}\""))),
+    });
+    inner.collect()
+}
+
 fn definition_error(relation: &str) -> SqlError {
     let message = format!("a column definition list is {relation} functions returning \"record\"");
     SqlError::new(SqlState::SYNTAX_ERROR, message)

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use base::TableId;
+use base::{IndexId, TableId};
 
 use super::{
     Binder,
@@ -10,7 +10,10 @@ use super::{
     scope::{Names, Scope},
 };
 use crate::{
-    catalog::{Column, ColumnId, ForeignKey, ForeignKeyAction, Relation, RelationKind, Table},
+    catalog::{
+        Column, ColumnId, ForeignKey, ForeignKeyAction, Index, Relation, RelationKind, Table,
+        routine::{Event, Timing},
+    },
     error::{Result, SqlError, SqlState},
     expr::{Expr, cast},
     parse,
@@ -19,6 +22,25 @@ use crate::{
 };
 
 impl Binder<'_> {
+    /// Returns what a statement writes to: the table itself, or for a view with triggers INSTEAD OF the event a table like it.
+    pub(super) fn written(&self, relation: &Arc<Relation>, event: Event, verb: &str) -> Result<Arc<Relation>> {
+        let triggers = self.catalog.triggers(relation.id);
+        if !triggers.iter().any(|trigger| trigger.timing == Timing::InsteadOf && trigger.events.contains(&event)) {
+            return self.writable(relation, verb).map(|()| Arc::clone(relation));
+        }
+        let table = Table {
+            columns: relation.columns().to_vec(),
+            next_column_id: 0,
+            indexes: vec![Index::hidden(IndexId(0))],
+            next_index_id: 0,
+            checks: Vec::new(),
+            foreign_keys: Vec::new(),
+            domains: BTreeMap::new(),
+            details: Default::default(),
+        };
+        Ok(Arc::new(Relation { kind: RelationKind::Table(table), ..Relation::clone(relation) }))
+    }
+
     /// The table as a target of INSERT, UPDATE or DELETE (`verb`).
     pub(super) fn writable(&self, relation: &Arc<Relation>, verb: &str) -> Result<()> {
         let (what, state) = match &relation.kind {

@@ -29,7 +29,7 @@ pub fn view_definition(catalog: &SessionCatalog, view: &View) -> String {
         let _ = walk_mut(&mut query, &mut renaming);
         query.to_string()
     });
-    with_names(&rewritten.unwrap_or_else(|| view.query.clone()), catalog).into_owned()
+    crate::parse::respelled(&with_names(&rewritten.unwrap_or_else(|| view.query.clone()), catalog))
 }
 
 /// Whether the name as it was written leads there.

@@ -291,6 +291,21 @@ impl Table {
 }
 
 impl Index {
+    /// The primary index of a table without a primary key.
+    pub fn hidden(id: IndexId) -> Index {
+        Index {
+            id,
+            oid: id.0,
+            name: String::new(),
+            kind: IndexKind::Primary,
+            unique: true,
+            constraint: false,
+            columns: Vec::new(),
+            include: Vec::new(),
+            hidden_row_id: true,
+        }
+    }
+
     /// Whether all rows are found by it.
     pub fn is_whole(&self) -> bool {
         self.kind != IndexKind::Building

@@ -43,6 +43,33 @@ pub struct TableDetails {
     /// The options of indexes, by OID, where they are not the defaults.
     #[serde(deserialize_with = "or_default")]
     pub indexes: BTreeMap<u32, IndexOptions>,
+    /// Checks and foreign keys, by OID, that hold for what is written and may not for older rows.
+    #[serde(deserialize_with = "or_default")]
+    pub unvalidated: BTreeMap<u32, Unvalidated>,
+    #[serde(deserialize_with = "or_default")]
+    pub rekeying: Option<Rekeying>,
+}
+
+/// Why a constraint is not known to hold.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Unvalidated {
+    /// `NOT VALID`.
+    Declared,
+    /// A job is verifying it, and drops it if it does not hold.
+    New,
+    /// As `New`, for a check that stands in for NOT NULL on these columns until then.
+    NotNull(Vec<ColumnId>),
+}
+
+/// A primary key that a job is giving to a table (`ddl::job`). All numbers are OIDs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Rekeying {
+    /// A unique index that includes all columns: its entries will be the rows.
+    pub key: u32,
+    /// The check that its columns are not NULL.
+    pub check: u32,
+    /// Copies of the other indexes that name rows by the new key, each with the index whose entries it will replace.
+    pub shadows: BTreeMap<u32, u32>,
 }
 
 /// What CREATE INDEX says besides the key.
@@ -128,6 +155,12 @@ pub(super) fn or_default<'de, D: Deserializer<'de>, T: Deserialize<'de> + Defaul
 }
 
 impl TableDetails {
+    /// Returns the texts of all that indexes and generated columns compute.
+    pub(crate) fn texts(&mut self) -> impl Iterator<Item = &mut String> {
+        let expressions = self.expressions.values_mut().flatten().map(|expression| &mut expression.text);
+        expressions.chain(self.predicates.values_mut()).chain(self.generated.values_mut())
+    }
+
     /// The texts of what these indexes compute.
     pub(crate) fn texts_of(&mut self, indexes: &[u32]) -> impl Iterator<Item = &mut String> {
         let expressions = self.expressions.iter_mut().filter(move |(index, _)| indexes.contains(index));
@@ -139,6 +172,7 @@ impl TableDetails {
     /// Forgets what belonged to parts that the table has lost.
     pub(super) fn tidy(&mut self, known: impl Fn(u32) -> bool) {
         self.deferrable.retain(|oid, _| known(*oid));
+        self.unvalidated.retain(|oid, _| known(*oid));
         self.full_matches.retain(|oid| known(*oid));
         self.primary_key = self.primary_key.filter(|oid| known(*oid));
         self.clustered = self.clustered.filter(|oid| known(*oid));
@@ -212,6 +246,23 @@ impl Table {
         self.primary_key().is_some_and(|key| key.oid == index.oid)
     }
 
+    /// Returns true if a check or foreign key is known to hold for all rows.
+    pub fn is_validated(&self, oid: u32) -> bool {
+        !self.details.unvalidated.contains_key(&oid)
+    }
+
+    /// Returns true if an index or constraint is there for a job, and goes if that fails.
+    pub fn is_provisional(&self, oid: u32) -> bool {
+        self.indexes.iter().any(|index| index.oid == oid && !index.is_whole())
+            || self.details.unvalidated.get(&oid).is_some_and(|why| *why != Unvalidated::Declared)
+    }
+
+    /// Returns the primary key to be, if `index` names rows by it already.
+    pub fn coming_key_for(&self, index: &Index) -> Option<&Index> {
+        let rekeying = self.details.rekeying.as_ref().filter(|rekeying| rekeying.shadows.contains_key(&index.oid))?;
+        self.indexes.iter().find(|key| key.oid == rekeying.key)
+    }
+
     /// The OID of a constraint by name; a key has that of its index.
     pub fn constraint_oid(&self, name: &str) -> Option<u32> {
         let keys = self.indexes.iter().filter(|index| index.constraint).map(|index| (&index.name, index.oid));
@@ -220,10 +271,15 @@ impl Table {
         keys.chain(checks).chain(foreign).find(|(known, _)| *known == name).map(|(_, oid)| oid)
     }
 
+    /// Returns the OIDs of its indexes and constraints.
+    pub(crate) fn part_oids(&self) -> impl Iterator<Item = u32> {
+        let constraints = self.checks.iter().map(|check| check.oid).chain(self.foreign_keys.iter().map(|key| key.oid));
+        self.indexes.iter().map(|index| index.oid).chain(constraints)
+    }
+
     /// Forgets the details of indexes and constraints that are gone.
     pub(crate) fn tidy_details(&mut self) {
-        let oids: Vec<u32> =
-            self.indexes.iter().map(|index| index.oid).chain(self.foreign_keys.iter().map(|key| key.oid)).collect();
+        let oids: Vec<u32> = self.part_oids().collect();
         self.details.tidy(|oid| oids.contains(&oid));
         let columns: Vec<ColumnId> = self.columns.iter().map(|column| column.id).collect();
         self.details.generated.retain(|id, _| columns.contains(id));

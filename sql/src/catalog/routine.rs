@@ -84,6 +84,8 @@ pub struct Trigger {
     pub arguments: Vec<String>,
     /// `pg_trigger.tgenabled`
     pub enabled: char,
+    #[serde(deserialize_with = "super::details::or_default")]
+    pub options: crate::parse::trigger::TriggerOptions,
 }
 
 /// All of them, by what they are looked up by.

@@ -364,7 +364,7 @@ pub fn put_garbage(txn: &mut Txn, table: TableId, index: IndexId, record: Garbag
     Ok(txn.put_blind(garbage_key(table, index), encode(&record)?)?)
 }
 
-/// Which index of which table.
+/// Which index or constraint of which table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BuildId {
     pub table: TableId,
@@ -372,7 +372,7 @@ pub struct BuildId {
     pub index: u32,
 }
 
-/// An index that is being filled.
+/// How far a job has come (`ddl::job`).
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Build {
     /// When it began, in microseconds since 1970.
@@ -381,6 +381,9 @@ pub struct Build {
     pub rows: u64,
     /// The key of the first row that has not been looked at; `None`: none has.
     pub next: Option<Bytes>,
+    /// The key space whose rows have all been looked at.
+    #[serde(deserialize_with = "super::details::or_default")]
+    pub passed: Option<IndexId>,
 }
 
 /// All builds that have not ended.

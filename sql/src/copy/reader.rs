@@ -1,5 +1,7 @@
 //! Cuts the bytes of COPY FROM into lines and fields. Pure: bytes come in pieces cut anywhere.
 
+use std::borrow::Cow;
+
 use super::options::{Format, Options};
 use crate::error::{Result, SqlError, SqlState};
 
@@ -7,7 +9,7 @@ use crate::error::{Result, SqlError, SqlState};
 const LINE_BYTES_MAX: usize = 256 << 20;
 
 /// One field: `None` is NULL.
-pub type Field = Option<String>;
+pub type Field<'l> = Option<Cow<'l, str>>;
 
 /// One line of input.
 #[derive(Clone, Debug, Default)]
@@ -161,25 +163,29 @@ impl Reader {
     }
 
     /// The fields of a line.
-    pub fn fields(&self, line: &Line) -> Result<Vec<Field>> {
+    pub fn fields<'l>(&self, line: &'l Line) -> Result<Vec<Field<'l>>> {
         match self.options.format {
             Format::Text => self.text_fields(&line.raw),
             Format::Csv => self.csv_fields(&line.raw),
         }
     }
 
-    fn text_fields(&self, line: &[u8]) -> Result<Vec<Field>> {
+    fn text_fields<'l>(&self, line: &'l [u8]) -> Result<Vec<Field<'l>>> {
         let mut fields = Vec::with_capacity(self.force_null.len());
+        // Most lines have nothing to unescape or to refuse.
+        if let Some(plain) = str::from_utf8(line).ok().filter(|_| !line.contains(&b'\\') && !line.contains(&0)) {
+            let parts = plain.split([char::from(self.options.delimiter)]);
+            fields.extend(parts.map(|part| (part != self.options.null).then_some(Cow::Borrowed(part))));
+            return Ok(fields);
+        }
         let mut rest = line;
         loop {
             let end = text_field_end(rest, self.options.delimiter);
             let raw = &rest[..end];
             if raw == self.options.null.as_bytes() {
                 fields.push(None);
-            } else if raw.contains(&b'\\') {
-                fields.push(Some(utf8(unescape(raw))?));
             } else {
-                fields.push(Some(utf8(raw.to_vec())?));
+                fields.push(Some(utf8(unescape(raw))?.into()));
             }
             if end == rest.len() {
                 return Ok(fields);
@@ -188,7 +194,7 @@ impl Reader {
         }
     }
 
-    fn csv_fields(&self, line: &[u8]) -> Result<Vec<Field>> {
+    fn csv_fields(&self, line: &[u8]) -> Result<Vec<Field<'static>>> {
         let Options { delimiter, quote, escape, .. } = self.options;
         let mut fields = Vec::with_capacity(self.force_null.len());
         let mut at = 0;
@@ -217,7 +223,7 @@ impl Reader {
             let force_not_null = self.force_not_null.get(column).copied().unwrap_or(false);
             let force_null = self.force_null.get(column).copied().unwrap_or(false);
             let is_null = value == self.options.null.as_bytes() && (if quoted { force_null } else { !force_not_null });
-            fields.push(if is_null { None } else { Some(utf8(value)?) });
+            fields.push(if is_null { None } else { Some(utf8(value)?.into()) });
             if at >= line.len() {
                 return Ok(fields);
             }

@@ -17,22 +17,26 @@ fn options(format: Format) -> Options {
 }
 
 /// Reads everything, fed in pieces of `size` bytes.
-fn read(options: &Options, input: &[u8], size: usize) -> Vec<Vec<Field>> {
+fn read(options: &Options, input: &[u8], size: usize) -> Vec<Vec<Option<String>>> {
     let mut reader = Reader::new(options.clone(), &["a".into(), "b".into()]);
     let mut rows = Vec::new();
     for piece in input.chunks(size) {
         reader.push(piece).unwrap();
         while let Some(line) = reader.next_line(false).unwrap() {
-            rows.push(reader.fields(&line).unwrap());
+            rows.push(owned(reader.fields(&line).unwrap()));
         }
     }
     while let Some(line) = reader.next_line(true).unwrap() {
-        rows.push(reader.fields(&line).unwrap());
+        rows.push(owned(reader.fields(&line).unwrap()));
     }
     rows
 }
 
-fn some(text: &str) -> Field {
+fn owned(fields: Vec<Field<'_>>) -> Vec<Option<String>> {
+    fields.into_iter().map(|field| field.map(String::from)).collect()
+}
+
+fn some(text: &str) -> Option<String> {
     Some(text.to_owned())
 }
 

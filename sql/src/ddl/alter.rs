@@ -77,7 +77,8 @@ impl Change<'_> {
                 Ok(())
             }
             Op::AlterColumn { column_name, op } => self.alter_column(relation, &fold(column_name), op).await,
-            Op::AddConstraint { constraint, .. } => self.add_constraint(id, constraint).await,
+            Op::AddConstraint { constraint, not_valid } => self.add_constraint(relation, constraint, *not_valid).await,
+            Op::ValidateConstraint { name } => self.validate_constraint(&relation, &fold(name)).await,
             Op::DropConstraint { name, if_exists, drop_behavior } => {
                 let cascade = matches!(drop_behavior, Some(ast::DropBehavior::Cascade));
                 self.drop_constraint(relation, &fold(name), *if_exists, cascade).await
@@ -88,8 +89,8 @@ impl Change<'_> {
             Op::RenameConstraint { old_name, new_name } => {
                 self.rename_constraint(relation, &fold(old_name), &fold(new_name))
             }
-            // All constraints are valid, and every change is logged by key.
-            Op::ValidateConstraint { .. } | Op::ReplicaIdentity { .. } => Ok(()),
+            // Every change is logged by key.
+            Op::ReplicaIdentity { .. } => Ok(()),
             // Nothing is lost of an unlogged table either.
             Op::SetLogged | Op::SetUnlogged => Ok(()),
             Op::EnableTrigger { .. }
@@ -97,38 +98,6 @@ impl Change<'_> {
             | Op::EnableReplicaTrigger { .. }
             | Op::DisableTrigger { .. } => self.enable_triggers(&relation, operation),
             other => Err(SqlError::unsupported(format!("ALTER TABLE … {other}"))),
-        }
-    }
-
-    /// Adds a key, check or foreign key to a table that may have rows.
-    async fn add_constraint(&mut self, id: TableId, constraint: &ast::TableConstraint) -> Result<()> {
-        match Constraint::of_table(constraint)? {
-            Constraint::Key(spec) => {
-                let old = self.stored(id)?;
-                let mut new = old.clone();
-                let newly_required: Vec<String> = if spec.primary { spec.columns.clone() } else { Vec::new() };
-                let index = self.key_index(&mut new, &spec).await?;
-                for column in newly_required {
-                    self.verify_not_null(&old, &column).await?;
-                }
-                install_key(table_mut(&mut new)?, index.clone());
-                if index.kind == IndexKind::Primary {
-                    // The rows move to a new key, and every other index points to them by it.
-                    return self.rebuild(&old, new, Rebuild::default()).await;
-                }
-                let new = self.put(new)?;
-                self.fill_index(&new, &index).await?;
-                self.verify_unique(&new, &index).await
-            }
-            Constraint::Check { name, text, column } => {
-                let mut relation = self.stored(id)?;
-                self.add_check(&mut relation, name, text, column.as_deref()).await?;
-                if let Some(check) = table_of(&relation)?.checks.last().cloned() {
-                    self.verify_check(&relation, &check).await?;
-                }
-                self.put(relation).map(|_| ())
-            }
-            foreign => self.add_foreign_key(id, foreign, true).await,
         }
     }
 
@@ -186,7 +155,10 @@ impl Change<'_> {
         }
         for constraint in constraints {
             match constraint {
-                Constraint::Foreign(_) => self.add_foreign_key(id, constraint, true).await?,
+                Constraint::Foreign(_) => {
+                    let key = self.add_foreign_key(id, constraint).await?;
+                    self.verify_now(id, key).await?;
+                }
                 Constraint::Check { name, text, column } => {
                     let mut relation = self.stored(id)?;
                     self.add_check(&mut relation, name, text, column.as_deref()).await?;
@@ -228,6 +200,7 @@ impl Change<'_> {
         if owned_sequence.is_some() {
             return Ok(Some(Filler::EachRow));
         }
+        self.must_be_callable(default, None)?;
         let bound = bind::bind_expression(default, None, Some((*ty, *typmod)), &self.catalog)?;
         if bound.is_volatile() {
             return Ok(Some(Filler::EachRow));
@@ -358,7 +331,7 @@ impl Change<'_> {
             return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, message));
         };
         let what = format!("constraint {name} on table {}", relation.name);
-        if index.kind == IndexKind::Secondary {
+        if index.kind != IndexKind::Primary {
             return self.remove_index(id, &index, &what, cascade).await;
         }
         let users = self.users_of_index(id, index.oid, &what);
@@ -380,6 +353,9 @@ impl Change<'_> {
         };
         identity::check_operation(&relation, &relation.columns()[position], operation)?;
         match operation {
+            AlterColumnOperation::SetNotNull if self.is_for_job(&relation).await? => {
+                self.set_not_null_by_job(relation, name).await
+            }
             AlterColumnOperation::SetNotNull => self.set_not_null(relation, name).await,
             AlterColumnOperation::DropNotNull => {
                 let mut relation = relation;
@@ -449,6 +425,7 @@ impl Change<'_> {
             return Err(SqlError::new(SqlState::DATATYPE_MISMATCH, message));
         }
         let text = using.map_or_else(|| quote_identifier(&name), deparse::expression);
+        self.must_be_callable(&text, Some(&old))?;
         let bound = bind::bind_expression(&text, Some(&Arc::new(old.clone())), Some((ty, typmod)), &self.catalog)
             .map_err(|error| match using {
                 None if error.state() == SqlState::DATATYPE_MISMATCH => {

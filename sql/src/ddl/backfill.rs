@@ -10,7 +10,7 @@ use base::{IndexId, Span, TableId};
 use bytes::Bytes;
 use txn::{LockMode, ScanRequest, Txn, WaitPolicy};
 
-use super::{Change, ChangeState, table_mut, table_of};
+use super::{Change, ChangeState, pass::Pass, table_mut, table_of};
 use crate::{
     bind,
     catalog::{
@@ -21,10 +21,10 @@ use crate::{
     error::{Result, SqlError, SqlState},
     exec::{
         Sequences,
-        bulk::{BulkFailure, write_entries},
+        bulk::{LoadError, Loader},
+        pace::Pace,
     },
     expr::Expr,
-    plan::Target,
     shared::{Database, sequence::SequenceCache},
     types::{FormatOptions, Row, Value},
 };
@@ -69,20 +69,9 @@ impl Change<'_> {
     pub(super) async fn fill_index(&mut self, relation: &Relation, index: &Index) -> Result<()> {
         self.settle().await?;
         prepare_bulk(self.database, self.txn, self.state, relation.id, [index.id]).await?;
-        let table = table_of(relation)?;
-        let source = IndexLayout::new(relation.id, table, table.primary())?;
-        let target = IndexLayout::new(relation.id, table, index)?;
-        let computing = bind::bind_target(&Arc::new(relation.clone()), &self.catalog)?;
-        let mut rest = Some(source.span());
-        while let Some(span) = rest {
-            // Storage in this process answers at once: others would have no turn.
-            self.database.client.runtime.yield_now().await;
-            let (mut rows, resume) = read_page(self.txn, &source, span, 0).await?;
-            self.complete(&computing, &mut rows)?;
-            self.write_entries(table, index, &target, &rows).await?;
-            rest = resume;
-        }
-        Ok(())
+        let target = bind::bind_target(&Arc::new(relation.clone()), &self.catalog)?;
+        let mut pass = Pass::new(&target, &[index.oid], &self.environment.eval)?;
+        pass.run_to_end(self.txn, &*self.database.client.runtime).await
     }
 
     /// Rewrites a table into new key spaces, and stores the new descriptor.
@@ -109,27 +98,33 @@ impl Change<'_> {
             .collect::<Result<Vec<IndexLayout>>>()?;
         let filler = self.default_of(&new, how.fill_default)?;
         let computing = bind::bind_target(&new, &self.catalog)?;
-        let mut rest = Some(source.span());
+        let (mut loader, eval) = (Loader::unseen(self.txn, &targets).await?, self.environment.eval.clone());
+        let worded =
+            |error: LoadError| error.worded(|at, row| duplicated(table, &table.indexes[at], row, eval.format()));
+        let (mut rest, mut pace) = (Some(source.span()), Pace::default());
         while let Some(span) = rest {
-            self.database.client.runtime.yield_now().await;
-            let (old_rows, resume) = read_page(self.txn, &source, span, 0).await?;
+            let (old_rows, resume) = read_page(self.txn, &source, span).await?;
             let mut rows = Vec::with_capacity(old_rows.len());
             for row in &old_rows {
+                pace.step(&*self.database.client.runtime).await;
                 rows.push(self.convert_row(old_table, &new, row, &how, filler.as_ref()).await?);
             }
             self.add_row_ids(&source, &targets[0], &old_rows, &mut rows).await?;
-            rows.iter_mut().try_for_each(|row| computing.generate(row, &self.environment.eval))?;
-            self.complete(&computing, &mut rows)?;
-            for (index, target) in table.indexes.iter().zip(&targets) {
-                self.write_entries(table, index, target, &rows).await?;
+            for row in &mut rows {
+                pace.step(&*self.database.client.runtime).await;
+                computing.generate(row, &self.environment.eval)?;
+                computing.complete(row, &self.environment.eval)?;
+                loader.insert(row)?;
             }
+            loader.make_room(self.txn).await.map_err(worded)?;
             rest = resume;
         }
+        loader.finish(self.txn).await.map_err(worded)?;
         for space in kept {
             self.discard(old.id, space).await?;
         }
         if how.convert.is_some() {
-            for check in &table.checks {
+            for check in table.checks.iter().filter(|check| table.is_validated(check.oid)) {
                 self.verify_check(&new, check).await?;
             }
         }
@@ -146,6 +141,7 @@ impl Change<'_> {
         }
         let Some(text) = &column.default else { return Ok(None) };
         let target = Some((column.ty, column.typmod));
+        self.must_be_callable(text, None)?;
         Ok(Some(Default::Expr(bind::bind_expression(text, None, target, &self.catalog)?)))
     }
 
@@ -177,10 +173,7 @@ impl Change<'_> {
                 },
             };
             if value.is_null() && column.not_null {
-                let message = format!("column \"{}\" of relation \"{}\" contains null values", column.name, new.name);
-                return Err(SqlError::new(SqlState::NOT_NULL_VIOLATION, message)
-                    .table(&new.schema, &new.name)
-                    .column(&column.name));
+                return Err(super::constraint::contains_nulls(new, &column.name));
             }
             result.push(value);
         }
@@ -213,19 +206,6 @@ impl Change<'_> {
         }
         Ok(())
     }
-
-    /// Works out what indexes need of rows besides their columns.
-    fn complete(&self, target: &Target, rows: &mut [Row]) -> Result<()> {
-        rows.iter_mut().try_for_each(|row| target.complete(row, &self.environment.eval))
-    }
-
-    async fn write_entries(&mut self, table: &Table, index: &Index, layout: &IndexLayout, rows: &[Row]) -> Result<()> {
-        let written = write_entries(self.txn, layout, index.unique, rows).await;
-        written.map_err(|failure| match failure {
-            BulkFailure::Duplicate(row) => duplicated(table, index, &row, self.environment.eval.format()),
-            BulkFailure::Other(error) => error,
-        })
-    }
 }
 
 enum Default {
@@ -250,15 +230,10 @@ pub async fn fresh_row_ids(sequences: &SequenceCache, count: usize) -> Result<i6
     i64::try_from(first).map_err(|_| SqlError::internal("out of row ids"))
 }
 
-/// One page of rows (at most so many; 0: by their size alone), decoded, and what is left to read.
-pub async fn read_page(
-    txn: &mut Txn,
-    layout: &IndexLayout,
-    span: Span,
-    limit_rows: u64,
-) -> Result<(Vec<Row>, Option<Span>)> {
+/// One page of rows, decoded, and what is left to read.
+async fn read_page(txn: &mut Txn, layout: &IndexLayout, span: Span) -> Result<(Vec<Row>, Option<Span>)> {
     txn.read_for_good(true);
-    let page = txn.scan(&ScanRequest { span, limit_rows, ..ScanRequest::default() }).await;
+    let page = txn.scan(&ScanRequest { span, ..ScanRequest::default() }).await;
     txn.read_for_good(false);
     let page = page?;
     let mut rows = Vec::with_capacity(page.rows.len());
@@ -284,8 +259,10 @@ pub fn key_text(table: &Table, index: &Index, row: &Row, format: &FormatOptions)
 }
 
 pub fn duplicated(table: &Table, index: &Index, row: &Row, format: &FormatOptions) -> SqlError {
+    not_unique(index).detail(format!("Key {} is duplicated.", key_text(table, index, row, format)))
+}
+
+pub fn not_unique(index: &Index) -> SqlError {
     let message = format!("could not create unique index \"{}\"", index.name);
-    SqlError::new(SqlState::UNIQUE_VIOLATION, message)
-        .detail(format!("Key {} is duplicated.", key_text(table, index, row, format)))
-        .constraint(&index.name)
+    SqlError::new(SqlState::UNIQUE_VIOLATION, message).constraint(&index.name)
 }

@@ -6,7 +6,9 @@ use sqlparser::ast::{self, TableFactor, VisitMut};
 
 use super::Change;
 use crate::{
-    catalog::{CatalogView, Routine, SessionCatalog},
+    bind,
+    catalog::{CatalogView, Relation, Routine, SessionCatalog},
+    error::Result,
     expr::function,
     names::object_name,
     parse::{
@@ -16,7 +18,7 @@ use crate::{
 };
 
 impl Change<'_> {
-    /// Defaults, constraints and views that call a routine.
+    /// Defaults, constraints, indexes and views that call a routine.
     pub(super) fn users_of(&self, routine: &Routine) -> Vec<String> {
         let mut users = Vec::new();
         let calls = |text: &str| {
@@ -46,11 +48,25 @@ impl Change<'_> {
                     users.push(format!("constraint {} on table {}", check.name, relation.name));
                 }
             }
+            if let Some(table) = relation.table() {
+                let computed = table.computed();
+                let uses = |oid| computed.iter().any(|part| part.index == oid && calls(part.text));
+                let indexes = table.indexes.iter().filter(|index| uses(index.oid));
+                users.extend(indexes.map(|index| format!("index {}", index.name)));
+                let generated = table.details.generated.iter().filter(|(_, text)| calls(text));
+                let columns = generated.filter_map(|(id, _)| table.column(*id));
+                users.extend(columns.map(|column| format!("column {} of table {}", column.name, relation.name)));
+            }
             if relation.view().is_some_and(|view| calls(&view.query)) {
                 users.push(format!("view {}", relation.name));
             }
         }
         users
+    }
+
+    /// Fails with 42501 unless this session may execute the functions of an expression that the change is about to evaluate.
+    pub(super) fn must_be_callable(&self, text: &str, relation: Option<&Relation>) -> Result<()> {
+        bind::routines_needed(text, relation, &self.catalog).check(&self.catalog.snapshot, self.acting())
     }
 
     /// Functions in a text that is kept are named with their schemas, so that they mean the same whatever the search path.

@@ -8,11 +8,13 @@ use txn::SpanMode;
 use super::{Change, names, qualified, table_mut, table_of};
 use crate::{
     bind,
-    catalog::{CheckConstraint, ColumnId, Index, IndexColumn, IndexKind, Relation, Table, deparse},
+    catalog::{
+        CheckConstraint, ColumnId, Index, IndexColumn, IndexKind, Relation, Table, deparse, details::Unvalidated,
+    },
     error::{Result, SqlError, SqlState},
     names::fold,
     parse,
-    types::DataType,
+    types::{DataType, Value},
 };
 
 /// A constraint as asked for, of a column or of the table.
@@ -133,7 +135,9 @@ impl Change<'_> {
                 install_key(table_mut(relation)?, index);
                 Ok(())
             }
-            Constraint::Check { name, text, column } => self.add_check(relation, name, text, column.as_deref()).await,
+            Constraint::Check { name, text, column } => {
+                self.add_check(relation, name, text, column.as_deref()).await.map(drop)
+            }
             Constraint::Foreign(_) => Err(SqlError::internal("foreign keys come last")),
         }
     }
@@ -204,15 +208,16 @@ impl Change<'_> {
         })
     }
 
-    /// Adds a check constraint to the descriptor, after binding it once. Rows are not looked at.
+    /// Adds a check constraint to the descriptor, after binding it once. Rows are not looked at. Returns its OID.
     pub(super) async fn add_check(
         &mut self,
         relation: &mut Relation,
         name: Option<String>,
         text: String,
         column: Option<&str>,
-    ) -> Result<()> {
+    ) -> Result<u32> {
         let bound = bind::bind_expression(&text, Some(&Arc::new(relation.clone())), None, &self.catalog)?;
+        self.must_be_callable(&text, Some(relation))?;
         let table = table_of(relation)?;
         let taken = constraint_names(table);
         let name = match name {
@@ -233,22 +238,24 @@ impl Change<'_> {
         };
         let oid = self.oid().await?;
         table_mut(relation)?.checks.push(CheckConstraint { oid, name, expression: text });
-        Ok(())
+        Ok(oid)
+    }
+
+    pub(super) fn calls_routine(&self, relation: &Relation, check: &CheckConstraint) -> Result<bool> {
+        Ok(bind::bind_expression(&check.expression, Some(&Arc::new(relation.clone())), None, &self.catalog)?
+            .calls_routine())
     }
 
     /// Fails when a row violates the check.
     pub(super) async fn verify_check(&mut self, relation: &Relation, check: &CheckConstraint) -> Result<()> {
         self.hold(relation.id, SpanMode::Redefinition).await?;
         let text = format!("SELECT 1 FROM {} WHERE NOT ({}) LIMIT 1", qualified(relation), check.expression);
-        let rows = self.query_for_good(&text).await?;
-        if rows.is_empty() {
+        if self.calls_routine(relation, check)? {
+            self.state.sequels.push(super::Sequel::Forbid(text, violated(relation, &check.name, &[])));
             return Ok(());
         }
-        let message =
-            format!("check constraint \"{}\" of relation \"{}\" is violated by some row", check.name, relation.name);
-        Err(SqlError::new(SqlState::CHECK_VIOLATION, message)
-            .table(&relation.schema, &relation.name)
-            .constraint(&check.name))
+        let rows = self.query_for_good(&text).await?;
+        if rows.is_empty() { Ok(()) } else { Err(violated(relation, &check.name, &[])) }
     }
 
     /// Fails when a row has NULL in the column.
@@ -257,15 +264,9 @@ impl Change<'_> {
         let text =
             format!("SELECT 1 FROM {} WHERE {} IS NULL LIMIT 1", qualified(relation), super::always_quoted(column));
         let rows = self.query_for_good(&text).await?;
-        if rows.is_empty() {
-            return Ok(());
-        }
-        let message = format!("column \"{column}\" of relation \"{}\" contains null values", relation.name);
-        Err(SqlError::new(SqlState::NOT_NULL_VIOLATION, message).table(&relation.schema, &relation.name).column(column))
+        if rows.is_empty() { Ok(()) } else { Err(contains_nulls(relation, column)) }
     }
-}
 
-impl Change<'_> {
     /// Fails when rows share a key that a deferrable constraint is to keep unique: building its index does not tell.
     pub(super) async fn verify_unique(&mut self, relation: &Relation, index: &Index) -> Result<()> {
         if !index.is_deferrable_key() {
@@ -288,11 +289,9 @@ impl Change<'_> {
         if self.query(&text).await?.0.is_empty() {
             return Ok(());
         }
-        let message = format!("could not create unique index \"{}\"", index.name);
-        Err(SqlError::new(SqlState::UNIQUE_VIOLATION, message)
+        Err(super::backfill::not_unique(index)
             .detail("Rows have the same key.")
-            .table(&relation.schema, &relation.name)
-            .constraint(&index.name))
+            .table(&relation.schema, &relation.name))
     }
 }
 
@@ -330,4 +329,22 @@ pub fn constraint_names(table: &Table) -> Vec<String> {
     let keys = table.indexes.iter().filter(|index| index.constraint).map(|index| index.name.clone());
     let checks = table.checks.iter().map(|check| check.name.clone());
     keys.chain(checks).chain(table.foreign_keys.iter().map(|key| key.name.clone())).collect()
+}
+
+/// The error for a stored row that does not pass a new check.
+pub(super) fn violated(relation: &Relation, check: &str, row: &[Value]) -> SqlError {
+    let why = relation.table().and_then(|table| table.details.unvalidated.get(&table.constraint_oid(check)?));
+    if let Some(Unvalidated::NotNull(ids)) = why
+        && let Some((column, _)) =
+            relation.columns().iter().zip(row).find(|(column, value)| ids.contains(&column.id) && value.is_null())
+    {
+        return contains_nulls(relation, &column.name);
+    }
+    let message = format!("check constraint \"{check}\" of relation \"{}\" is violated by some row", relation.name);
+    SqlError::new(SqlState::CHECK_VIOLATION, message).table(&relation.schema, &relation.name).constraint(check)
+}
+
+pub(super) fn contains_nulls(relation: &Relation, column: &str) -> SqlError {
+    let message = format!("column \"{column}\" of relation \"{}\" contains null values", relation.name);
+    SqlError::new(SqlState::NOT_NULL_VIOLATION, message).table(&relation.schema, &relation.name).column(column)
 }

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use base::{IndexId, TableId};
-use bytes::Bytes;
 use txn::{ScanRequest, SpanMode};
 
 use super::{
@@ -90,6 +89,7 @@ impl Change<'_> {
         backfill::prepare_bulk(self.database, self.txn, self.state, to, spaces.iter().map(|(_, new)| *new)).await?;
         for (old, new) in spaces {
             let (begins, prefix) = (index_prefix(from, old).len(), index_prefix(to, new));
+            let mut stream = self.txn.stream(vec![txn::Lane::Versions { unique: false }]).await?;
             let mut rest = Some(index_span(from, old));
             while let Some(span) = rest {
                 // Storage in this process answers at once: others would have no turn.
@@ -98,13 +98,13 @@ impl Change<'_> {
                 let page = self.txn.scan(&ScanRequest { span, ..ScanRequest::default() }).await;
                 self.txn.read_for_good(false);
                 let page = page?;
-                let moved = |key: &Bytes| Bytes::from([&prefix, &key[begins..]].concat());
-                let entries: Vec<_> = page.rows.into_iter().map(|(key, value)| (moved(&key), value)).collect();
-                if !entries.is_empty() {
-                    self.txn.bulk_write(entries, false).await?;
+                for (key, value) in &page.rows {
+                    stream.put(0, &[&prefix, &key[begins..]].concat(), value);
                 }
+                stream.make_room(self.txn).await?;
                 rest = page.resume;
             }
+            stream.finish(self.txn).await?;
         }
         Ok(())
     }
@@ -112,8 +112,8 @@ impl Change<'_> {
 
 fn must_be_plain(relation: &Relation) -> Result<()> {
     let Some(table) = relation.table() else { return Ok(()) };
-    if let Some(index) = table.indexes.iter().find(|index| !index.is_whole()) {
-        let message = format!("index \"{}\" of the template is being built", index.name);
+    if table.part_oids().any(|oid| table.is_provisional(oid)) {
+        let message = format!("an index or constraint of table \"{}\" of the template is being built", relation.name);
         return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message));
     }
     // Their values say of which types their fields are.

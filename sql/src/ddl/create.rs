@@ -8,7 +8,7 @@ use sqlparser::ast;
 use super::{Change, column::ColumnSpec, constraint::Constraint, qualified, table_mut};
 use crate::{
     bind::{self, BindOptions},
-    catalog::{Column, ColumnId, Index, IndexKind, Relation, RelationKind, Schema, Table, TableDetails},
+    catalog::{Column, ColumnId, Index, Relation, RelationKind, Schema, Table, TableDetails},
     error::{Result, SqlError, SqlState},
     names::{always_quoted, object_name},
     parse::{Body, Like},
@@ -98,18 +98,7 @@ impl Change<'_> {
     }
 
     pub(super) async fn hidden_primary(&mut self) -> Result<Index> {
-        let id = self.key_space().await?;
-        Ok(Index {
-            id,
-            oid: id.0,
-            name: String::new(),
-            kind: IndexKind::Primary,
-            unique: true,
-            constraint: false,
-            columns: Vec::new(),
-            include: Vec::new(),
-            hidden_row_id: true,
-        })
+        self.key_space().await.map(Index::hidden)
     }
 
     /// Sequences, keys, checks, and at last foreign keys, which may point to the table itself.
@@ -140,7 +129,7 @@ impl Change<'_> {
         self.check_defaults(&relation)?;
         self.check_generated(&relation)?;
         for constraint in foreign {
-            self.add_foreign_key(id, constraint, false).await?;
+            self.add_foreign_key(id, constraint).await?;
         }
         Ok(())
     }
@@ -170,6 +159,7 @@ impl Change<'_> {
         let options = BindOptions { source: self.source, parameters: &[] };
         let bound = bind::bind_query(query, &self.catalog, &options)?;
         bound.needs.check(&self.catalog.snapshot, session.role)?;
+        let calls_routines = !bound.routines.is_empty();
         let mut columns = Vec::new();
         for (position, output) in bound.columns.unwrap_or_default().into_iter().enumerate() {
             let name = match create.columns.get(position) {
@@ -190,6 +180,13 @@ impl Change<'_> {
             return Ok("CREATE TABLE AS".to_owned());
         }
         let text = format!("INSERT INTO {} {query}", qualified(&relation));
+        if calls_routines {
+            self.state.sequels.push(super::Sequel::Fill(text));
+            return Ok("CREATE TABLE AS".to_owned());
+        }
+        let space = super::table_of(&relation)?.primary().id;
+        super::backfill::prepare_bulk(self.database, self.txn, self.state, relation.id, [space]).await?;
+        self.environment.unseen = Some(relation.id);
         let (_, count) = self.query(&text).await?;
         Ok(format!("SELECT {count}"))
     }

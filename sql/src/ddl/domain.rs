@@ -63,12 +63,14 @@ impl Change<'_> {
     fn default_of_domain(&self, default: &ast::Expr, base: DataType) -> Option<String> {
         let mut default = default.clone();
         self.settle_types(&mut default);
+        self.qualify_routines(&mut default);
         deparse::default_text(&default, base)
     }
 
     async fn domain_check(&self, name: &str, domain: &Domain, spec: &DomainCheckSpec) -> Result<DomainCheck> {
         let mut condition = spec.condition.clone();
         self.settle_types(&mut condition);
+        self.qualify_routines(&mut condition);
         // The value goes by `VALUE`, as PostgreSQL shows it.
         let expression = renamed(&deparse::expression(&condition), "value", "VALUE")?.replace("\"VALUE\"", "VALUE");
         let bound = bind::bind_domain_check(&expression, (domain.base, domain.typmod), &self.catalog);
@@ -143,6 +145,7 @@ impl Change<'_> {
                 Some(check) => format!("NOT ({})", renamed(&check.expression, "value", &column.name)?),
                 None => format!("{} IS NULL", quote_identifier(&column.name)),
             };
+            self.must_be_callable(&test, Some(&relation))?;
             let text = format!("SELECT 1 FROM {} WHERE {test} LIMIT 1", qualified(&relation));
             self.hold(relation.id, SpanMode::Redefinition).await?;
             if self.query_for_good(&text).await?.is_empty() {

@@ -227,9 +227,9 @@ impl Change<'_> {
     /// Drops one relation, what it owns and its key spaces.
     pub(super) async fn drop_relation(&mut self, id: TableId) -> Result<()> {
         let Some(relation) = self.catalog.snapshot.get(id).cloned() else { return Ok(()) };
+        self.remove_triggers_of(id)?;
         match &relation.kind {
             RelationKind::Table(table) => {
-                self.remove_triggers_of(id)?;
                 for index in &table.indexes {
                     self.discard(id, index.id).await?;
                 }

@@ -8,20 +8,19 @@ use txn::SpanMode;
 use super::{
     Change,
     constraint::{Constraint, ForeignSpec, constraint_names},
-    names, qualified, table_mut, table_of,
+    names, table_mut, table_of,
     temporary::check_reference,
 };
 use crate::{
-    catalog::{ColumnId, ForeignKey, ForeignKeyAction, Relation, Table, details::partly_null},
+    catalog::{ColumnId, ForeignKey, ForeignKeyAction, Relation, Table},
     error::{Result, SqlError, SqlState},
     expr::cast::can_cast,
-    names::always_quoted,
-    types::{DataType, Value, convert::CastContext},
+    types::{DataType, convert::CastContext},
 };
 
 impl Change<'_> {
-    /// Adds a foreign key to a stored table; with `verify`, after looking at all of its rows.
-    pub(super) async fn add_foreign_key(&mut self, id: TableId, constraint: Constraint, verify: bool) -> Result<()> {
+    /// Adds a foreign key to a stored table, without looking at its rows. Returns its OID.
+    pub(super) async fn add_foreign_key(&mut self, id: TableId, constraint: Constraint) -> Result<u32> {
         let Constraint::Foreign(spec) = constraint else {
             return Err(SqlError::internal("not a foreign key"));
         };
@@ -36,16 +35,13 @@ impl Change<'_> {
         if spec.full_match {
             table.details.full_matches.insert(key.oid);
         }
-        let relation = self.put(relation)?;
+        self.put(relation)?;
         if referenced.id != id {
             // Whoever deletes from the referenced table must learn of the key.
-            self.hold(referenced.id, SpanMode::Share).await?;
+            self.hold(referenced.id, SpanMode::ShareRowExclusive).await?;
             self.redefine(referenced.id)?;
         }
-        if verify {
-            self.verify_foreign_key(&relation, &referenced, &key).await?;
-        }
-        Ok(())
+        Ok(key.oid)
     }
 
     /// A copy of a stored relation, as changed so far.
@@ -59,8 +55,8 @@ impl Change<'_> {
         let parent = table_of(referenced)?;
         let columns = named_columns(table, &spec.columns)?;
         let referenced_columns = if spec.referenced.is_empty() {
-            let primary = parent.primary();
-            if parent.details.primary_key.is_some() {
+            let primary = parent.primary_key().unwrap_or(parent.primary());
+            if primary.is_deferrable_key() {
                 return Err(deferrable_reference("primary key", referenced));
             }
             if primary.hidden_row_id {
@@ -118,67 +114,6 @@ impl Change<'_> {
             on_delete: action(spec.on_delete),
             on_update: action(spec.on_update),
         })
-    }
-
-    /// Fails when a row has no parent.
-    async fn verify_foreign_key(&mut self, relation: &Relation, referenced: &Relation, key: &ForeignKey) -> Result<()> {
-        let names = |table: &Table, ids: &[ColumnId]| -> Vec<String> {
-            ids.iter().filter_map(|id| table.column(*id)).map(|column| column.name.clone()).collect()
-        };
-        let columns = names(table_of(relation)?, &key.columns);
-        let parents = names(table_of(referenced)?, &key.referenced_columns);
-        let join = |parts: Vec<String>, with: &str| parts.join(with);
-        let selected = join(columns.iter().map(|name| format!("c.{}", always_quoted(name))).collect(), ", ");
-        let present =
-            join(columns.iter().map(|name| format!("c.{} IS NOT NULL", always_quoted(name))).collect(), " AND ");
-        if table_of(relation)?.details.full_matches.contains(&key.oid) {
-            let absent = columns.iter().map(|name| format!("c.{} IS NULL", always_quoted(name))).collect();
-            let absent = join(absent, " AND ");
-            let text =
-                format!("SELECT 1 FROM {} c WHERE NOT ({present}) AND NOT ({absent}) LIMIT 1", qualified(relation));
-            if !self.query_for_good(&text).await?.is_empty() {
-                return Err(partly_null(relation, key));
-            }
-        }
-        let pairs = columns.iter().zip(&parents);
-        let equal = join(
-            pairs
-                .map(|(column, parent)| format!("p.{} = c.{}", always_quoted(parent), always_quoted(column)))
-                .collect(),
-            " AND ",
-        );
-        let text = format!(
-            "SELECT {selected} FROM {} c WHERE {present} AND NOT EXISTS (SELECT 1 FROM {} p WHERE {equal}) LIMIT 1",
-            qualified(relation),
-            qualified(referenced)
-        );
-        let rows = self.query_for_good(&text).await?;
-        let Some(row) = rows.first() else { return Ok(()) };
-        let format = self.environment.eval.format();
-        let values: Vec<String> = row
-            .iter()
-            .zip(&key.columns)
-            .map(|(value, id)| {
-                let ty =
-                    relation.table().and_then(|table| table.column(*id)).map_or(DataType::TEXT, |column| column.ty);
-                match value {
-                    Value::Null => "null".to_owned(),
-                    value => crate::types::to_text(value, ty, format),
-                }
-            })
-            .collect();
-        let message =
-            format!("insert or update on table \"{}\" violates foreign key constraint \"{}\"", relation.name, key.name);
-        let detail = format!(
-            "Key ({})=({}) is not present in table \"{}\".",
-            columns.join(", "),
-            values.join(", "),
-            referenced.name
-        );
-        Err(SqlError::new(SqlState::FOREIGN_KEY_VIOLATION, message)
-            .detail(detail)
-            .table(&relation.schema, &relation.name)
-            .constraint(&key.name))
     }
 }
 

@@ -1,16 +1,11 @@
 //! CREATE INDEX and ALTER INDEX.
 
 use sqlparser::ast;
-use txn::{ScanRequest, SpanMode};
+use txn::SpanMode;
 
 use super::{Change, constraint, no_relation, table_mut, table_of};
 use crate::{
-    catalog::{
-        Index, IndexKind, Relation,
-        snapshot::Named,
-        store::{self, Build, BuildId},
-    },
-    encode::IndexLayout,
+    catalog::{Index, IndexKind, snapshot::Named},
     error::{Result, SqlError, SqlState},
     names::{fold, object_name},
 };
@@ -19,7 +14,10 @@ impl Change<'_> {
     pub(super) async fn create_index(&mut self, create: &ast::CreateIndex) -> Result<()> {
         let relation = self.find_table(&create.table_name)?;
         self.must_own_relation(&relation)?;
-        self.hold(relation.id, SpanMode::Share).await?;
+        match create.concurrently {
+            true => self.hold_between_writers(relation.id).await?,
+            false => self.hold(relation.id, SpanMode::Share).await?,
+        }
         let table = table_of(&relation)?;
         let key = self.index_key(&relation, create)?;
         let include: Vec<String> = create.include.iter().map(fold).collect();
@@ -41,7 +39,7 @@ impl Change<'_> {
             None => self.free_name(&relation.schema, &relation.name, Some(&key.names.join("_")), "idx", &[]),
         };
         let id = self.key_space().await?;
-        let later = self.state.fills_later && self.has_many_rows(&relation).await?;
+        let later = self.is_for_job(&relation).await?;
         let index = Index {
             id,
             oid: id.0,
@@ -59,22 +57,9 @@ impl Change<'_> {
         table.indexes.push(index.clone());
         let changed = self.put(changed)?;
         if later {
-            let build = Build { since_micros: self.database.client.runtime.wall_micros(), rows: 0, next: None };
-            let id = BuildId { table: relation.id, index: index.oid };
-            self.state.entered = Some(id);
-            return store::put_build(self.txn, id, &build);
+            return self.enter_job(relation.id, index.oid);
         }
         self.fill_index(&changed, &index).await
-    }
-
-    /// More than an index is filled with while the table's writers wait.
-    async fn has_many_rows(&mut self, relation: &Relation) -> Result<bool> {
-        let table = table_of(relation)?;
-        let (layout, few) =
-            (IndexLayout::new(relation.id, table, table.primary())?, self.database.options.index_rows_at_once);
-        let page = ScanRequest { span: layout.span(), limit_rows: few + 1, ..ScanRequest::default() };
-        let page = self.txn.scan(&page).await?;
-        Ok(page.rows.len() as u64 > few || page.resume.is_some())
     }
 
     pub(super) fn alter_index(&mut self, name: &ast::ObjectName, operation: &ast::AlterIndexOperation) -> Result<()> {

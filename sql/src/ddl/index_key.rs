@@ -67,6 +67,7 @@ impl Change<'_> {
             let text = deparse::expression(predicate);
             let bound = bind::bind_expression(&text, Some(relation), None, &self.catalog)?;
             must_be_immutable(&bound, "predicate")?;
+            self.must_be_callable(&text, Some(relation))?;
             key.predicate = Some(text);
         }
         Ok(key)
@@ -76,6 +77,7 @@ impl Change<'_> {
         let text = deparse::expression(expr);
         let bound = bind::bind_index_expression(&text, relation, &self.catalog)?;
         must_be_immutable(&bound, "expression")?;
+        self.must_be_callable(&text, Some(relation))?;
         let name = match strip(expr) {
             ast::Expr::Function(function) => function.name.0.last().map(ToString::to_string),
             _ => None,
@@ -103,6 +105,7 @@ impl Change<'_> {
         let table = table_of(relation)?;
         for text in table.details.generated.values() {
             let bound = bind::bind_index_expression(text, relation, &self.catalog)?;
+            self.must_be_callable(text, Some(relation))?;
             if bound.volatility() != Volatility::Immutable {
                 return Err(SqlError::new(SqlState("42P17"), "generation expression is not immutable"));
             }
@@ -160,6 +163,15 @@ fn column_named<'t>(table: &'t Table, name: &str) -> Result<&'t crate::catalog::
 fn must_be_immutable(bound: &Expr, what: &str) -> Result<()> {
     if bound.volatility() == Volatility::Immutable {
         return Ok(());
+    }
+    let mut is_marked = bound.calls_routine();
+    bound.walk(&mut |part| {
+        is_marked &= !matches!(part, Expr::Routine { call, .. } if call.volatility != Volatility::Immutable);
+    });
+    if is_marked {
+        return Err(SqlError::unsupported(format!(
+            "a function that is more than one SQL expression in an index {what}"
+        )));
     }
     let message = format!("functions in index {what} must be marked IMMUTABLE");
     Err(SqlError::new(SqlState("42P17"), message))

@@ -62,7 +62,7 @@ impl Change<'_> {
     pub(super) async fn complete_like(&mut self, like: &Like, name: &ast::ObjectName) -> Result<()> {
         let model = self.find(&like.model)?;
         let Some(table) = model.table() else { return Ok(()) };
-        let plain = table.indexes.iter().filter(|index| !index.constraint && !index.hidden_row_id);
+        let plain = table.indexes.iter().filter(|index| !index.constraint && !index.hidden_row_id && index.is_whole());
         for index in plain.filter(|_| like.includes(Part::Indexes)) {
             let text = index_definition(&self.catalog, &model, index, true);
             let parsed = parse::parse(&text)?.into_iter().next().map(|parsed| parsed.body);
@@ -102,14 +102,14 @@ impl Change<'_> {
 fn constraints_like(like: &Like, table: &Table) -> Vec<Constraint> {
     let mut constraints = Vec::new();
     if like.includes(Part::Constraints) {
-        constraints.extend(table.checks.iter().map(|check| Constraint::Check {
-            name: Some(check.name.clone()),
-            text: check.expression.clone(),
-            column: None,
+        constraints.extend(table.checks.iter().filter(|check| !table.is_provisional(check.oid)).map(|check| {
+            Constraint::Check { name: Some(check.name.clone()), text: check.expression.clone(), column: None }
         }));
     }
     let name = |id| table.column(id).map(|column| column.name.clone());
-    for index in table.indexes.iter().filter(|index| index.constraint && like.includes(Part::Indexes)) {
+    for index in
+        table.indexes.iter().filter(|index| index.constraint && index.is_whole() && like.includes(Part::Indexes))
+    {
         let columns = index.columns.iter().filter_map(|key| name(key.column)).collect();
         constraints.push(Constraint::Key(KeySpec {
             include: index.include.iter().filter_map(|id| name(*id)).collect(),

@@ -1,4 +1,4 @@
-//! Names of relations and types in expressions that are kept (DEFAULT, CHECK): `nextval('s')`, `'happy'::mood`. They are kept as OIDs, so that they mean the
+//! Names of relations and types in expressions that are kept (DEFAULT, CHECK, indexes): `nextval('s')`, `'happy'::mood`. They are kept as OIDs, so that they mean the
 //! same whatever the search path of whoever uses the table, and after a rename.
 
 use std::{ops::ControlFlow, sync::Arc};
@@ -25,9 +25,10 @@ impl Change<'_> {
         let RelationKind::Table(table) = &mut relation.kind else { return Ok(()) };
         let defaults = table.columns.iter_mut().filter_map(|column| column.default.as_mut());
         let routines = &self.catalog.snapshot.routines;
-        for text in defaults.chain(table.checks.iter_mut().map(|check| &mut check.expression)) {
+        let checks = table.checks.iter_mut().map(|check| &mut check.expression);
+        for text in defaults.chain(checks).chain(table.details.texts()) {
             let lower = text.to_lowercase();
-            let calls = routines.all().any(|routine| text.contains(&routine.name));
+            let calls = routines.all().any(|routine| lower.contains(&routine.name.to_lowercase()));
             if lower.contains("::")
                 || lower.contains("regclass")
                 || calls

@@ -7,7 +7,6 @@
 
 mod alter;
 pub mod backfill;
-pub mod build;
 mod callers;
 mod cascade;
 mod column;
@@ -26,12 +25,15 @@ mod identity;
 mod index;
 mod index_key;
 mod index_method;
+pub mod job;
 mod labels;
 mod like;
 mod literal;
 mod maintain;
 mod names;
+mod online;
 mod owner;
+mod pass;
 mod rename;
 mod renumber;
 mod role;
@@ -65,7 +67,7 @@ use crate::{
     bind::{self, BindOptions},
     catalog::{
         CatalogView, Relation, RelationKind, Schema, SessionCatalog, Snapshot, Table,
-        store::{self, BuildId, FIRST_USER_OID, Stored},
+        store::{self, FIRST_USER_OID, Stored},
         system,
     },
     environment::Environment,
@@ -80,7 +82,7 @@ use crate::{
 };
 
 /// What a transaction has changed so far. Saved with each savepoint.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Default)]
 pub struct ChangeState {
     /// Descriptors that were written or removed.
     changed: BTreeSet<u32>,
@@ -90,10 +92,12 @@ pub struct ChangeState {
     base: Option<Arc<Snapshot>>,
     /// The same with the changes; `None`: there are none.
     own: Option<Arc<Snapshot>>,
-    /// An index may be filled after the transaction.
+    /// The rows of a table may be left to a job after the transaction.
     pub fills_later: bool,
-    /// The one that is.
-    pub entered: Option<BuildId>,
+    /// That job.
+    pub entered: Option<Arc<job::Job>>,
+    /// What the session is to run when the statement is done.
+    pub sequels: Vec<Sequel>,
     /// Rows for the audit log. Its newest row is locked for the time of the commit only.
     audit: Vec<Record>,
     /// The number of savepoints that are open.
@@ -105,6 +109,15 @@ pub struct ChangeState {
     /// Sequences whose state this transaction has written.
     own_sequences: BTreeSet<TableId>,
     dropped_roles: BTreeSet<RoleId>,
+}
+
+/// A part of a schema change that calls functions of users, which only a session can do.
+#[derive(Clone)]
+pub enum Sequel {
+    /// The INSERT of CREATE TABLE AS.
+    Fill(String),
+    /// A query, and the error if it finds a row.
+    Forbid(String, SqlError),
 }
 
 impl ChangeState {

@@ -178,6 +178,10 @@ impl Renumbering {
         self.keys(&mut details.expressions);
         self.keys(&mut details.predicates);
         self.keys(&mut details.indexes);
+        self.keys(&mut details.unvalidated);
+        let mut full_matches = Vec::from_iter(details.full_matches.iter().copied());
+        full_matches.iter_mut().for_each(|oid| self.oid(oid));
+        details.full_matches = full_matches.into_iter().collect();
         for expression in details.expressions.values_mut().flatten() {
             self.text(&mut expression.text);
             self.ty(&mut expression.ty);

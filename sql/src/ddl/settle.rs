@@ -16,6 +16,7 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
+    time::Duration,
 };
 
 use base::{Span, TableId};
@@ -30,7 +31,7 @@ use crate::{
         store::{self, FIRST_USER_OID, Stored},
     },
     encode::IndexLayout,
-    error::{Result, SqlError},
+    error::{Result, SqlError, SqlState},
     shared::cache,
     types::DataType,
 };
@@ -59,6 +60,9 @@ impl Change<'_> {
     /// Stores an object, new or changed.
     pub(super) fn store(&mut self, object: Stored) -> Result<()> {
         let oid = object.oid();
+        if let Stored::Relation(changed) = &object {
+            self.must_not_be_rekeying(changed)?;
+        }
         let value = store::encode(&object.clone().within(self.catalog.snapshot.database().oid))?;
         let before = self.before(oid)?;
         self.snapshot_mut().put(object);
@@ -203,6 +207,28 @@ impl Change<'_> {
     pub(super) async fn hold(&mut self, id: TableId, mode: SpanMode) -> Result<()> {
         let rows = self.rows_of(id)?;
         self.hold_rows(rows.into_iter().collect(), mode).await
+    }
+
+    /// As [`Change::hold`] in SHARE mode. New writers queue behind whoever waits for that, so it waits for moments only, each a little
+    /// longer than the last. With a `lock_timeout` it waits once.
+    pub(super) async fn hold_between_writers(&mut self, id: TableId) -> Result<()> {
+        const MOMENT: Duration = Duration::from_millis(50);
+        const PAUSE_MOMENTS: u32 = 5;
+        if self.environment.eval.session.settings.get("lock_timeout").is_some_and(|timeout| timeout != "0") {
+            return self.hold(id, SpanMode::Share).await;
+        }
+        let mut patience = MOMENT;
+        loop {
+            self.txn.set_lock_timeout(Some(patience));
+            let held = self.hold(id, SpanMode::Share).await;
+            self.txn.set_lock_timeout(None);
+            match held {
+                Err(error) if error.state() == SqlState::LOCK_NOT_AVAILABLE => {}
+                other => return other,
+            }
+            self.database.client.runtime.sleep(patience * PAUSE_MOMENTS).await;
+            patience += MOMENT;
+        }
     }
 
     async fn hold_rows(&mut self, mut rows: Vec<Span>, mode: SpanMode) -> Result<()> {

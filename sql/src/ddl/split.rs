@@ -83,6 +83,7 @@ impl Change<'_> {
         for (expr, column) in row.iter().zip(&index.columns) {
             let column = table.column(column.column).ok_or_else(|| SqlError::internal("a column got lost"))?;
             let target = Some((column.ty, column.typmod));
+            self.must_be_callable(&expr.to_string(), None)?;
             let bound = bind::bind_expression(&expr.to_string(), None, target, &self.catalog)?;
             values.push(bound.eval(&[], &self.environment.eval)?);
         }

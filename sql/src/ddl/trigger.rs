@@ -6,7 +6,7 @@ use auth::privilege::Privileges;
 use base::TableId;
 use sqlparser::ast::{self, AlterTableOperation as Op};
 
-use super::{Change, no_column, table_of};
+use super::{Change, no_column};
 use crate::{
     bind,
     catalog::{
@@ -22,27 +22,16 @@ use crate::{
 impl Change<'_> {
     pub(super) async fn create_trigger(&mut self, create: &CreateTrigger) -> Result<()> {
         let relation = self.find(&create.table)?;
-        if let RelationKind::View(_) = relation.kind {
-            return Err(SqlError::unsupported("a trigger on a view"));
-        }
-        if create.timing == Timing::InsteadOf {
-            let message = format!("\"{}\" is a table", relation.name);
-            return Err(
-                SqlError::new(SqlState::WRONG_OBJECT_TYPE, message).detail("Tables cannot have INSTEAD OF triggers.")
-            );
-        }
         self.may(&relation, Privileges::TRIGGER)?;
-        if create.events.contains(&Event::Truncate) && create.each_row {
-            let message = "TRUNCATE FOR EACH ROW triggers are not supported";
-            return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
-        }
+        check_relation(create, &relation)?;
+        check_form(create)?;
         if create.events.contains(&Event::Truncate) && create.condition.is_some() {
             return Err(SqlError::unsupported("a condition for a trigger on TRUNCATE"));
         }
         let function = self.trigger_function(create)?;
         let mut columns = Vec::new();
         for name in &create.columns {
-            let found = table_of(&relation)?.columns.iter().find(|column| column.name == *name);
+            let found = relation.columns().iter().find(|column| column.name == *name);
             columns.push(found.ok_or_else(|| no_column(&relation, name))?.id);
         }
         let condition = create.condition.as_ref().map(|text| self.condition(create, text, &relation)).transpose()?;
@@ -71,6 +60,7 @@ impl Change<'_> {
             condition,
             arguments: create.arguments.clone(),
             enabled: 'O',
+            options: create.options.clone(),
         })
     }
 
@@ -189,4 +179,67 @@ impl Change<'_> {
         }
         Ok(())
     }
+}
+
+/// Fails with 42809 if a relation of this kind cannot have the trigger.
+fn check_relation(create: &CreateTrigger, relation: &Relation) -> Result<()> {
+    let is_instead = create.timing == Timing::InsteadOf;
+    let (what, detail) = match relation.kind {
+        RelationKind::Table(_) if is_instead => ("is a table", "Tables cannot have INSTEAD OF triggers."),
+        RelationKind::View(_) if create.each_row && !is_instead => {
+            ("is a view", "Views cannot have row-level BEFORE or AFTER triggers.")
+        }
+        RelationKind::View(_) if create.events.contains(&Event::Truncate) => {
+            ("is a view", "Views cannot have TRUNCATE triggers.")
+        }
+        RelationKind::View(_) if create.options.has_transitions() => {
+            ("is a view", "Triggers on views cannot have transition tables.")
+        }
+        RelationKind::Table(_) | RelationKind::View(_) => return Ok(()),
+        _ => ("cannot have triggers", "Only tables and views can."),
+    };
+    Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("\"{}\" {what}", relation.name)).detail(detail))
+}
+
+/// Fails if the clauses do not go together.
+fn check_form(create: &CreateTrigger) -> Result<()> {
+    let (options, on) = (&create.options, |event| create.events.contains(&event));
+    let (is_instead, refers, has_columns) =
+        (create.timing == Timing::InsteadOf, options.has_transitions(), !create.columns.is_empty());
+    let objections = [
+        (options.is_constraint && create.or_replace, "0A000", "CREATE OR REPLACE CONSTRAINT TRIGGER is not supported"),
+        (on(Event::Truncate) && create.each_row, "0A000", "TRUNCATE FOR EACH ROW triggers are not supported"),
+        (is_instead && !create.each_row, "0A000", "INSTEAD OF triggers must be FOR EACH ROW"),
+        (is_instead && create.condition.is_some(), "0A000", "INSTEAD OF triggers cannot have WHEN conditions"),
+        (is_instead && has_columns, "0A000", "INSTEAD OF triggers cannot have column lists"),
+        (
+            refers && create.timing != Timing::After,
+            "42P17",
+            "transition table name can only be specified for an AFTER trigger",
+        ),
+        (refers && on(Event::Truncate), "0A000", "TRUNCATE triggers with transition tables are not supported"),
+        (
+            refers && create.events.len() > 1,
+            "0A000",
+            "transition tables cannot be specified for triggers with more than one event",
+        ),
+        (refers && has_columns, "0A000", "transition tables cannot be specified for triggers with column lists"),
+        (
+            options.new_table.is_some() && on(Event::Delete),
+            "42P17",
+            "NEW TABLE can only be specified for an INSERT or UPDATE trigger",
+        ),
+        (
+            options.old_table.is_some() && on(Event::Insert),
+            "42P17",
+            "OLD TABLE can only be specified for a DELETE or UPDATE trigger",
+        ),
+        (
+            refers && options.old_table == options.new_table,
+            "42P17",
+            "OLD TABLE name and NEW TABLE name cannot be the same",
+        ),
+    ];
+    let objection = objections.into_iter().find(|(applies, ..)| *applies);
+    objection.map_or(Ok(()), |(_, state, message)| Err(SqlError::new(SqlState(state), message)))
 }

@@ -24,7 +24,7 @@ mod lookup;
 mod measure;
 mod memory;
 mod operator;
-mod pace;
+pub(crate) mod pace;
 mod pairs;
 mod partition;
 mod parts;
@@ -68,7 +68,7 @@ use crate::{
 };
 
 pub use self::{
-    change::{Inserter, deferred::Deferral},
+    change::{Inserter, deferred::Deferral, reference::verify_references},
     memory::MemoryPool,
     spill::{DiskQuota, Workspace},
 };
@@ -97,6 +97,8 @@ pub struct Context<'a> {
     pub routines: Option<&'a mut dyn Routines>,
     /// What constraints put off until the transaction ends.
     pub deferral: &'a Deferral,
+    /// A table that no other transaction can see, and whose key spaces are ready to be loaded (`ddl::backfill::prepare_bulk`).
+    pub unseen: Option<TableId>,
 }
 
 impl Context<'_> {
@@ -132,6 +134,7 @@ impl Context<'_> {
                 None => None,
             },
             deferral: self.deferral,
+            unseen: self.unseen,
             state,
         }
     }
@@ -210,6 +213,7 @@ pub(crate) struct Run<'a> {
     pub sequences: &'a dyn Sequences,
     pub routines: Option<&'a mut dyn Routines>,
     pub deferral: &'a Deferral,
+    pub unseen: Option<TableId>,
     pub state: &'a mut StatementState,
 }
 

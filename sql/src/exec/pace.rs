@@ -32,6 +32,16 @@ pub(crate) struct Pace {
 }
 
 impl Pace {
+    /// As [`Run::step`], for work outside of plans.
+    pub async fn step(&mut self, runtime: &dyn base::Runtime) {
+        if let Some(left) = self.left.checked_sub(1) {
+            self.left = left;
+        } else if self.is_over(Some(runtime.now())) {
+            runtime.yield_now().await;
+            self.begin(Some(runtime.now()));
+        }
+    }
+
     /// A look at the clock: whether the slice is over.
     fn is_over(&mut self, now: Option<Monotonic>) -> bool {
         let since = |then: Option<Monotonic>| now.zip(then).map_or(Duration::ZERO, |(now, then)| now.since(then));

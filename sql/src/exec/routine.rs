@@ -45,6 +45,22 @@ pub struct Firing<'a> {
     pub event: Event,
     pub old: Option<&'a [Value]>,
     pub new: Option<&'a [Value]>,
+    /// All rows of the statement, for a trigger that has `REFERENCING`.
+    pub transition: Option<&'a Transition>,
+}
+
+impl<'a> Firing<'a> {
+    /// A firing without any rows.
+    pub fn new(trigger: &'a Trigger, table: &'a Arc<Relation>, event: Event) -> Firing<'a> {
+        Firing { trigger, table, event, old: None, new: None, transition: None }
+    }
+}
+
+/// The rows of a table before and after a statement has inserted, changed or removed them.
+#[derive(Default)]
+pub struct Transition {
+    pub old: Arc<Vec<Row>>,
+    pub new: Arc<Vec<Row>>,
 }
 
 /// Makes the calls of an expression.
@@ -61,7 +77,7 @@ pub(crate) fn evaluate<'a>(
 ) -> BoxFuture<'a, Result<Value>> {
     Box::pin(async move {
         match expr {
-            _ if !expr.any(&mut |part| matches!(part, Expr::Routine { .. })) => expr.eval(row, eval),
+            _ if !expr.calls_routine() => expr.eval(row, eval),
             Expr::Routine { call, args, .. } => {
                 let mut values = Vec::with_capacity(args.len());
                 for arg in args {

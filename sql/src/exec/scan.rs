@@ -107,7 +107,8 @@ fn start(scan: &Scan, run: &mut Run<'_>) -> Result<Option<Running>> {
         return Ok(None);
     }
     let mut wanted = vec![false; layout.width()];
-    scan.columns.iter().for_each(|&slot| wanted[slot] = true);
+    let columns: Vec<usize> = scan.columns.iter().copied().filter(|slot| !scan.unread.contains(slot)).collect();
+    columns.iter().for_each(|&slot| wanted[slot] = true);
     let filter_slots = scan.filter.as_ref().map(Expr::columns).unwrap_or_default();
     let covered = |slots: &[usize]| slots.iter().all(|&slot| layout.provides(slot));
     let incomplete = !covered(&scan.columns) || !covered(&filter_slots);
@@ -119,7 +120,7 @@ fn start(scan: &Scan, run: &mut Run<'_>) -> Result<Option<Running>> {
     let pushable = filter.as_ref().is_none_or(Expr::is_pushable) && covered(&filter_slots);
     if pushable {
         let keep = filter.is_none() || own_writes;
-        let mut slots: Vec<usize> = scan.columns.clone();
+        let mut slots = columns;
         if keep {
             slots.extend(&filter_slots);
         }

@@ -206,6 +206,11 @@ macro_rules! visit_parts {
 }
 
 impl Expr {
+    /// Returns true if any part calls a function of a user.
+    pub fn calls_routine(&self) -> bool {
+        self.any(&mut |part| matches!(part, Expr::Routine { .. }))
+    }
+
     pub fn null(ty: DataType) -> Expr {
         Expr::Const { value: Value::Null, ty }
     }

@@ -22,7 +22,7 @@ struct Calls {
 
 impl Calls {
     fn take(&mut self, expr: &mut Expr) {
-        if expr.any(&mut |part| matches!(part, Expr::Routine { .. })) {
+        if expr.calls_routine() {
             let column = Expr::Column { slot: self.width + self.exprs.len(), ty: expr.ty() };
             self.exprs.push(std::mem::replace(expr, column));
         }
@@ -55,7 +55,7 @@ fn lifted(mut plan: Plan) -> Plan {
             for aggregate in aggregates {
                 for arg in &mut aggregate.args {
                     if let Some(filter) = &aggregate.filter
-                        && arg.any(&mut |part| matches!(part, Expr::Routine { .. }))
+                        && arg.calls_routine()
                     {
                         // Of the other rows nobody wants to know.
                         let ty = arg.ty();

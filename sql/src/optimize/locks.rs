@@ -12,6 +12,7 @@ pub(super) fn apply(plan: Plan) -> Result<Plan> {
     bottom_up(plan, &mut |mut plan| {
         if let Some(change) = change_of(&mut plan) {
             match change {
+                _ if change.target().is_view() => {}
                 Change::Update(update) => {
                     update.locked = lock_scan(&mut update.source, LockMode::NoKeyUpdate, WaitPolicy::Wait);
                 }

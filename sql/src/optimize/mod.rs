@@ -15,6 +15,7 @@ mod locks;
 mod lookup_join;
 mod prune;
 mod push_filters;
+mod unread;
 
 use crate::{
     error::Result,
@@ -43,6 +44,7 @@ pub const RULES: &[Rule] = &[
     Rule { name: "limits", apply: limits::apply },
     Rule { name: "locks", apply: locks::apply },
     Rule { name: "calls", apply: calls::apply },
+    Rule { name: "unread", apply: unread::apply },
 ];
 
 /// Applies all rules in order.

@@ -40,6 +40,8 @@ const CLAUSES: &[Rewrite] = &[
     table_query,
     spellings::null_test,
     spellings::trim_spaces,
+    spellings::rows_from,
+    spellings::variadic,
     spellings::reset_time_zone,
     spellings::view_options,
     spellings::column_names,

@@ -190,9 +190,8 @@ pub(super) fn read(parser: &mut Parser<'_>) -> Option<Parse<Read>> {
         "PROCEDURE" => RoutineKind::Procedure,
         "ROUTINE" if first != "CREATE" => RoutineKind::Routine,
         "TRIGGER" => return Some(trigger(parser, &first, or_replace).map(own)),
-        "CONSTRAINT" if next == "TRIGGER" => {
-            let token = parser.peek_nth_token(behind);
-            return Some(parser.expected("TRIGGER: there are no constraint triggers", token));
+        "CONSTRAINT" if next == "TRIGGER" && first == "CREATE" => {
+            return Some(trigger(parser, &first, or_replace).map(own));
         }
         _ => return None,
     };

@@ -4,6 +4,8 @@
 //! |---|---|
 //! | `a ISNULL`, `a NOTNULL` | `a IS NULL`, `a IS NOT NULL` |
 //! | `TRIM(BOTH FROM a)` | `TRIM(BOTH ' ' FROM a)` |
+//! | `ROWS FROM (f(), g())` | `"ROWS FROM"(f(), g())` |
+//! | `f(VARIADIC a)` | `f("VARIADIC" => a)` |
 //! | `RESET TIME ZONE` | `RESET timezone` |
 //! | `CREATE VIEW v WITH (security_barrier)` | `… WITH (security_barrier = TRUE)` |
 //! | `CREATE TABLE t (a, b) AS` | `CREATE TABLE t (a text, b text) AS`; the query decides the types |
@@ -37,6 +39,43 @@ pub(super) fn trim_spaces(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan
         output.extend_from_slice(&rest[..3]);
         output.push(TokenWithSpan { token: Token::SingleQuotedString(" ".to_owned()), span: side.span });
         3
+    })
+}
+
+/// The name of the function that stands for `ROWS FROM`, and of the argument that is marked `VARIADIC`.
+pub(crate) const ROWS_FROM: &str = "ROWS FROM";
+pub(crate) const VARIADIC: &str = "VARIADIC";
+
+/// Returns the text of a parsed query with those two as PostgreSQL spells them.
+pub(crate) fn respelled(text: &str) -> String {
+    text.replace("\"ROWS FROM\"(", "ROWS FROM(").replace("\"VARIADIC\" => ", "VARIADIC ")
+}
+
+pub(super) fn rows_from(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let [rows, _, open, first, ..] = rest else { return None };
+    // Else it is a column called `rows`, before a subquery.
+    let is_call = matches!(first.token, Token::Word(_)) && !is_one_of(first, &["SELECT", "VALUES", "WITH", "TABLE"]);
+    let is_item = output
+        .last()
+        .is_some_and(|before| before.token == Token::Comma || is_one_of(before, &["FROM", "JOIN", "LATERAL"]));
+    (starts(rest, &["ROWS", "FROM"]) && open.token == Token::LParen && is_call && is_item).then(|| {
+        output.push(TokenWithSpan { token: Token::make_word(ROWS_FROM, Some('"')), span: rows.span });
+        2
+    })
+}
+
+pub(super) fn variadic(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let word = rest.first().filter(|token| is_word(token, VARIADIC))?;
+    let names_routine =
+        output.iter().take(8).any(|token| is_one_of(token, &["FUNCTION", "PROCEDURE", "ROUTINE", "AGGREGATE"]));
+    (matches!(output.last()?.token, Token::LParen | Token::Comma) && !names_routine).then(|| {
+        if rest.get(2).is_none_or(|arrow| !matches!(arrow.token, Token::RArrow | Token::Assignment)) {
+            output.extend(
+                [Token::make_word(VARIADIC, Some('"')), Token::RArrow]
+                    .map(|token| TokenWithSpan { token, span: word.span }),
+            );
+        }
+        1
     })
 }
 

@@ -24,6 +24,23 @@ pub struct CreateTrigger {
     pub condition: Option<String>,
     pub function: ast::ObjectName,
     pub arguments: Vec<String>,
+    pub options: TriggerOptions,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TriggerOptions {
+    pub is_constraint: bool,
+    /// Whether it is deferred from the beginning; `None`: it cannot be.
+    pub deferrable: Option<bool>,
+    /// `REFERENCING OLD TABLE AS`, `NEW TABLE AS`.
+    pub old_table: Option<String>,
+    pub new_table: Option<String>,
+}
+
+impl TriggerOptions {
+    pub fn has_transitions(&self) -> bool {
+        self.old_table.is_some() || self.new_table.is_some()
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -64,11 +81,12 @@ impl Timing {
 }
 
 pub(super) fn trigger(parser: &mut Parser<'_>, verb: &str, or_replace: bool) -> Parse<RoutineStatement> {
+    let mut is_constraint = false;
     while !word(parser, "TRIGGER") {
-        parser.next_token();
+        is_constraint = super::rescue::is_word(&parser.next_token(), "CONSTRAINT");
     }
     if verb == "CREATE" {
-        return create_trigger(parser, or_replace).map(RoutineStatement::CreateTrigger);
+        return create_trigger(parser, or_replace, is_constraint).map(RoutineStatement::CreateTrigger);
     }
     let if_exists = verb == "DROP" && words(parser, &["IF", "EXISTS"]);
     let name = identifier(parser)?;
@@ -87,9 +105,12 @@ pub(super) fn trigger(parser: &mut Parser<'_>, verb: &str, or_replace: bool) -> 
     })
 }
 
-fn create_trigger(parser: &mut Parser<'_>, or_replace: bool) -> Parse<CreateTrigger> {
+fn create_trigger(parser: &mut Parser<'_>, or_replace: bool, is_constraint: bool) -> Parse<CreateTrigger> {
     let name = identifier(parser)?;
-    let timing = if word(parser, "BEFORE") {
+    let timing = if is_constraint {
+        expect(parser, "AFTER")?;
+        Timing::After
+    } else if word(parser, "BEFORE") {
         Timing::Before
     } else if word(parser, "AFTER") {
         Timing::After
@@ -98,29 +119,14 @@ fn create_trigger(parser: &mut Parser<'_>, or_replace: bool) -> Parse<CreateTrig
         expect(parser, "OF")?;
         Timing::InsteadOf
     };
-    let (mut events, mut columns) = (Vec::new(), Vec::new());
-    loop {
-        let token = parser.next_token();
-        events.push(match token.token.to_string().to_uppercase().as_str() {
-            "INSERT" => Event::Insert,
-            "DELETE" => Event::Delete,
-            "TRUNCATE" => Event::Truncate,
-            "UPDATE" => {
-                if word(parser, "OF") {
-                    columns = list(parser, identifier)?;
-                }
-                Event::Update
-            }
-            _ => return parser.expected("INSERT, UPDATE, DELETE or TRUNCATE", token),
-        });
-        if !word(parser, "OR") {
-            break;
-        }
-    }
+    let (events, columns) = events(parser)?;
     expect(parser, "ON")?;
     let table = parser.parse_object_name(false)?;
-    let mut each_row = false;
-    if word(parser, "FOR") {
+    let options = options(parser, is_constraint)?;
+    let mut each_row = is_constraint;
+    if is_constraint {
+        ["FOR", "EACH", "ROW"].into_iter().try_for_each(|wanted| expect(parser, wanted))?;
+    } else if word(parser, "FOR") {
         word(parser, "EACH");
         each_row = word(parser, "ROW");
         if !each_row {
@@ -150,7 +156,63 @@ fn create_trigger(parser: &mut Parser<'_>, or_replace: bool) -> Parse<CreateTrig
         })?,
     };
     parser.expect_token(&Token::RParen)?;
-    Ok(CreateTrigger { name, or_replace, table, timing, events, columns, each_row, condition, function, arguments })
+    Ok(CreateTrigger {
+        name,
+        or_replace,
+        table,
+        timing,
+        events,
+        columns,
+        each_row,
+        condition,
+        function,
+        arguments,
+        options,
+    })
+}
+
+/// The events, and the columns of `UPDATE OF`.
+fn events(parser: &mut Parser<'_>) -> Parse<(Vec<Event>, Vec<String>)> {
+    let (mut events, mut columns) = (Vec::new(), Vec::new());
+    loop {
+        let token = parser.next_token();
+        events.push(match token.token.to_string().to_uppercase().as_str() {
+            "INSERT" => Event::Insert,
+            "DELETE" => Event::Delete,
+            "TRUNCATE" => Event::Truncate,
+            "UPDATE" => {
+                if word(parser, "OF") {
+                    columns = list(parser, identifier)?;
+                }
+                Event::Update
+            }
+            _ => return parser.expected("INSERT, UPDATE, DELETE or TRUNCATE", token),
+        });
+        if !word(parser, "OR") {
+            break;
+        }
+    }
+    Ok((events, columns))
+}
+
+fn options(parser: &mut Parser<'_>, is_constraint: bool) -> Parse<TriggerOptions> {
+    let mut options = TriggerOptions { is_constraint, ..TriggerOptions::default() };
+    if is_constraint {
+        options.deferrable = super::table::deferrable(parser.parse_constraint_characteristics()?.as_ref());
+    } else if word(parser, "REFERENCING") {
+        loop {
+            let name = if options.old_table.is_none() && words(parser, &["OLD", "TABLE"]) {
+                &mut options.old_table
+            } else if options.new_table.is_none() && words(parser, &["NEW", "TABLE"]) {
+                &mut options.new_table
+            } else {
+                break;
+            };
+            word(parser, "AS");
+            *name = Some(identifier(parser)?);
+        }
+    }
+    Ok(options)
 }
 
 /// The condition up to its closing parenthesis. `old.*` is the old row as one value.

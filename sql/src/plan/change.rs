@@ -7,7 +7,7 @@ use base::TableId;
 
 use super::{Layouts, Mark, Plan};
 use crate::{
-    catalog::{ForeignKey, Relation, RelationKind, Trigger},
+    catalog::{ForeignKey, Relation, RelationKind, Trigger, routine::Timing},
     error::Result,
     expr::{DomainChecks, EvalContext, Expr},
     types::{DataType, Row},
@@ -146,6 +146,11 @@ pub struct IncomingKey {
 pub struct Targets(pub BTreeMap<TableId, Arc<Target>>);
 
 impl Target {
+    /// Returns true if the target stands for a view, whose rows only its triggers INSTEAD OF deal with.
+    pub fn is_view(&self) -> bool {
+        self.triggers.iter().any(|call| call.trigger.timing == Timing::InsteadOf)
+    }
+
     /// Fills in the generated columns. They do not look at each other.
     pub fn generate(&self, row: &mut Row, eval: &EvalContext) -> Result<()> {
         for (slot, expr) in &self.generated {

@@ -222,6 +222,8 @@ pub struct Scan {
     pub filter: Option<Expr>,
     /// What comes out: positions in `Table::columns`.
     pub columns: Vec<usize>,
+    /// Those of `columns` that nobody looks at. They may come out as NULL.
+    pub unread: Vec<usize>,
     /// A last output column with the encoded key of the row in the primary index (`bytea`), for locking and changing.
     pub with_key: bool,
     /// Set where rows are locked or changed.
@@ -511,6 +513,7 @@ impl Scan {
             access: Access::Range { prefix: Vec::new(), lower: None, upper: None },
             filter: None,
             columns,
+            unread: Vec::new(),
             with_key: false,
             mark: None,
             reverse: false,

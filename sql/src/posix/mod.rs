@@ -6,10 +6,12 @@
 //! 2. [`Pattern::find_at`] asks `regex` where a match begins.
 //! 3. `submatch` finds where it ends, and its groups, by sets of `places`.
 //!
-//! Look-around, back references and basic expressions are refused (0A000).
+//! `regex` has neither look-around nor back references (`references`): with them each place is tried in turn. Basic expressions are
+//! refused (0A000).
 
 mod class;
 mod places;
+mod references;
 mod submatch;
 mod syntax;
 
@@ -36,7 +38,9 @@ const COMPILED_BYTES_MAX: usize = 4 << 20;
 
 #[derive(Debug)]
 pub struct Pattern {
+    /// Matches wherever the expression does; if `is_exact`, nowhere else.
     regex: Regex,
+    is_exact: bool,
     node: Node,
     groups: usize,
 }
@@ -76,11 +80,12 @@ impl Pattern {
             .nest_limit(1000)
             .build()
             .map_err(|_| invalid("regular expression is too complex"))?;
-        Ok(Pattern { regex, node, groups })
+        let is_exact = !node.any(|part| matches!(part, Node::Look { .. } | Node::Reference { .. }));
+        Ok(Pattern { regex, is_exact, node, groups })
     }
 
-    pub fn is_match(&self, text: &str) -> bool {
-        self.regex.is_match(text)
+    pub fn is_match(&self, text: &str) -> Result<bool> {
+        Ok(if self.is_exact { self.regex.is_match(text) } else { self.find_at(text, 0)?.is_some() })
     }
 
     /// The first match that begins at a place or behind it.
@@ -90,6 +95,9 @@ impl Pattern {
 
     fn find_within<'t>(&self, text: &'t str, from: usize, fuel: &mut u64) -> Result<Option<Match<'t>>> {
         interrupt::check()?;
+        if !self.is_exact {
+            return self.try_each_place(text, from, fuel);
+        }
         let Some(found) = self.regex.find_at(text, from) else { return Ok(None) };
         let mut walker = Walker { text, low: 0, high: text.len(), fuel: *fuel };
         let groups = match_at(&mut walker, &self.node, found.start(), self.groups)?;
@@ -101,6 +109,23 @@ impl Pattern {
             groups
         });
         Ok(Some(Match { text, groups }))
+    }
+
+    fn try_each_place<'t>(&self, text: &'t str, from: usize, fuel: &mut u64) -> Result<Option<Match<'t>>> {
+        if !self.regex.is_match_at(text, from) {
+            return Ok(None);
+        }
+        let attempt = if self.node.any(Node::is_reference) { references::match_at } else { match_at };
+        for start in (from..=text.len()).filter(|at| text.is_char_boundary(*at)) {
+            interrupt::check()?;
+            let mut walker = Walker { text, low: 0, high: text.len(), fuel: *fuel };
+            let groups = attempt(&mut walker, &self.node, start, self.groups)?;
+            *fuel = walker.fuel;
+            if let Some(groups) = groups {
+                return Ok(Some(Match { text, groups }));
+            }
+        }
+        Ok(None)
     }
 
     /// All matches from a place on, one behind the other; behind an empty one the search goes on with the next character.
@@ -179,6 +204,8 @@ fn write(node: &Node, out: &mut String) {
             }
             out.push(')');
         }
+        Node::Look { .. } => {}
+        Node::Reference { .. } => out.push_str("(?s:.*)"),
         Node::Group(_, node) => write_group(node, out),
         Node::Repeat { node, min, max, preference } => {
             write_group(node, out);

@@ -42,7 +42,7 @@ impl Places {
         }
     }
 
-    fn iter<'a>(&'a self, text: &'a str) -> impl Iterator<Item = usize> + 'a {
+    pub fn iter<'a>(&'a self, text: &'a str) -> impl Iterator<Item = usize> + 'a {
         self.0.iter().flat_map(move |(from, to)| {
             let mut at = Some(*from);
             std::iter::from_fn(move || {
@@ -128,7 +128,7 @@ pub(super) struct Walker<'t> {
 }
 
 impl Walker<'_> {
-    fn spend(&mut self, steps: u64) -> Result<()> {
+    pub fn spend(&mut self, steps: u64) -> Result<()> {
         self.fuel = self.fuel.checked_sub(steps).ok_or_else(|| invalid("regular expression is too complex"))?;
         Ok(())
     }
@@ -145,6 +145,22 @@ impl Walker<'_> {
                 let text = self.text;
                 Ok(from.filter(text, |at| holds(*assertion, text, at)))
             }
+            Node::Look { node, behind, negated } => {
+                let way = if *behind { Direction::Backward } else { Direction::Forward };
+                let (mut whole, mut kept) = (Walker { low: 0, high: self.text.len(), ..*self }, Places::default());
+                for at in from.iter(self.text) {
+                    if whole.reach(node, &Places::one(at), way)?.is_empty() == *negated {
+                        kept.push(at, self.text);
+                    }
+                }
+                self.fuel = whole.fuel;
+                Ok(kept)
+            }
+            // Any text, as far as is known here: `references` looks closer.
+            Node::Reference { .. } => Ok(Places(Vec::from_iter(match direction {
+                Direction::Forward => from.first().map(|first| (first, self.high)),
+                Direction::Backward => from.last().map(|last| (self.low, last)),
+            }))),
             Node::Group(_, node) => self.reach(node, from, direction),
             Node::Concat(parts) => {
                 let mut places = from.clone();

@@ -25,13 +25,19 @@ fn choose(ends: &Places, preference: Option<Preference>) -> Option<usize> {
 }
 
 /// Finds the groups of a part that is known to match from `start` to `end`.
-fn dissect(walker: &mut Walker<'_>, node: &Node, start: usize, end: usize, groups: &mut Groups) -> Result<()> {
+pub(super) fn dissect(
+    walker: &mut Walker<'_>,
+    node: &Node,
+    start: usize,
+    end: usize,
+    groups: &mut Groups,
+) -> Result<()> {
     if !node.has_groups() {
         return Ok(());
     }
     (walker.low, walker.high) = (start, end);
     match node {
-        Node::Class(_) | Node::Assert(_) => Ok(()),
+        Node::Class(_) | Node::Assert(_) | Node::Look { .. } | Node::Reference { .. } => Ok(()),
         Node::Group(index, node) => {
             groups[*index] = Some((start, end));
             dissect(walker, node, start, end, groups)

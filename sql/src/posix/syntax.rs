@@ -23,6 +23,17 @@ pub(super) enum Node {
     },
     /// A capturing group, from 1.
     Group(usize, Box<Node>),
+    /// Matches the empty text where the part does, or does not, begin (`(?=…)`, `(?!…)`) or end (`(?<=…)`, `(?<!…)`).
+    Look {
+        node: Box<Node>,
+        behind: bool,
+        negated: bool,
+    },
+    /// The text of a group once more.
+    Reference {
+        group: usize,
+        ignore_case: bool,
+    },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -99,6 +110,7 @@ const BRACKETS: &str = "brackets [] not balanced";
 const BRACES: &str = "braces {} not balanced";
 const OPERAND: &str = "quantifier operand invalid";
 const ESCAPE: &str = "invalid escape \\ sequence";
+const REFERENCE: &str = "invalid backreference number";
 const COUNT: &str = "invalid repetition count(s)";
 const TOO_COMPLEX: &str = "regular expression is too complex";
 /// As in PostgreSQL.
@@ -258,7 +270,17 @@ impl Parser<'_> {
                     return Ok(None);
                 }
                 Some(kind @ ('=' | '!' | '<')) if kind != '<' || matches!(self.chars.peek(), Some('=' | '!')) => {
-                    return Err(SqlError::unsupported("look-around in a regular expression"));
+                    let behind = kind == '<';
+                    let negated = if behind { self.chars.next() } else { Some(kind) } == Some('!');
+                    // Parentheses within do not capture.
+                    let groups = self.groups;
+                    let node = Box::new(self.alternatives()?);
+                    self.groups = groups;
+                    self.chars.next_if_eq(&')').ok_or_else(|| invalid(PARENTHESES))?;
+                    if node.any(Node::is_reference) {
+                        return Err(invalid(REFERENCE));
+                    }
+                    return Ok(Some(Node::Look { node, behind, negated }));
                 }
                 _ => return Err(invalid(OPERAND)),
             }
@@ -429,11 +451,24 @@ impl Parser<'_> {
             'U' => self.code(8, 16, 8),
             'x' => self.code(1, 16, usize::MAX),
             '0' => self.code(0, 8, 2),
-            '1'..='9' => Err(SqlError::unsupported("a back reference in a regular expression")),
+            digit @ '1'..='9' => return self.reference(digit),
             c if c.is_ascii_alphanumeric() => Err(invalid(ESCAPE)),
             c => Ok(c),
         }?;
         Ok(Node::Class(Class::one(character, self.options.ignore_case)))
+    }
+
+    /// A back reference; or, where several digits name no group, a character in octal.
+    fn reference(&mut self, first: char) -> Result<Node> {
+        let mut digits = String::from(first);
+        digits.extend(std::iter::from_fn(|| self.chars.next_if(char::is_ascii_digit)).take(2));
+        let ignore_case = self.options.ignore_case;
+        if let Some(group) = digits.parse().ok().filter(|group| *group <= self.groups) {
+            return Ok(Node::Reference { group, ignore_case });
+        }
+        let code =
+            u8::from_str_radix(&digits, 8).ok().filter(|_| digits.len() > 1).ok_or_else(|| invalid(REFERENCE))?;
+        Ok(Node::Class(Class::one(char::from(code), ignore_case)))
     }
 
     /// A character by its code, of so many digits.
@@ -451,10 +486,24 @@ impl Parser<'_> {
 }
 
 impl Node {
+    /// Returns true if the test holds for this part or one within, not counting those within a look-around.
+    pub fn any(&self, test: fn(&Node) -> bool) -> bool {
+        test(self)
+            || match self {
+                Node::Concat(parts) | Node::Alternate(parts) => parts.iter().any(|part| part.any(test)),
+                Node::Repeat { node, .. } | Node::Group(_, node) => node.any(test),
+                Node::Class(_) | Node::Assert(_) | Node::Look { .. } | Node::Reference { .. } => false,
+            }
+    }
+
+    pub fn is_reference(&self) -> bool {
+        matches!(self, Node::Reference { .. })
+    }
+
     /// The first part that prefers something decides; alternatives always want the longest match.
     pub fn preference(&self) -> Option<Preference> {
         match self {
-            Node::Class(_) | Node::Assert(_) => None,
+            Node::Class(_) | Node::Assert(_) | Node::Look { .. } | Node::Reference { .. } => None,
             Node::Concat(parts) => parts.iter().find_map(Node::preference),
             Node::Alternate(_) => Some(Preference::Longest),
             Node::Repeat { node, preference, .. } => preference.or_else(|| node.preference()),
@@ -464,14 +513,14 @@ impl Node {
 
     fn parts(&self) -> &[Node] {
         match self {
-            Node::Class(_) | Node::Assert(_) => &[],
+            Node::Class(_) | Node::Assert(_) | Node::Look { .. } | Node::Reference { .. } => &[],
             Node::Concat(parts) | Node::Alternate(parts) => parts,
             Node::Repeat { node, .. } | Node::Group(_, node) => std::slice::from_ref(node),
         }
     }
 
     pub fn has_groups(&self) -> bool {
-        matches!(self, Node::Group(..)) || self.parts().iter().any(Node::has_groups)
+        self.any(|part| matches!(part, Node::Group(..)))
     }
 
     /// Whether parts want different kinds of matches.

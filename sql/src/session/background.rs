@@ -12,7 +12,7 @@ impl Database {
     /// Starts the work that each gateway does in the background: clearing dropped key spaces, dropping old versions, and building indexes
     /// that another gateway has left.
     pub fn start_background(self: &Arc<Database>) {
-        let task = crate::ddl::build::run(Arc::downgrade(self));
+        let task = crate::ddl::job::run(Arc::downgrade(self));
         self.client.runtime.spawn(Box::pin(task));
         if let Some(interval) = self.options.garbage_interval {
             let task = sweep(Arc::downgrade(self), interval);

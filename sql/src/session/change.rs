@@ -6,7 +6,7 @@ use base::TableId;
 
 use super::{
     Portal, Session,
-    indexing::Later,
+    job::Later,
     portal::Run,
     prepare::failed_block,
     run::{Advance, read_only},
@@ -50,18 +50,33 @@ impl Session {
         let mut attempt = 0;
         loop {
             match self.try_change(parsed).await? {
-                Done::Yes(rows, tag) => return Ok(Advance::Finished(rows, tag)),
+                Done::Yes(rows, tag) => return Ok(Advance::Finished(rows, self.run_sequels().await?.unwrap_or(tag))),
                 Done::Overtaken(_) if attempt < ATTEMPTS_MAX => attempt += 1,
                 Done::Overtaken(error) => return Err(error),
             }
         }
     }
 
+    /// Runs what a schema change has left to the session. Returns the command tag, if that changes it.
+    fn run_sequels(&mut self) -> base::BoxFuture<'_, Result<Option<String>>> {
+        Box::pin(async move {
+            let mut tag = None;
+            for sequel in std::mem::take(&mut self.transaction().ok_or_else(failed_block)?.changes.sequels) {
+                match sequel {
+                    ddl::Sequel::Fill(text) => tag = Some(format!("SELECT {}", self.run_text(&text).await?)),
+                    ddl::Sequel::Forbid(text, error) if self.run_text(&text).await? > 0 => return Err(error),
+                    ddl::Sequel::Forbid(..) => {}
+                }
+            }
+            Ok(tag)
+        })
+    }
+
     /// Runs the statement on the newest catalog. If it is overtaken, nothing is left of it but its locks.
     async fn try_change(&mut self, parsed: &Parsed) -> Result<Done> {
         let database = Arc::clone(&self.database);
         let canceller = self.activity.canceller.clone();
-        let fills_later = self.index == Later::Perhaps;
+        let fills_later = matches!(self.job, Later::Perhaps);
         let Some(transaction) = self.transaction() else { return Err(failed_block()) };
         transaction.changes.fills_later = fills_later;
         if ddl::changes_catalog(&parsed.body) {

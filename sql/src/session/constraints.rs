@@ -7,10 +7,13 @@ use sqlparser::ast;
 use super::{Session, prepare::failed_block, state::State};
 use crate::{
     bind,
-    catalog::{CatalogView, Snapshot, TableDetails},
+    catalog::{CatalogView, Snapshot},
     ddl::no_schema,
     error::{Result, SqlError, SqlState},
-    exec::change::deferred::{Doubt, Doubtful, Due, check_due},
+    exec::{
+        change::deferred::{DeferredFiring, Doubt, Doubtful, Due, check_due},
+        routine::Firing,
+    },
     names::object_name,
 };
 
@@ -43,8 +46,29 @@ impl Session {
         Ok(())
     }
 
+    async fn fire_deferred(&mut self, firings: Vec<Arc<DeferredFiring>>) -> Result<()> {
+        self.begin_statement(false)?;
+        for firing in firings {
+            self.database.client.runtime.yield_now().await;
+            let snapshot = self.snapshot().await?;
+            let mut triggers = snapshot.routines.triggers_of(firing.table.id).iter();
+            if let Some(trigger) = triggers.find(|trigger| trigger.oid == firing.trigger) {
+                let (old, new) = (firing.old.as_deref(), firing.new.as_deref());
+                self.fire_trigger(Firing { old, new, ..Firing::new(trigger, &firing.table, firing.event) }).await?;
+            }
+        }
+        Ok(())
+    }
+
     /// Checks what constraints have put off (`None`: all of them).
     pub(super) async fn check_deferred(&mut self, constraints: Option<&BTreeSet<u32>>) -> Result<()> {
+        // Triggers may give rise to further firings, and to doubts.
+        while let Some(firings) = self.transaction().map(|transaction| transaction.deferral.take_firings(constraints))
+            && !firings.is_empty()
+        {
+            let (canceller, runtime) = (self.activity.canceller.clone(), Arc::clone(&self.database.client.runtime));
+            canceller.guard(&runtime, self.statement_timeout(), Box::pin(self.fire_deferred(firings)).as_mut()).await?;
+        }
         let doubtful = self.transaction().map(|transaction| transaction.deferral.doubtful(constraints));
         let Some(doubtful) = doubtful.filter(|doubtful| !doubtful.is_empty()) else { return Ok(()) };
         self.begin_statement(false)?;
@@ -89,13 +113,15 @@ fn constraints_named(snapshot: &Snapshot, search_path: &[String], name: &ast::Ob
         let mut found = Vec::new();
         for relation in snapshot.relations().filter(|relation| relation.schema == *schema) {
             let Some(table) = relation.table() else { continue };
-            found.extend(table.constraint_oid(&name).map(|oid| (oid, &table.details)));
+            found.extend(table.constraint_oid(&name).map(|oid| (oid, table.details.deferrable.contains_key(&oid))));
+            let triggers = snapshot.routines.triggers_of(relation.id).iter();
+            let named = triggers.filter(|trigger| trigger.options.is_constraint && trigger.name == name);
+            found.extend(named.map(|trigger| (trigger.oid, trigger.options.deferrable.is_some())));
         }
         if found.is_empty() {
             continue;
         }
-        let is_deferrable = |(oid, details): &(u32, &TableDetails)| details.deferrable.contains_key(oid);
-        if !found.iter().all(is_deferrable) {
+        if !found.iter().all(|(_, is_deferrable)| *is_deferrable) {
             let message = format!("constraint \"{name}\" is not deferrable");
             return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message));
         }

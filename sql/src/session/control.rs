@@ -89,13 +89,7 @@ impl Session {
             }
         };
         match syntax {
-            Ast::Commit { chain, .. } => {
-                if let Err(error) = self.prepare_commit().await {
-                    self.end_silently().await;
-                    return Err(error);
-                }
-                self.end_block(true, *chain).await
-            }
+            Ast::Commit { chain, .. } => self.end_block(true, *chain).await,
             Ast::Rollback { chain, savepoint: None } => self.end_block(false, *chain).await,
             Ast::Rollback { savepoint: Some(name), .. } => {
                 self.rollback_to(&fold(name))?;
@@ -175,15 +169,25 @@ impl Session {
             return Ok("ROLLBACK".to_owned());
         }
         let mut attempts = self.attempts();
-        while let State::Open(transaction) = std::mem::replace(&mut self.state, State::Idle) {
-            let Err((error, transaction)) = self.commit(transaction).await else { return Ok("COMMIT".to_owned()) };
-            self.state = State::Open(transaction);
+        while let Err(error) = self.commit_block().await {
             if let Err(error) = self.recover(error, &mut attempts).await {
                 self.end_silently().await;
                 return Err(error);
             }
         }
-        Err(SqlError::internal("COMMIT without a block"))
+        Ok("COMMIT".to_owned())
+    }
+
+    /// One attempt to commit the open block, which stays open after an error. Each attempt has its own deferred checks.
+    async fn commit_block(&mut self) -> Result<()> {
+        Box::pin(self.prepare_commit()).await?;
+        let State::Open(transaction) = std::mem::replace(&mut self.state, State::Idle) else {
+            return Err(SqlError::internal("COMMIT without a block"));
+        };
+        self.commit(transaction).await.map_err(|(error, transaction)| {
+            self.state = State::Open(transaction);
+            error
+        })
     }
 
     fn rollback_to(&mut self, name: &str) -> Result<()> {

@@ -18,6 +18,7 @@ use crate::{
     catalog::{CatalogView, Relation, RelationKind, store::FIRST_USER_OID},
     copy::{CopyIn, CopyOut, options::Options},
     ddl::backfill,
+    encode::table_span,
     error::{Result, SqlError, SqlState},
     exec,
     names::{always_quoted, fold, object_name},
@@ -63,7 +64,7 @@ impl Session {
         let (insert, needs) = bind::bind_insert(&relation, &columns, &catalog)?;
         needs.check(&snapshot, view.role)?;
         self.finish_cursors_on(&[relation.id.0]).await?;
-        let environment = self.environment().await?;
+        let mut environment = self.environment().await?;
         let database = Arc::clone(&self.database);
         let Some(transaction) = self.transaction() else { return Err(failed_block()) };
         if transaction.characteristics.read_only {
@@ -73,14 +74,15 @@ impl Session {
         let relied_on = insert.targets.0.keys().map(|id| id.0).chain([relation.id.0]).chain(functions);
         cache::depend_on(&mut transaction.txn, relied_on.filter(|oid| *oid >= FIRST_USER_OID));
         let table = relation.table().ok_or_else(|| SqlError::internal("COPY into something else than a table"))?;
-        let bulk = transaction.changes.takes_bulk(table) && insert.target.triggers.is_empty();
-        if bulk {
+        // A load would not meet the rows that the transaction has written in the usual way.
+        if transaction.changes.takes_bulk(table) && !transaction.txn.may_have_written(&table_span(relation.id)) {
+            environment.unseen = Some(relation.id);
             let spaces: Vec<_> = table.indexes.iter().map(|index| index.id).collect();
             backfill::prepare_bulk(&database, &mut transaction.txn, &mut transaction.changes, relation.id, spaces)
                 .await?;
         }
         let (count, binary) = (columns.len(), options.binary);
-        let copy = CopyIn::new(transaction.serial, relation, &columns, options, insert, bulk, environment);
+        let copy = CopyIn::new(transaction.serial, relation, &columns, options, insert, environment);
         portal.run = Run::CopyIn(Box::new(copy));
         Ok(Advance::Step(Step::CopyIn { columns: count, binary }))
     }

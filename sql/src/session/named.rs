@@ -73,7 +73,9 @@ impl Session {
             .iter()
             .zip(&prepared.parameters)
             .map(|(expr, ty)| {
-                let bound = bind::bind_expression(&expr.to_string(), None, Some((*ty, -1)), &catalog)?;
+                let text = expr.to_string();
+                bind::routines_needed(&text, None, &catalog).check(&snapshot, context.session.role)?;
+                let bound = bind::bind_expression(&text, None, Some((*ty, -1)), &catalog)?;
                 bound.eval(&[], &context)
             })
             .collect::<Result<Vec<Value>>>()?;

@@ -80,6 +80,7 @@ impl Session {
             ..EvalContext::new(Arc::clone(&view))
         };
         let text = time.to_string();
+        bind::routines_needed(&text, None, &catalog).check(&catalog.snapshot, view.role)?;
         let evaluate = |ty: DataType| bind::bind_expression(&text, None, Some((ty, -1)), &catalog)?.eval(&[], &context);
         // A text may be either; an interval is the likelier one, and few texts are both.
         let value = evaluate(DataType::INTERVAL).or_else(|_| evaluate(DataType::TIMESTAMPTZ))?;

@@ -8,7 +8,7 @@ use txn::{Isolation, Stamp, Txn};
 use super::{
     Ending, Portal, Prepared, Session, Statement, Step,
     cursor::Place,
-    indexing::Later,
+    job::Later,
     portal::{Planned, Run, Running},
     prepare::failed_block,
     program::Lent,
@@ -93,8 +93,10 @@ impl Session {
                 let (rows, tag) = self.session_statement(syntax)?;
                 Ok(Step::Complete(rows, tag))
             }
-            (_, Body::Sql(syntax)) if matches!(**syntax, ast::Statement::CreateIndex(_)) => {
-                Box::pin(self.create_index(portal, syntax, max_rows, ending)).await
+            (_, Body::Sql(syntax))
+                if matches!(**syntax, ast::Statement::CreateIndex(_) | ast::Statement::AlterTable(_)) =>
+            {
+                Box::pin(self.change_with_job(portal, syntax, max_rows, ending)).await
             }
             (_, Body::Own(own))
                 if own.stands_alone() && !(matches!(self.state, State::Idle) && ending == Ending::Commit) =>
@@ -190,8 +192,8 @@ impl Session {
                 self.indelible += 1;
                 self.held.extend(transaction.cursors.into_iter().filter(|(_, cursor)| cursor.holds));
                 self.settings.end_local();
-                if let Some(index) = transaction.changes.entered {
-                    self.index = Later::Entered(index);
+                if let Some(job) = transaction.changes.entered.clone() {
+                    self.job = Later::Entered(job);
                 }
                 transaction.changes.after_commit(&self.database).await;
                 if transaction.signals.mark() > 0 {
@@ -416,7 +418,13 @@ impl Session {
                 catalog: Some(Arc::new(functions)),
                 ..EvalContext::new(Arc::clone(&view))
             },
-            system: SystemViews::new(Arc::clone(&self.database), catalog.clone(), &self.settings, listing),
+            system: SystemViews::new(
+                Arc::clone(&self.database),
+                catalog.clone(),
+                &self.settings,
+                listing,
+                self.programs.transition_tables.clone(),
+            ),
             sequences: StatementSequences {
                 cache: Arc::clone(&self.database.sequences),
                 memory: Arc::clone(&self.sequences),
@@ -431,6 +439,7 @@ impl Session {
             memory_bytes_max: self.database.options.statement_memory_bytes_max,
             workspace: self.workspace(),
             deferral,
+            unseen: None,
         })
     }
 

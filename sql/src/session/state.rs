@@ -150,6 +150,7 @@ impl Transaction {
         self.savepoints.clear();
         self.revived.clear();
         self.deferral.settle(None);
+        self.deferral.take_firings(None);
         self.signals.return_to(0);
         self.behind = Some(until);
         std::mem::replace(&mut self.txn, txn)

@@ -70,11 +70,12 @@ impl Session {
 
     /// Before a commit: what is to be done to temporary tables with it, and what constraints have put off.
     pub(super) async fn prepare_commit(&mut self) -> Result<()> {
+        self.check_deferred(None).await?;
         let actions = self.temporary.as_ref().map(|temporary| temporary.on_commit.clone()).unwrap_or_default();
         if !actions.is_empty() && !self.transaction().is_none_or(|transaction| transaction.txn.is_read_only()) {
             self.empty_temporary(actions).await?;
         }
-        self.check_deferred(None).await
+        Ok(())
     }
 
     fn empty_temporary(&mut self, actions: BTreeMap<String, OnCommit>) -> BoxFuture<'_, Result<()>> {

@@ -55,7 +55,7 @@ impl Session {
 
     pub(super) async fn fire_on_truncate(&mut self, due: &Due, timing: Timing) -> Result<()> {
         for (table, trigger) in due.iter().filter(|(_, trigger)| trigger.timing == timing) {
-            self.fire_trigger(Firing { trigger, table, event: Event::Truncate, old: None, new: None }).await?;
+            self.fire_trigger(Firing::new(trigger, table, Event::Truncate)).await?;
         }
         Ok(())
     }

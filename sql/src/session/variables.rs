@@ -5,6 +5,7 @@ use sqlparser::ast::{self, ContextModifier, Set};
 use super::{Session, state::State};
 use crate::{
     error::{Result, SqlError, SqlState},
+    names::{fold, quote_identifier},
     settings,
     types::{Row, Value},
 };
@@ -14,7 +15,8 @@ impl Session {
         match set {
             Set::SingleAssignment { scope, variable, values, .. } => {
                 let name = variable_name(variable);
-                let value = values.iter().map(value_text).collect::<Result<Vec<_>>>()?.join(", ");
+                let item = if name.eq_ignore_ascii_case("search_path") { schema_text } else { value_text };
+                let value = values.iter().map(item).collect::<Result<Vec<_>>>()?.join(", ");
                 let default = matches!(&values[..], [ast::Expr::Identifier(word)]
                     if word.quote_style.is_none() && word.value.eq_ignore_ascii_case("default"));
                 self.assign(&name, (!default).then_some(&value), is_local(scope.as_ref()))
@@ -123,6 +125,14 @@ pub(super) fn shown_name(variable: &[ast::Ident]) -> String {
             let name = words.join(".");
             settings::definition(&name).map_or(name.to_ascii_lowercase(), |known| known.name.to_owned())
         }
+    }
+}
+
+/// An item of a search path, quoted where it has to be. A string is one name.
+fn schema_text(value: &ast::Expr) -> Result<String> {
+    match value {
+        ast::Expr::Identifier(ident) => Ok(quote_identifier(&fold(ident))),
+        other => value_text(other).map(|name| quote_identifier(&name)),
     }
 }
 

@@ -65,7 +65,8 @@ impl SessionFunctions {
                         .filter_map(|id| table.column(*id))
                         .map(|column| quote_identifier(&column.name)),
                 );
-                parts.into_iter().nth(position as usize - 1).map_or(Value::Null, Value::text)
+                let part = parts.get(position as usize - 1);
+                part.map_or(Value::Null, |part| Value::text(&*with_names(part, &self.catalog)))
             }
             _ => Value::text(index_definition(&self.catalog, relation, index, self.qualify(relation, args))),
         }
@@ -118,12 +119,13 @@ impl SessionFunctions {
             if let Some(index) = table.indexes.iter().find(|index| index.oid == oid && index.constraint) {
                 return Value::text(key_definition(table, index));
             }
+            let validity = if table.is_validated(oid) { "" } else { " NOT VALID" };
             if let Some(check) = table.checks.iter().find(|check| check.oid == oid) {
-                let shown = check_definition(&check.expression, pretty);
+                let shown = check_definition(&check.expression, pretty) + validity;
                 return Value::text(&*with_names(&shown, &self.catalog));
             }
             if let Some(key) = table.foreign_keys.iter().find(|key| key.oid == oid) {
-                return Value::text(self.foreign_key_definition(table, key));
+                return Value::text(self.foreign_key_definition(table, key) + validity);
             }
         }
         Value::Null
@@ -453,7 +455,7 @@ pub fn index_definition(catalog: &SessionCatalog, relation: &Relation, index: &I
         let is_enclosed = predicate.starts_with('(');
         text.push_str(&if is_enclosed { format!(" WHERE {predicate}") } else { format!(" WHERE ({predicate})") });
     }
-    text
+    with_names(&text, catalog).into_owned()
 }
 
 /// A default as it is shown: relations and types by their names of today, qualified only where the search path does not find them.

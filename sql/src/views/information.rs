@@ -73,6 +73,8 @@ impl SystemViews {
                 if let Some(default) = shown_default(&self.catalog, column) {
                     row.push(("column_default", self.of_owner(&relation, || default)));
                 }
+                let generated = relation.table().and_then(|table| table.details.generated.get(&column.id));
+                row.extend(generated.map(|kept| ("generation_expression", text(&*with_names(kept, &self.catalog)))));
                 row.extend(self.type_columns(column));
                 let domain = relation.table().and_then(|table| table.domains.get(&column.id));
                 if let Some(domain) = domain.and_then(|domain| self.catalog.snapshot.user_type(*domain)) {
@@ -380,7 +382,6 @@ fn column_row(catalog: Value, relation: &Relation, position: usize, column: &Col
             },
         ),
         ("is_generated", text(if generated.is_some() { "ALWAYS" } else { "NEVER" })),
-        ("generation_expression", generated.map_or(Value::Null, |expression| text(expression.as_str()))),
         ("is_updatable", yes_no(relation.table().is_some())),
     ];
     row.extend(type_figures(column));

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     catalog::{
-        CatalogView, Relation, RelationKind, Sequence,
+        CatalogView, Relation, RelationKind, Sequence, Table,
         definition::view_definition,
         store::{self, SequenceState},
     },
@@ -19,12 +19,13 @@ use crate::{
 impl SystemViews {
     pub(super) async fn locus_jobs(&self, output: &mut Output<'_>, txn: &mut Txn) -> Result<()> {
         for (id, build) in store::builds(txn).await? {
-            let Some((relation, index)) = self.catalog.snapshot.index_by_oid(id.index) else { continue };
+            let Some(relation) = self.catalog.snapshot.get(id.table) else { continue };
+            let Some((kind, name)) = relation.table().and_then(|table| job_subject(table, id.index)) else { continue };
             output.row([
-                ("kind", text("CREATE INDEX")),
+                ("kind", text(kind)),
                 ("schema_name", text(relation.schema.as_str())),
                 ("table_name", text(relation.name.as_str())),
-                ("index_name", text(index.name.as_str())),
+                ("name", text(name)),
                 ("rows_done", int8(build.rows as i64)),
                 ("started_at", instant(Some(build.since_micros))),
             ]);
@@ -139,4 +140,15 @@ impl SystemViews {
         }
         Ok(())
     }
+}
+
+/// Returns the kind of a job, and the name of the index or constraint that it is about.
+fn job_subject(table: &Table, oid: u32) -> Option<(&'static str, &str)> {
+    if let Some(index) = table.indexes.iter().find(|index| index.oid == oid) {
+        return Some((if index.constraint { "ADD KEY" } else { "CREATE INDEX" }, &index.name));
+    }
+    let check = table.checks.iter().find(|check| check.oid == oid).map(|check| ("VALIDATE CHECK", &*check.name));
+    check.or_else(|| {
+        table.foreign_keys.iter().find(|key| key.oid == oid).map(|key| ("VALIDATE FOREIGN KEY", &*key.name))
+    })
 }

@@ -45,6 +45,14 @@ pub struct SystemViews {
     pub(crate) catalog: SessionCatalog,
     settings: Settings,
     listing: Listing,
+    transition_tables: Vec<TransitionTable>,
+}
+
+/// Rows that a trigger function knows by a name (`REFERENCING`). They are read as those of a system view without a schema.
+#[derive(Clone)]
+pub(crate) struct TransitionTable {
+    pub relation: Arc<Relation>,
+    pub rows: Arc<Vec<Row>>,
 }
 
 impl SystemViews {
@@ -53,8 +61,9 @@ impl SystemViews {
         catalog: SessionCatalog,
         settings: &Settings,
         listing: Listing,
+        transition_tables: Vec<TransitionTable>,
     ) -> SystemViews {
-        SystemViews { database, catalog, settings: settings.clone(), listing }
+        SystemViews { database, catalog, settings: settings.clone(), listing, transition_tables }
     }
 }
 
@@ -144,6 +153,10 @@ impl Output<'_> {
 #[async_trait]
 impl SystemRows for SystemViews {
     async fn rows(&self, relation: &Relation, txn: &mut Txn, _: &EvalContext) -> Result<Vec<Row>> {
+        let is_meant = |table: &&TransitionTable| relation.schema.is_empty() && table.relation.name == relation.name;
+        if let Some(table) = self.transition_tables.iter().find(is_meant) {
+            return Ok(table.rows.to_vec());
+        }
         let database = self.catalog.snapshot.database().name.as_str().into();
         let mut output = Output { database, columns: relation.columns(), rows: Vec::new() };
         if relation.id.0 >= FIRST_USER_OID {

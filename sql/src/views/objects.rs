@@ -149,6 +149,11 @@ impl SystemViews {
                 output.row(row);
             }
             let Some(table) = relation.table() else { continue };
+            // `pg_dump` insists on numbers without gaps.
+            for id in (1..table.next_column_id).map(ColumnId).filter(|id| table.column(*id).is_none()) {
+                let dropped = Column::plain(id, format!("........pg.dropped.{}........", id.0), DataType(0), -1);
+                output.row(attribute(relation.id.0, &dropped, id.0).into_iter().chain([("attisdropped", flag(true))]));
+            }
             for index in shown_indexes(table) {
                 for (position, column) in table.index_columns(index).into_iter().enumerate() {
                     let plain = Column { not_null: false, default: None, identity: None, ..column };
@@ -259,12 +264,14 @@ impl SystemViews {
             }
             for check in &table.checks {
                 let mut row = constraint_row(of, check.oid, &check.name, 'c');
+                row.push(("convalidated", flag(table.is_validated(check.oid))));
                 row.push(("conbin", text(check.expression.as_str())));
                 output.row(row);
             }
             for key in &table.foreign_keys {
                 let mut row = constraint_row(of, key.oid, &key.name, 'f');
                 row.retain(|(name, _)| !matches!(*name, "confrelid" | "confupdtype" | "confdeltype" | "confmatchtype"));
+                row.push(("convalidated", flag(table.is_validated(key.oid))));
                 row.extend(deferral(table, key.oid));
                 row.push(("conindid", oid(key.referenced_index)));
                 row.push(("confrelid", oid(key.referenced_table.0)));

@@ -152,8 +152,18 @@ fn trigger_definition(catalog: &SessionCatalog, trigger: &Trigger, pretty: bool)
     let name = if visible { name } else { format!("{}.{name}", quote_identifier(&table.schema)) };
     let condition =
         trigger.condition.as_ref().map_or(String::new(), |condition| format!(" WHEN ({})", whole_rows(condition)));
+    let options = &trigger.options;
+    let (kind, mut clauses) = match (options.is_constraint, options.deferrable) {
+        (true, None) => ("CONSTRAINT ", " NOT DEFERRABLE INITIALLY IMMEDIATE".to_owned()),
+        (true, Some(false)) => ("CONSTRAINT ", " DEFERRABLE INITIALLY IMMEDIATE".to_owned()),
+        (true, Some(true)) => ("CONSTRAINT ", " DEFERRABLE INITIALLY DEFERRED".to_owned()),
+        (false, _) => ("", if options.has_transitions() { " REFERENCING" } else { "" }.to_owned()),
+    };
+    for (which, name) in [("OLD", &options.old_table), ("NEW", &options.new_table)] {
+        clauses.extend(name.iter().map(|name| format!(" {which} TABLE AS {}", quote_identifier(name))));
+    }
     Some(format!(
-        "CREATE TRIGGER {} {} {} ON {name} FOR EACH {}{condition} {}",
+        "CREATE {kind}TRIGGER {} {} {} ON {name}{clauses} FOR EACH {}{condition} {}",
         quote_identifier(&trigger.name),
         trigger.timing.name(),
         events.join(" OR "),

@@ -183,6 +183,7 @@ impl World {
                 workspace: &limits.workspace,
                 routines: None,
                 deferral: &exec::Deferral::default(),
+                unseen: None,
             };
             let error = loop {
                 match cursor.next_batch(&mut context).await {
@@ -280,6 +281,7 @@ impl World {
                     workspace: &limits.workspace,
                     routines: None,
                     deferral: &deferral,
+                    unseen: None,
                 };
                 loop {
                     match cursor.next_batch(&mut context).await {

@@ -71,6 +71,13 @@ impl Reader for MemoryEngine {
 impl Engine for MemoryEngine {
     fn write(&self, batch: &WriteBatch) -> Result<()> {
         let mut state = self.state.write();
+        if let Some(op @ WriteOp::PutRun(put)) = batch.ops.first() {
+            // As an ingested file, which a crash leaves ahead of the applied index.
+            let span = put.span();
+            if !state.unflushed.iter().map(WriteOp::extent).any(|(cf, other)| cf == put.cf && other.overlaps(&span)) {
+                state.flushed.apply(op);
+            }
+        }
         for op in &batch.ops {
             state.current.apply(op);
         }
@@ -106,6 +113,10 @@ impl View {
         match op {
             WriteOp::Put { cf, key, value } => {
                 Arc::make_mut(&mut self.maps[*cf as usize]).insert(key.clone(), value.clone());
+            }
+            WriteOp::PutRun(put) => {
+                let map = Arc::make_mut(&mut self.maps[put.cf as usize]);
+                put.for_each(|key, value| drop(map.insert(Bytes::copy_from_slice(key), Bytes::copy_from_slice(value))));
             }
             WriteOp::Delete { cf, key } => {
                 Arc::make_mut(&mut self.maps[*cf as usize]).remove(key);

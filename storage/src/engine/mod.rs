@@ -6,11 +6,13 @@
 
 pub mod memory;
 pub mod rocks;
+pub mod run;
 
 use base::Span;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
+use self::run::SortedRun;
 use crate::error::Result;
 
 /// The column families of DESIGN section 4.
@@ -54,6 +56,61 @@ pub enum WriteOp {
         start: Bytes,
         end: Bytes,
     },
+    PutRun(PutRun),
+}
+
+/// Puts all entries of a run. An engine may write a large one as a file and ingest that, if it comes first in its batch and no
+/// write of its span is still to be flushed. It is then visible before the rest of the batch, and durable at once.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PutRun {
+    pub cf: ColumnFamily,
+    pub run: SortedRun,
+    /// Appended to each key. It must not change their order.
+    pub key_suffix: Bytes,
+    /// Put before each value.
+    pub value_prefix: Bytes,
+}
+
+impl PutRun {
+    /// Calls `put` with each whole key and value, in order, until it fails.
+    fn try_for_each<E>(
+        &self,
+        mut put: impl FnMut(&[u8], &[u8]) -> std::result::Result<(), E>,
+    ) -> std::result::Result<(), E> {
+        let (mut whole_key, mut whole_value) = (Vec::new(), self.value_prefix.to_vec());
+        self.run.iter().try_for_each(|(key, value)| {
+            whole_key.clear();
+            whole_key.extend_from_slice(key);
+            whole_key.extend_from_slice(&self.key_suffix);
+            whole_value.truncate(self.value_prefix.len());
+            whole_value.extend_from_slice(value);
+            put(&whole_key, &whole_value)
+        })
+    }
+
+    fn for_each(&self, mut put: impl FnMut(&[u8], &[u8])) {
+        let Ok(()) = self.try_for_each(|key, value| {
+            put(key, value);
+            Ok::<(), std::convert::Infallible>(())
+        });
+    }
+
+    /// Returns the least span that holds the whole keys.
+    fn span(&self) -> Span {
+        let whole = |key: &[u8]| Bytes::from([key, &self.key_suffix].concat());
+        Span::new(whole(self.run.first_key()), Span::point(whole(self.run.last_key())).end)
+    }
+}
+
+impl WriteOp {
+    /// Returns the family and the keys that the change is about.
+    fn extent(&self) -> (ColumnFamily, Span) {
+        match self {
+            WriteOp::Put { cf, key, .. } | WriteOp::Delete { cf, key } => (*cf, Span::point(key.clone())),
+            WriteOp::DeleteRange { cf, start, end } => (*cf, Span::new(start.clone(), end.clone())),
+            WriteOp::PutRun(put) => (put.cf, put.span()),
+        }
+    }
 }
 
 /// Changes that happen together, in order.
@@ -126,8 +183,11 @@ pub trait Cursor {
 
 /// The store of one node.
 pub trait Engine: Reader + 'static {
-    /// Applies the batch atomically. Not durable until [`Engine::flush`].
+    /// Applies the batch atomically, but see [`PutRun`]. Not durable until [`Engine::flush`].
     fn write(&self, batch: &WriteBatch) -> Result<()>;
+
+    /// Blocks, for a second at most, while flushes lag behind. Large writes call it first, so that small ones never have to wait.
+    fn await_room(&self) {}
 
     /// Makes durable, atomically over all column families, everything written before the call. May take long; may be
     /// called from another thread while writes go on.

@@ -3,18 +3,34 @@
 //! The write-ahead log is off: durability comes from the Raft log, and from atomic flushes that take all column families to
 //! the same point (so that the applied indexes in `meta` tell the truth about `data` and `intent`).
 
-use std::{path::Path, sync::Arc};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
+    thread,
+    time::Duration,
+};
 
 use base::Span;
 use bytes::Bytes;
 use rocksdb::{
     BlockBasedOptions, Cache, ColumnFamilyDescriptor, DB, DBCompressionType, DBRawIterator, ErrorKind, FlushOptions,
-    Options, Range, ReadOptions, Snapshot, WriteOptions,
+    IngestExternalFileOptions, Options, Range, ReadOptions, Snapshot, SstFileWriter, WriteOptions,
 };
 use self_cell::self_cell;
 
-use super::{ColumnFamily, Cursor, Engine, Reader, WriteBatch, WriteOp, collect_few};
+use super::{ColumnFamily, Cursor, Engine, PutRun, Reader, WriteBatch, WriteOp, collect_few};
 use crate::error::{Error, Result};
+
+/// The directory, within the engine's, of files that are about to be ingested.
+const STAGING: &str = "staging";
+/// A smaller run does not pay for the syncs of a file.
+const INGEST_BYTES_MIN: usize = 256 << 10;
+/// Well below the 20 files at which RocksDB slows all writers down.
+const INGEST_LEVEL0_FILES_MAX: u64 = 8;
 
 /// Sizes of a [`RocksEngine`].
 #[derive(Clone, Debug)]
@@ -35,6 +51,12 @@ impl Default for RocksOptions {
 pub struct RocksEngine {
     db: Arc<DB>,
     write_options: WriteOptions,
+    /// In the order of [`ColumnFamily::ALL`].
+    families: [Options; 3],
+    staging: PathBuf,
+    /// Files written there since the start.
+    staged: AtomicU64,
+    ingested_bytes: AtomicU64,
 }
 
 impl RocksEngine {
@@ -50,15 +72,20 @@ impl RocksEngine {
         db_options.set_bytes_per_sync(1 << 20);
         db_options.set_keep_log_file_num(4);
         let cache = Cache::new_lru_cache(options.block_cache_bytes);
-        let families = ColumnFamily::ALL
-            .map(|cf| ColumnFamilyDescriptor::new(cf.name(), family_options(&cache, options.write_buffer_bytes)));
+        let families = ColumnFamily::ALL.map(|cf| family_options(cf, &cache, options.write_buffer_bytes));
+        let descriptors =
+            ColumnFamily::ALL.map(|cf| ColumnFamilyDescriptor::new(cf.name(), families[cf as usize].clone()));
         // RocksDB insists on its own "default" family and opens it even if unnamed; it stays empty.
-        let db = DB::open_cf_descriptors(&db_options, path, families).map_err(failed)?;
+        let db = DB::open_cf_descriptors(&db_options, path, descriptors).map_err(failed)?;
+        let staging = path.join(STAGING);
+        let emptied = if staging.exists() { fs::remove_dir_all(&staging) } else { Ok(()) };
+        emptied.and_then(|()| fs::create_dir(&staging)).map_err(|error| Error::of_disk(STAGING, error))?;
         let mut write_options = WriteOptions::default();
         write_options.disable_wal(true);
         // Large batches are sorted: each key is looked for where the one before went.
         write_options.set_memtable_insert_hint_per_batch(true);
-        Ok(RocksEngine { db: Arc::new(db), write_options })
+        let (staged, ingested_bytes) = Default::default();
+        Ok(RocksEngine { db: Arc::new(db), write_options, families, staging, staged, ingested_bytes })
     }
 
     /// The least key above every key of the family, counting those that `batch` has put already.
@@ -66,20 +93,55 @@ impl RocksEngine {
         let mut cursor = self.cursor(cf, &[], &[])?;
         cursor.seek_before(&[])?;
         let stored = cursor.key().map(<[u8]>::to_vec).unwrap_or_default();
-        let put = earlier.iter().filter_map(|op| match op {
-            WriteOp::Put { cf: put_cf, key, .. } if *put_cf == cf => Some(key.to_vec()),
-            _ => None,
-        });
-        let mut last = put.fold(stored, Vec::max);
+        let written = earlier.iter().map(WriteOp::extent).filter(|(other, _)| *other == cf);
+        let mut last = written.map(|(_, span)| span.end.to_vec()).fold(stored, Vec::max);
         last.push(0);
         Ok(last)
     }
+
+    /// Writes a run as a file and ingests it. Returns false where memtables are the better way: for a small run, while compaction
+    /// lags behind, and where they would have to be flushed first, for which all writers would wait.
+    fn ingest(&self, put: &PutRun) -> Result<bool> {
+        if put.run.size_bytes() < INGEST_BYTES_MIN
+            || self.property(put.cf, "rocksdb.num-files-at-level0") >= INGEST_LEVEL0_FILES_MAX
+        {
+            return Ok(false);
+        }
+        let path = self.staging.join(format!("{}.sst", self.staged.fetch_add(1, Ordering::Relaxed)));
+        let mut writer = SstFileWriter::create(&self.families[put.cf as usize]);
+        writer.open(&path).map_err(failed)?;
+        put.try_for_each(|key, value| writer.put(key, value)).map_err(failed)?;
+        writer.finish().map_err(failed)?;
+        let mut options = IngestExternalFileOptions::default();
+        options.set_move_files(true);
+        options.set_allow_blocking_flush(false);
+        match self.db.ingest_external_file_cf_opts(family(&self.db, put.cf)?, &options, vec![&path]) {
+            Ok(()) => {
+                self.ingested_bytes.fetch_add(writer.file_size(), Ordering::Relaxed);
+                Ok(true)
+            }
+            // "External file requires flush"
+            Err(error) if error.kind() == ErrorKind::InvalidArgument => {
+                fs::remove_file(&path).map(|()| false).map_err(|error| Error::of_disk(STAGING, error))
+            }
+            Err(error) => Err(failed(error)),
+        }
+    }
+
+    /// Returns one of RocksDB's figures about a family; 0 if it has none.
+    fn property(&self, cf: ColumnFamily, name: &str) -> u64 {
+        let family = family(&self.db, cf).ok();
+        family.and_then(|family| self.db.property_int_value_cf(family, name).ok().flatten()).unwrap_or(0)
+    }
 }
 
-fn family_options(cache: &Cache, write_buffer_bytes: usize) -> Options {
+fn family_options(cf: ColumnFamily, cache: &Cache, write_buffer_bytes: usize) -> Options {
     let mut blocks = BlockBasedOptions::default();
     blocks.set_block_cache(cache);
-    blocks.set_bloom_filter(10.0, false);
+    // Versions are found by seeking, which asks no filter.
+    if cf != ColumnFamily::Data {
+        blocks.set_bloom_filter(10.0, false);
+    }
     blocks.set_block_size(16 << 10);
     blocks.set_cache_index_and_filter_blocks(true);
     blocks.set_pin_l0_filter_and_index_blocks_in_cache(true);
@@ -126,16 +188,28 @@ impl Reader for RocksEngine {
     }
 
     fn few_entries(&self, cf: ColumnFamily, span: &Span, steps_max: usize) -> Result<Option<Vec<(Bytes, Bytes)>>> {
-        let mut options = bounded(&span.start, &span.end);
-        options.set_max_skippable_internal_keys(steps_max as u64);
-        let family = family(&self.db, cf)?;
-        let mut cursor =
-            RocksCursor { iterator: (!span.is_empty()).then(|| self.db.raw_iterator_cf_opt(family, options)) };
-        let entries = collect_few(&mut cursor, &span.start, steps_max);
-        match cursor.iterator.and_then(|iterator| iterator.status().err()) {
-            Some(error) if error.kind() == ErrorKind::Incomplete => Ok(None),
-            _ => entries,
-        }
+        few_entries(&self.db, cf, span, steps_max, None)
+    }
+}
+
+fn few_entries(
+    db: &DB,
+    cf: ColumnFamily,
+    span: &Span,
+    steps_max: usize,
+    snapshot: Option<&Snapshot<'_>>,
+) -> Result<Option<Vec<(Bytes, Bytes)>>> {
+    let mut options = bounded(&span.start, &span.end);
+    options.set_max_skippable_internal_keys(steps_max as u64);
+    if let Some(snapshot) = snapshot {
+        options.set_snapshot(snapshot);
+    }
+    let family = family(db, cf)?;
+    let mut cursor = RocksCursor::new((!span.is_empty()).then(|| db.raw_iterator_cf_opt(family, options)));
+    let entries = collect_few(&mut cursor, &span.start, steps_max);
+    match cursor.iterator.and_then(|iterator| iterator.status().err()) {
+        Some(error) if error.kind() == ErrorKind::Incomplete => Ok(None),
+        _ => entries,
     }
 }
 
@@ -146,6 +220,11 @@ impl Engine for RocksEngine {
             match op {
                 WriteOp::Put { cf, key, value } => rocks.put_cf(family(&self.db, *cf)?, key, value),
                 WriteOp::Delete { cf, key } => rocks.delete_cf(family(&self.db, *cf)?, key),
+                WriteOp::PutRun(put) if i == 0 && self.ingest(put)? => {}
+                WriteOp::PutRun(put) => {
+                    let family = family(&self.db, put.cf)?;
+                    put.for_each(|key, value| rocks.put_cf(family, key, value));
+                }
                 WriteOp::DeleteRange { cf, start, end } => {
                     let end = if end.is_empty() { self.upper_bound(*cf, &batch.ops[..i])? } else { end.to_vec() };
                     if start[..] < end[..] {
@@ -155,6 +234,14 @@ impl Engine for RocksEngine {
             }
         }
         self.db.write_opt(rocks, &self.write_options).map_err(failed)
+    }
+
+    #[expect(clippy::disallowed_methods, reason = "only threads for jobs wait here")]
+    fn await_room(&self) {
+        let lags = |cf| self.property(cf, "rocksdb.num-immutable-mem-table") > 1;
+        for _ in (0..100).take_while(|_| ColumnFamily::ALL.into_iter().any(lags)) {
+            thread::sleep(Duration::from_millis(10));
+        }
     }
 
     fn flush(&self) -> Result<()> {
@@ -180,12 +267,10 @@ impl Engine for RocksEngine {
     }
 
     fn sizes(&self) -> Vec<(&'static str, u64)> {
-        let total = |property: &str| -> u64 {
-            let families = ColumnFamily::ALL.into_iter().filter_map(|cf| family(&self.db, cf).ok());
-            families.filter_map(|family| self.db.property_int_value_cf(family, property).ok().flatten()).sum()
-        };
+        let total = |name: &str| -> u64 { ColumnFamily::ALL.into_iter().map(|cf| self.property(cf, name)).sum() };
         vec![
             ("engine_files_bytes", total("rocksdb.total-sst-files-size")),
+            ("engine_ingested_bytes", self.ingested_bytes.load(Ordering::Relaxed)),
             ("engine_live_bytes", total("rocksdb.live-sst-files-size")),
             ("engine_memtables_bytes", total("rocksdb.cur-size-all-mem-tables")),
             ("engine_pending_compaction_bytes", total("rocksdb.estimate-pending-compaction-bytes")),
@@ -213,24 +298,36 @@ impl Reader for RocksSnapshot {
         let iterator = || self.borrow_dependent().raw_iterator_cf_opt(family, bounded(start, end));
         Ok(RocksCursor::boxed(start, end, iterator))
     }
+
+    fn few_entries(&self, cf: ColumnFamily, span: &Span, steps_max: usize) -> Result<Option<Vec<(Bytes, Bytes)>>> {
+        few_entries(self.borrow_owner(), cf, span, steps_max, Some(self.borrow_dependent()))
+    }
 }
 
 /// Lets RocksDB enforce the bounds. An inverted span never reaches it: it has no iterator.
 struct RocksCursor<'a> {
     iterator: Option<DBRawIterator<'a>>,
+    /// A copy of the key at the position, which is asked for several times between two moves.
+    key: Vec<u8>,
+    is_valid: bool,
 }
 
 impl<'a> RocksCursor<'a> {
     fn boxed(start: &[u8], end: &[u8], make: impl FnOnce() -> DBRawIterator<'a>) -> Box<dyn Cursor + 'a> {
         let nothing = !end.is_empty() && start >= end;
-        Box::new(RocksCursor { iterator: (!nothing).then(make) })
+        Box::new(RocksCursor::new((!nothing).then(make)))
+    }
+
+    fn new(iterator: Option<DBRawIterator<'a>>) -> RocksCursor<'a> {
+        RocksCursor { iterator, key: Vec::new(), is_valid: false }
     }
 
     /// Runs one move and tells the end of the keys from a failure.
     fn run(&mut self, step: impl FnOnce(&mut DBRawIterator<'a>)) -> Result<()> {
         let Some(iterator) = &mut self.iterator else { return Ok(()) };
         step(iterator);
-        if iterator.valid() { Ok(()) } else { iterator.status().map_err(failed) }
+        self.is_valid = iterator.key().map(|key| key.clone_into(&mut self.key)).is_some();
+        if self.is_valid { Ok(()) } else { iterator.status().map_err(failed) }
     }
 }
 
@@ -253,26 +350,43 @@ impl Cursor for RocksCursor<'_> {
     }
 
     fn next(&mut self) -> Result<()> {
-        self.run(|iterator| {
-            if iterator.valid() {
-                iterator.next();
-            }
-        })
+        if self.is_valid { self.run(DBRawIterator::next) } else { Ok(()) }
     }
 
     fn prev(&mut self) -> Result<()> {
-        self.run(|iterator| {
-            if iterator.valid() {
-                iterator.prev();
-            }
-        })
+        if self.is_valid { self.run(DBRawIterator::prev) } else { Ok(()) }
     }
 
     fn key(&self) -> Option<&[u8]> {
-        self.iterator.as_ref()?.key()
+        self.is_valid.then_some(&self.key)
     }
 
     fn value(&self) -> &[u8] {
         self.iterator.as_ref().and_then(|iterator| iterator.value()).unwrap_or(&[])
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::RunBuilder;
+
+    #[test]
+    fn a_large_run_is_ingested_unless_a_memtable_has_keys_of_its_span() {
+        let directory = tempfile::tempdir().unwrap();
+        let engine = RocksEngine::open(directory.path(), &RocksOptions::default()).unwrap();
+        let cf = ColumnFamily::Data;
+        let mut small = WriteBatch::default();
+        small.put(cf, "a0500!", "old");
+        engine.write(&small).unwrap();
+        for (letter, is_ingested) in [('a', false), ('b', true)] {
+            let mut run = RunBuilder::default();
+            (0..1000).for_each(|n| run.push(format!("{letter}{n:04}").as_bytes(), &[b'v'; 300]));
+            let put = PutRun { cf, run: run.finish().unwrap(), key_suffix: "!".into(), value_prefix: "v".into() };
+            engine.write(&WriteBatch { ops: vec![WriteOp::PutRun(put)] }).unwrap();
+            assert_eq!(engine.get(cf, format!("{letter}0500!").as_bytes()).unwrap().unwrap(), [b'v'; 301][..]);
+            assert_eq!(engine.ingested_bytes.load(Ordering::Relaxed) > 0, is_ingested);
+            assert_eq!(fs::read_dir(&engine.staging).unwrap().count(), 0);
+        }
     }
 }

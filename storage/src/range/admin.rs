@@ -6,6 +6,7 @@ use bytes::Bytes;
 use crate::{
     engine::{ColumnFamily, Engine},
     error::Result,
+    evaluate::Evaluate,
     range::{Descriptor, FIRST_USER_RANGE, SYSTEM_END, SYSTEM_RANGE},
 };
 
@@ -43,21 +44,23 @@ pub fn size_bytes(engine: &dyn Engine, span: &Span) -> Result<u64> {
     Ok(data + engine.approximate_bytes(ColumnFamily::Intent, &span.start, &span.end)?)
 }
 
-/// A key near the middle of the data, by bytes, that `boundary` (`Evaluate::split_key`) allows. `None` when none lies
+/// A key near the middle of the data, by bytes, that [`Evaluate::split_key`] allows. `None` when none lies
 /// strictly inside.
-pub fn middle_key(engine: &dyn Engine, span: &Span, boundary: &dyn Fn(&[u8]) -> Bytes) -> Result<Option<Bytes>> {
-    let (mut low, mut high) = match ends(engine, span)? {
+pub fn middle_key(engine: &dyn Engine, span: &Span, evaluator: &dyn Evaluate) -> Result<Option<Bytes>> {
+    // A large transaction that is still open has nothing but intents.
+    let size = |cf| engine.approximate_bytes(cf, &span.start, &span.end).map(|bytes| (bytes, cf));
+    let (total, cf) = size(ColumnFamily::Data)?.max(size(ColumnFamily::Intent)?);
+    let (mut low, mut high) = match ends(engine, cf, span)? {
         Some(ends) => ends,
         None => return Ok(None),
     };
-    let total = engine.approximate_bytes(ColumnFamily::Data, &span.start, &span.end)?;
     let mut best: Option<(u64, Bytes)> = None;
     for _ in 0..32 {
         let probe = between(&low, &high);
-        let mut cursor = engine.cursor(ColumnFamily::Data, &span.start, &span.end)?;
+        let mut cursor = engine.cursor(cf, &span.start, &span.end)?;
         cursor.seek(&probe)?;
-        let Some(found) = cursor.key().map(boundary) else { break };
-        let left = engine.approximate_bytes(ColumnFamily::Data, &span.start, &found)?;
+        let Some(found) = cursor.key().map(|key| evaluator.split_key(cf, key, cursor.value())) else { break };
+        let left = engine.approximate_bytes(cf, &span.start, &found)?;
         let distance = left.abs_diff(total / 2);
         if found > span.start && best.as_ref().is_none_or(|(best, _)| distance < *best) {
             best = Some((distance, found));
@@ -75,8 +78,8 @@ pub fn middle_key(engine: &dyn Engine, span: &Span, boundary: &dyn Fn(&[u8]) -> 
 }
 
 /// The first and the last key of the data.
-fn ends(engine: &dyn Engine, span: &Span) -> Result<Option<(Bytes, Bytes)>> {
-    let mut cursor = engine.cursor(ColumnFamily::Data, &span.start, &span.end)?;
+fn ends(engine: &dyn Engine, cf: ColumnFamily, span: &Span) -> Result<Option<(Bytes, Bytes)>> {
+    let mut cursor = engine.cursor(cf, &span.start, &span.end)?;
     cursor.seek(&span.start)?;
     let first = cursor.key().map(Bytes::copy_from_slice);
     cursor.seek_before(&[])?;

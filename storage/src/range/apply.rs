@@ -1,4 +1,11 @@
 //! A committed entry becomes changes of the engine: bytes only, the same on every replica, once per index.
+//!
+//! Small entries are applied by the core, many in one write. A large one is applied by a job, and later entries of its range wait
+//! for it; ranges apply on as many cores as there are. Until the job has reported, the engine may be ahead of the replica's state.
+//! The leader does not notice, as the entry's keys are still latched; followers read from a view that stands still; and no snapshot
+//! is taken or installed.
+
+use std::{collections::VecDeque, sync::Arc};
 
 use base::{NodeId, RangeId, Span};
 use bytes::Bytes;
@@ -8,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     engine::{ColumnFamily, WriteBatch},
     error::{Error, Result},
+    job::{Finished, Priority},
     keys,
     oracle::SystemCommand,
     range::{
@@ -65,6 +73,11 @@ impl ReplicaState {
         ReplicaState { descriptor, applied_index: INITIAL_INDEX, applied_term: INITIAL_TERM }
     }
 
+    fn advance(&mut self, entry: &Entry) {
+        assert_eq!(entry.index, self.applied_index + 1, "entries are applied without a gap");
+        (self.applied_index, self.applied_term) = (entry.index, entry.term);
+    }
+
     pub fn put(&self, batch: &mut WriteBatch) -> Result<()> {
         let value = postcard::to_stdvec(self).map_err(|error| Error::Corrupt(format!("replica state: {error}")))?;
         batch.put(ColumnFamily::Meta, keys::replica_state(self.descriptor.id), value);
@@ -86,18 +99,95 @@ pub enum Applied {
     Split(Descriptor),
 }
 
+/// A follower with more than this to apply takes no further entries.
+const BACKLOG_BYTES_MAX: usize = 64 << 20;
+
+/// Committed entries that are not applied yet. Between two steps there are any only while a job is at work on the first.
+#[derive(Default)]
+pub(super) struct Backlog {
+    entries: VecDeque<Entry>,
+    /// [`crate::store::Faults::apply_twice`].
+    planted: Vec<(u64, WriteBatch)>,
+}
+
+impl Backlog {
+    pub(super) fn is_empty(&self) -> bool {
+        self.entries.is_empty()
+    }
+
+    pub(super) fn is_full(&self) -> bool {
+        self.entries.iter().map(|entry| entry.data.len()).sum::<usize>() > BACKLOG_BYTES_MAX
+    }
+}
+
+/// The beginning of a [`Proposal`] whose body is a write. It is decoded without the batch.
+#[derive(Deserialize)]
+struct WriteHead {
+    proposer: NodeId,
+    id: u64,
+    epoch: u64,
+    _body: OnlyWrite,
+}
+
+/// The first variant of [`Body`].
+#[derive(Deserialize)]
+enum OnlyWrite {
+    Write,
+}
+
+impl WriteHead {
+    fn of(entry: &Entry) -> Option<WriteHead> {
+        postcard::from_bytes(&entry.data).ok()
+    }
+}
+
 impl Replica {
+    /// Applies committed entries, now or after those before them.
+    pub(super) fn apply(&mut self, committed: Vec<Entry>, cx: &mut Context<'_>) -> Result<()> {
+        let (has_job, applied) = (!self.backlog.is_empty(), self.applied_index());
+        self.backlog.entries.extend(committed.into_iter().filter(|entry| entry.index > applied));
+        if has_job { self.observe_role(cx) } else { self.work_off(cx) }
+    }
+
+    /// Applies the backlog up to the first entry that is for a job, and starts that.
+    fn work_off(&mut self, cx: &mut Context<'_>) -> Result<()> {
+        let job_bytes = cx.options.apply_job_bytes;
+        let is_small = |entry: &&Entry| entry.data.len() < job_bytes;
+        while let Some(first) = self.backlog.entries.front() {
+            let small = self.backlog.entries.iter().take_while(is_small).count();
+            if small == 0
+                && let Some((head, state)) = WriteHead::of(first).zip(self.state.as_ref())
+                && head.epoch == state.descriptor.epoch
+            {
+                start_job(first, state.clone(), cx);
+                break;
+            }
+            let entries: Vec<Entry> = self.backlog.entries.drain(..small.max(1)).collect();
+            self.apply_entries(&entries, cx)?;
+            self.raw.advance_apply_to(self.applied_index());
+        }
+        self.observe_role(cx)?;
+        self.begin_serving(cx);
+        Ok(())
+    }
+
+    /// The first entry of the backlog is in the engine.
+    pub fn applied_by_job(&mut self, cx: &mut Context<'_>) -> Result<()> {
+        let entry = self.backlog.entries.pop_front().expect("the entry of a job stays in the backlog");
+        self.initialized_state()?.advance(&entry);
+        self.raw.advance_apply_to(entry.index);
+        cx.out.count("entries_applied");
+        let is_mine = |head: &WriteHead| head.proposer == self.node && self.leading_term() == Some(entry.term);
+        self.finish(WriteHead::of(&entry).filter(is_mine).map(|head| head.id), Applied::Done, cx)?;
+        self.work_off(cx)
+    }
+
     /// Applies committed entries in one write, then answers those who wait for them.
-    pub(super) fn apply_entries(&mut self, entries: &[Entry], cx: &mut Context<'_>) -> Result<()> {
+    fn apply_entries(&mut self, entries: &[Entry], cx: &mut Context<'_>) -> Result<()> {
         let mut batch = WriteBatch::default();
         let mut finished = Vec::new();
         for entry in entries {
-            let state = self.initialized_state()?;
-            if entry.index <= state.applied_index {
-                continue;
-            }
-            assert_eq!(entry.index, state.applied_index + 1, "entries are applied without a gap");
-            (state.applied_index, state.applied_term) = (entry.index, entry.term);
+            self.initialized_state()?.advance(entry);
             if !entry.data.is_empty() {
                 let proposal = Proposal::decode(&entry.data)?;
                 let applied = self.apply_body(proposal.epoch, proposal.body, entry.index, &mut batch, cx)?;
@@ -184,15 +274,28 @@ impl Replica {
     /// [`crate::store::Faults::apply_twice`]: some batches are written again after up to eight later ones.
     fn plant_apply_twice(&mut self, write: &WriteBatch, batch: &mut WriteBatch) {
         let mut later = Vec::new();
-        for (countdown, old) in std::mem::take(&mut self.planted) {
+        for (countdown, old) in std::mem::take(&mut self.backlog.planted) {
             match countdown {
                 0 => batch.ops.extend(old.ops),
                 _ => later.push((countdown - 1, old)),
             }
         }
-        self.planted = later;
+        self.backlog.planted = later;
         if self.rng.chance(1, 3) {
-            self.planted.push((self.rng.below(8), write.clone()));
+            self.backlog.planted.push((self.rng.below(8), write.clone()));
         }
     }
+}
+
+/// Has a job write the batch of an entry, together with the state that follows `state`.
+fn start_job(entry: &Entry, mut state: ReplicaState, cx: &mut Context<'_>) {
+    state.advance(entry);
+    let (engine, data) = (Arc::clone(cx.engine), entry.data.clone());
+    cx.out.job(Priority::High, move || {
+        let Body::Write(mut batch) = Proposal::decode(&data)?.body else { unreachable!("its head is that of a write") };
+        state.put(&mut batch)?;
+        engine.await_room();
+        engine.write(&batch)?;
+        Ok(Finished::Applied { range: state.descriptor.id })
+    });
 }

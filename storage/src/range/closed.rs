@@ -131,7 +131,9 @@ impl Replica {
         }
         let descriptor = state.descriptor.clone();
         let closed = self.closed(cx.options);
-        let answer = panics::refusing(|| self.evaluator.read_closed(&command, closed, &descriptor, cx.engine));
+        // No latch keeps a job from applying an entry in the middle of this read.
+        let view = cx.engine.snapshot();
+        let answer = panics::refusing(|| self.evaluator.read_closed(&command, closed, &descriptor, &*view));
         match answer {
             Err(error) => return refuse(target, error, cx),
             Ok(Some(reply)) => {

@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use crate::{
     peer::PeerMessage,
-    range::{propose::Phase, replica::Replica},
+    range::{leading::Phase, replica::Replica},
     store::output::Context,
 };
 

@@ -77,6 +77,8 @@ impl Replica {
                 self.ask_for_snapshot(message, cx);
                 false
             }
+            // As if it were lost: the leader sends it again.
+            MessageType::MsgAppend => !self.backlog.is_full(),
             _ => self.state.is_some(),
         }
     }

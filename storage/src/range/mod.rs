@@ -8,6 +8,7 @@ pub mod heat;
 pub mod heritage;
 pub mod inbound;
 pub mod latch;
+mod leading;
 pub mod lease;
 pub mod log;
 mod outbound;

@@ -10,7 +10,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use crate::{
     error::{Error, Result},
     message::ResponseBody,
-    range::{propose::Phase, replica::Replica},
+    range::{leading::Phase, replica::Replica},
     store::output::{Context, Upcall},
 };
 

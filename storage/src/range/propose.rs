@@ -5,12 +5,10 @@
 //!             ▼                           │
 //!  admit ► Latching ► (evaluate) ► Parked ┘
 //!                          │  └──► answered (nothing to replicate)
-//!                          └────► Proposed ► applied ► answered
+//!                          └────► (Computing) ► Proposed ► applied ► answered
 //! ```
 //!
 //! Latches are held from evaluation to application, not while parked. All of this is volatile and ends with leadership.
-
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use base::{Monotonic, RangeId, Span, Timestamp};
 use bytes::Bytes;
@@ -18,13 +16,13 @@ use bytes::Bytes;
 use crate::{
     engine::Reader,
     error::{Error, Result},
-    evaluate::{Access, EvaluateContext, Outcome, Token},
+    evaluate::{Access, Computed, EvaluateContext, Outcome, Token},
+    job::{Finished, Priority},
     message::ResponseBody,
     oracle::SystemCommand,
     range::{
         apply::{Body, Proposal},
-        latch::Latches,
-        lease::Lease,
+        leading::{Pending, Phase, Stage, Work},
         panics,
         replica::Replica,
     },
@@ -36,111 +34,6 @@ use crate::{
 
 /// A proposal greater than this is refused: it must fit into one message of the transport.
 const PROPOSAL_BYTES_MAX: usize = 48 << 20;
-
-/// What a replica has only while it leads.
-pub struct Leading {
-    pub term: u64,
-    pub since: Monotonic,
-    pub phase: Phase,
-    pub lease: Lease,
-    next_token: Token,
-    latches: Latches,
-    requests: BTreeMap<Token, Pending>,
-    deadlines: BTreeSet<(Monotonic, Token)>,
-    /// Hold their latches and are to be evaluated.
-    runnable: VecDeque<Token>,
-    proposed: usize,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Phase {
-    /// Nothing of this term has been applied yet: committed writes of earlier terms may be missing.
-    Electing,
-    /// The timestamp cache has no lower bound yet.
-    AwaitingLowWater,
-    Serving,
-}
-
-struct Pending {
-    target: Target,
-    deadline: Monotonic,
-    work: Work,
-    accesses: Vec<Access>,
-    stage: Stage,
-}
-
-enum Work {
-    Command(Bytes),
-    Split { key: Bytes, child: RangeId },
-    System(SystemCommand),
-}
-
-enum Stage {
-    Latching,
-    Parked,
-    Proposed { reply: Bytes },
-}
-
-impl Leading {
-    pub fn new(term: u64, now: Monotonic) -> Leading {
-        Leading {
-            term,
-            since: now,
-            phase: Phase::Electing,
-            lease: Lease::default(),
-            next_token: 1,
-            latches: Latches::default(),
-            requests: BTreeMap::new(),
-            deadlines: BTreeSet::new(),
-            runnable: VecDeque::new(),
-            proposed: 0,
-        }
-    }
-
-    fn token(&mut self) -> Token {
-        self.next_token += 1;
-        self.next_token - 1
-    }
-
-    fn insert(&mut self, token: Token, pending: Pending) {
-        if pending.deadline < Monotonic(u64::MAX) {
-            self.deadlines.insert((pending.deadline, token));
-        }
-        self.proposed += usize::from(matches!(pending.stage, Stage::Proposed { .. }));
-        self.requests.insert(token, pending);
-    }
-
-    fn remove(&mut self, token: Token) -> Option<Pending> {
-        let pending = self.requests.remove(&token)?;
-        self.deadlines.remove(&(pending.deadline, token));
-        self.proposed -= usize::from(matches!(pending.stage, Stage::Proposed { .. }));
-        Some(pending)
-    }
-
-    fn release(&mut self, token: Token) {
-        let granted = self.latches.release(token);
-        self.runnable.extend(granted);
-    }
-
-    /// Removes the parked requests; who waits for them.
-    pub(super) fn take_parked(&mut self) -> Vec<Target> {
-        let parked = self.requests.iter().filter(|(_, pending)| matches!(pending.stage, Stage::Parked));
-        let tokens: Vec<Token> = parked.map(|(token, _)| *token).collect();
-        tokens.into_iter().filter_map(|token| self.remove(token)).map(|pending| pending.target).collect()
-    }
-
-    /// The evaluator wants a parked request to be evaluated again.
-    fn wake(&mut self, token: Token) {
-        if let Some(pending) = self.requests.get_mut(&token)
-            && matches!(pending.stage, Stage::Parked)
-        {
-            pending.stage = Stage::Latching;
-            if self.latches.acquire(token, pending.accesses.clone()) {
-                self.runnable.push_back(token);
-            }
-        }
-    }
-}
 
 impl Replica {
     /// Whether this replica leads, knows all that was committed, and holds its lease; until when.
@@ -321,7 +214,7 @@ impl Replica {
     /// out; should the split come to nothing, these writes do no harm. False: it is not possible now.
     fn prepare_split(&mut self, key: &Bytes, cx: &mut Context<'_>) -> Result<bool> {
         let (Some(state), Some(leading)) = (&self.state, &mut self.leading) else { return Ok(false) };
-        let batch = self.evaluator.before_split(key, &state.descriptor, cx.engine)?;
+        let batch = self.evaluator.before_split(key, &state.descriptor, &**cx.engine)?;
         if batch.is_empty() {
             return Ok(true);
         }
@@ -333,20 +226,77 @@ impl Replica {
     fn execute(
         &mut self,
         token: Token,
-        mut pending: Pending,
+        pending: Pending,
         latched: bool,
         valid_until: Monotonic,
         cx: &mut Context<'_>,
     ) -> Result<()> {
         let (Some(state), Work::Command(command)) = (&self.state, &pending.work) else { return Ok(()) };
         let context = EvaluateContext { now: cx.now, descriptor: &state.descriptor };
-        let reader: &dyn Reader = cx.engine;
+        let reader: &dyn Reader = &**cx.engine;
         let Some(outcome) = panics::attempt(|| self.evaluator.evaluate(token, command, context, reader)) else {
             self.release(token);
             self.begin_anew(cx);
             return refuse(pending.target, panics::refusal(), cx);
         };
+        if !latched
+            && matches!(outcome, Ok(Outcome::Propose { .. } | Outcome::Compute(_)))
+            && let Some(leading) = &mut self.leading
+        {
+            let granted = leading.latches.acquire(token, pending.accesses.clone());
+            assert!(granted, "the latches were free");
+        }
+        self.conclude(token, pending, outcome, valid_until, cx)
+    }
+
+    /// Goes on with a request whose job has ended, unless it was given up meanwhile.
+    pub fn computed(
+        &mut self,
+        (term, token): (u64, Token),
+        result: std::result::Result<Computed, ResponseBody>,
+        cx: &mut Context<'_>,
+    ) -> Result<()> {
+        let leading = self.leading.as_mut().filter(|leading| leading.term == term);
+        let Some(pending) = leading.and_then(|leading| leading.remove(token)) else { return Ok(()) };
+        match (result, self.serves_until(cx.now, cx.options)) {
+            (Ok(computed), Some(valid_until)) => {
+                let outcome = self.evaluator.computed(token, computed);
+                self.conclude(token, pending, outcome, valid_until, cx)?;
+            }
+            (result, _) => {
+                self.evaluator.cancel(token);
+                self.release(token);
+                let not_leader = ResponseBody::NotLeader { hint: self.leader_hint(), maybe_applied: false };
+                cx.out.reply(pending.target, result.err().unwrap_or(not_leader), None);
+            }
+        }
+        self.resume(cx)
+    }
+
+    /// Carries out what came of an evaluation.
+    fn conclude(
+        &mut self,
+        token: Token,
+        mut pending: Pending,
+        outcome: Result<Outcome>,
+        valid_until: Monotonic,
+        cx: &mut Context<'_>,
+    ) -> Result<()> {
         match outcome {
+            Ok(Outcome::Compute(work)) => {
+                let (range, term, view) = (self.id, self.term(), cx.engine.snapshot());
+                cx.out.job(Priority::High, move || {
+                    let result = match panics::refusing(|| work(&*view)) {
+                        Ok(computed) => Ok(computed),
+                        Err(error) => Err(refusal(error)?),
+                    };
+                    Ok(Finished::Computed { range, term, token, result })
+                });
+                pending.stage = Stage::Computing;
+                if let Some(leading) = &mut self.leading {
+                    leading.insert(token, pending);
+                }
+            }
             Ok(Outcome::Reply(reply)) => {
                 self.heat.read();
                 cx.out.reply(pending.target, ResponseBody::Evaluated { reply, replicated: false }, Some(valid_until));
@@ -359,10 +309,6 @@ impl Replica {
             }
             Ok(Outcome::Propose { batch, reply }) => {
                 self.heat.write();
-                if !latched && let Some(leading) = &mut self.leading {
-                    let granted = leading.latches.acquire(token, pending.accesses.clone());
-                    assert!(granted, "the latches were free");
-                }
                 self.propose(token, pending, Body::Write(batch), reply, cx);
             }
             Ok(Outcome::Blocked) => {

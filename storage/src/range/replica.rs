@@ -15,7 +15,6 @@ use raft::{
 };
 
 use crate::{
-    engine::WriteBatch,
     error::{Error, Result},
     evaluate::Evaluate,
     log::{HardState, LogRecord, LogState},
@@ -24,13 +23,13 @@ use crate::{
     peer::Envelope,
     range::{
         Descriptor, SYSTEM_RANGE,
-        apply::ReplicaState,
+        apply::{Backlog, ReplicaState},
         closed::Closing,
         heritage::Heritage,
+        leading::{Leading, Phase},
         lease::Echo,
         log::Log,
         outbound::cut,
-        propose::{Leading, Phase},
         snapshot::Restore,
     },
     slog_adapter,
@@ -74,8 +73,7 @@ pub struct Replica {
     pub(super) rng: Rng,
     /// Counted while it leads.
     pub(super) heat: super::heat::HeatCounter,
-    /// [`crate::store::Faults::apply_twice`].
-    pub(super) planted: Vec<(u64, WriteBatch)>,
+    pub(super) backlog: Backlog,
 }
 
 struct Unpersisted {
@@ -135,7 +133,7 @@ impl Replica {
             system: origin.system,
             rng: origin.rng,
             heat: Default::default(),
-            planted: Vec::new(),
+            backlog: Backlog::default(),
         };
         if record.is_some() {
             replica.unpersisted.push_back(Unpersisted { sequence, number: 0, messages: Vec::new() });
@@ -257,12 +255,7 @@ impl Replica {
             }
             _ => self.on_persisted(number, held, cx),
         }
-        if let Some(last) = committed.last().map(|entry| entry.index) {
-            self.apply_entries(&committed, cx)?;
-            self.raw.advance_apply_to(last);
-        }
-        self.observe_role(cx)?;
-        self.begin_serving(cx);
+        self.apply(committed, cx)?;
         Ok(true)
     }
 
@@ -359,7 +352,7 @@ impl Replica {
     }
 
     /// A leader has applied an entry of its own term: only now does it know everything that was committed before.
-    fn begin_serving(&mut self, cx: &mut Context<'_>) {
+    pub(super) fn begin_serving(&mut self, cx: &mut Context<'_>) {
         let applied_term = self.state.as_ref().map_or(0, |state| state.applied_term);
         if let Some(leading) = &mut self.leading
             && leading.phase == Phase::Electing
@@ -509,9 +502,8 @@ impl Replica {
         self.leading.as_ref().map(|leading| leading.term)
     }
 
-    /// The greatest key up to `engine_key` at which the range may be cut.
-    pub fn split_key(&self, engine_key: &[u8]) -> Bytes {
-        self.evaluator.split_key(engine_key)
+    pub fn evaluator(&self) -> &dyn Evaluate {
+        &*self.evaluator
     }
 
     pub(super) fn is_system(&self) -> bool {

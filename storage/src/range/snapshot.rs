@@ -7,7 +7,10 @@
 //! A crash in between leaves either the old state, or an engine that is ahead of its log, which `replica::align` repairs
 //! at the next start. Never the reverse: a log that begins after data that is not there.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::{
+    collections::{BTreeMap, VecDeque},
+    sync::Arc,
+};
 
 use base::{Monotonic, NodeId, RangeId};
 use bytes::Bytes;
@@ -15,15 +18,19 @@ use bytes::Bytes;
 use crate::{
     engine::{ColumnFamily, Engine, Reader, WriteBatch},
     error::Result,
+    job::{Finished, Priority},
     keys,
     oracle::SystemState,
     peer::{SnapshotChunk, SnapshotHeader},
-    range::{apply::ReplicaState, replica::Replica},
-    store::output::Context,
+    range::{Descriptor, apply::ReplicaState, replica::Replica},
+    store::output::{Context, Output},
 };
 
 /// Chunks sent and not acknowledged.
 pub const WINDOW: usize = 4;
+
+/// The family and the key at which a chunk begins.
+pub type Position = (ColumnFamily, Bytes);
 
 /// A snapshot on its way to another node.
 pub struct Outgoing {
@@ -31,9 +38,9 @@ pub struct Outgoing {
     pub to: NodeId,
     pub progress_at: Monotonic,
     header: SnapshotHeader,
-    reader: Box<dyn Reader>,
-    /// Where to read on; `None` when all has been read.
-    position: Option<(usize, Bytes)>,
+    reader: Arc<dyn Reader>,
+    /// Where to read on; `None` while a job reads, and at the end.
+    position: Option<Position>,
     next_number: u64,
     unacknowledged: VecDeque<SnapshotChunk>,
 }
@@ -51,59 +58,65 @@ impl Outgoing {
         self.header.leader_term
     }
 
-    /// Reads chunks while there is room in the window; those to send.
-    pub fn fill(&mut self, chunk_bytes: usize) -> Result<Vec<SnapshotChunk>> {
-        let mut chunks = Vec::new();
-        while self.unacknowledged.len() < WINDOW && self.position.is_some() {
-            let chunk = self.read(chunk_bytes)?;
-            self.unacknowledged.push_back(chunk.clone());
-            chunks.push(chunk);
-        }
-        Ok(chunks)
+    /// Has a job read the next chunk, if none is at work and there is room in the window.
+    pub fn read_on(&mut self, chunk_bytes: usize, out: &mut Output) {
+        let Some(from) = self.position.take_if(|_| self.unacknowledged.len() < WINDOW) else { return };
+        let (id, header, number) = (self.id, self.header.clone(), self.next_number);
+        let (mut chunk, reader) =
+            (SnapshotChunk { id, header, number, items: Vec::new(), last: false }, self.reader.clone());
+        out.job(Priority::Low, move || {
+            let next = read_chunk(&*reader, from, chunk_bytes, &mut chunk)?;
+            chunk.last = next.is_none();
+            Ok(Finished::ChunkRead { chunk, next })
+        });
+    }
+
+    /// Notes that a chunk is sent, and where the next one begins.
+    pub fn sent(&mut self, chunk: SnapshotChunk, next: Option<Position>) {
+        self.next_number += 1;
+        self.position = next;
+        self.unacknowledged.push_back(chunk);
     }
 
     /// All chunks before `next` have arrived. True when that is all there is.
     pub fn acknowledge(&mut self, next: u64, now: Monotonic) -> bool {
+        let mut is_complete = false;
         while self.unacknowledged.front().is_some_and(|chunk| chunk.number < next) {
-            self.unacknowledged.pop_front();
+            is_complete = self.unacknowledged.pop_front().is_some_and(|chunk| chunk.last);
             self.progress_at = now;
         }
-        self.position.is_none() && self.unacknowledged.is_empty()
+        is_complete
     }
 
     /// What may have been lost.
     pub fn unacknowledged(&self) -> impl Iterator<Item = &SnapshotChunk> {
         self.unacknowledged.iter()
     }
+}
 
-    fn read(&mut self, chunk_bytes: usize) -> Result<SnapshotChunk> {
-        let span = keys::replicated(&self.header.descriptor.span);
-        let mut items = Vec::new();
-        let mut bytes = 0;
-        while let Some((family, start)) = self.position.take() {
-            let cf = ColumnFamily::ALL[family];
-            let mut cursor = self.reader.cursor(cf, &start, &span.end)?;
-            cursor.seek(&start)?;
-            while let Some(key) = cursor.key() {
-                if bytes >= chunk_bytes {
-                    self.position = Some((family, Bytes::copy_from_slice(key)));
-                    break;
-                }
-                bytes += key.len() + cursor.value().len() + 16;
-                items.push((cf, Bytes::copy_from_slice(key), Bytes::copy_from_slice(cursor.value())));
-                cursor.next()?;
+/// Fills a chunk with about `chunk_bytes`. Returns where the next one begins, if there is more.
+fn read_chunk(
+    reader: &dyn Reader,
+    (first, from): Position,
+    chunk_bytes: usize,
+    chunk: &mut SnapshotChunk,
+) -> Result<Option<Position>> {
+    let span = keys::replicated(&chunk.header.descriptor.span);
+    let mut bytes = 0;
+    for cf in ColumnFamily::ALL.into_iter().filter(|cf| *cf >= first) {
+        let start = if cf == first { &from } else { &span.start };
+        let mut cursor = reader.cursor(cf, start, &span.end)?;
+        cursor.seek(start)?;
+        while let Some(key) = cursor.key().map(Bytes::copy_from_slice) {
+            if bytes >= chunk_bytes {
+                return Ok(Some((cf, key)));
             }
-            if self.position.is_some() {
-                break;
-            }
-            if family + 1 < ColumnFamily::ALL.len() {
-                self.position = Some((family + 1, span.start.clone()));
-            }
+            bytes += key.len() + cursor.value().len() + 16;
+            chunk.items.push((cf, key, Bytes::copy_from_slice(cursor.value())));
+            cursor.next()?;
         }
-        let number = self.next_number;
-        self.next_number += 1;
-        Ok(SnapshotChunk { id: self.id, header: self.header.clone(), number, items, last: self.position.is_none() })
     }
+    Ok(None)
 }
 
 /// A snapshot that is arriving.
@@ -152,8 +165,9 @@ impl Staging {
     }
 }
 
-/// A snapshot that is in the engine and waits to be durable there.
+/// A snapshot on its way into the engine, and to the disk.
 pub struct Restore {
+    is_written: bool,
     /// Of the flush.
     pub flush: Option<u64>,
     state: ReplicaState,
@@ -164,7 +178,7 @@ pub struct Restore {
 impl Replica {
     /// Freezes the range as it is now.
     pub fn snapshot(&self, id: u64, to: NodeId, engine: &dyn Engine, now: Monotonic) -> Option<Outgoing> {
-        let state = self.state.as_ref().filter(|_| self.is_leader())?;
+        let state = self.state.as_ref().filter(|_| self.is_leader() && self.backlog.is_empty())?;
         Some(Outgoing {
             id,
             to,
@@ -175,8 +189,8 @@ impl Replica {
                 index: state.applied_index,
                 term: state.applied_term,
             },
-            reader: engine.snapshot(),
-            position: Some((0, keys::replicated(&state.descriptor.span).start)),
+            reader: engine.snapshot().into(),
+            position: Some((ColumnFamily::ALL[0], keys::replicated(&state.descriptor.span).start)),
             next_number: 0,
             unacknowledged: VecDeque::new(),
         })
@@ -185,6 +199,7 @@ impl Replica {
     /// Whether a snapshot up to `index`, sent in `leader_term`, would bring this replica forward.
     pub fn wants_snapshot(&self, index: u64, leader_term: u64) -> bool {
         self.restore.is_none()
+            && self.backlog.is_empty()
             && !self.is_leader()
             && !self.is_silent()
             && index > self.applied_index()
@@ -199,7 +214,7 @@ impl Replica {
         }
     }
 
-    /// Puts a complete snapshot into the engine. The span that was this replica's before is cleared too.
+    /// Has a job put a complete snapshot into the engine. The span that was this replica's before is cleared too.
     pub fn begin_restore(
         &mut self,
         from: NodeId,
@@ -214,20 +229,37 @@ impl Replica {
                 batch.delete_range(cf, span.start.clone(), span.end.clone());
             }
         }
-        batch.ops.extend(items.ops);
         let state =
             ReplicaState { descriptor: header.descriptor, applied_index: header.index, applied_term: header.term };
         state.put(&mut batch)?;
-        cx.engine.write(&batch)?;
+        let (range, engine) = (self.id, Arc::clone(cx.engine));
+        cx.out.job(Priority::High, move || {
+            batch.ops.extend(items.ops);
+            engine.await_room();
+            engine.write(&batch).map(|()| Finished::Restored { range })
+        });
         cx.out.count("snapshots_received");
-        cx.out.flush_wanted = true;
-        self.restore = Some(Restore { flush: None, state, leader: from, leader_term: header.leader_term });
+        self.restore =
+            Some(Restore { is_written: false, flush: None, state, leader: from, leader_term: header.leader_term });
         Ok(())
+    }
+
+    /// The snapshot is in the engine.
+    pub fn restore_written(&mut self, cx: &mut Context<'_>) {
+        if let Some(restore) = &mut self.restore {
+            restore.is_written = true;
+            cx.out.flush_wanted = true;
+        }
+    }
+
+    /// Returns the descriptor of the snapshot that is being restored.
+    pub fn restoring(&self) -> Option<&Descriptor> {
+        self.restore.as_ref().map(|restore| &restore.state.descriptor)
     }
 
     /// The flush with this number will cover what was written before now.
     pub fn restore_flush_asked(&mut self, sequence: u64) {
-        if let Some(restore) = &mut self.restore {
+        if let Some(restore) = self.restore.as_mut().filter(|restore| restore.is_written) {
             restore.flush.get_or_insert(sequence);
         }
     }
@@ -242,7 +274,7 @@ impl Replica {
         let (leader, term) = (restore.leader, restore.leader_term);
         self.rebuild(restore.state, cx)?;
         if self.is_system() {
-            self.system = Some(SystemState::load(cx.engine)?);
+            self.system = Some(SystemState::load(&**cx.engine)?);
         }
         self.announce(leader, term, cx);
         Ok(true)

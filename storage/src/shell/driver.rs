@@ -24,10 +24,10 @@ use super::{
     clients::{Clients, overloaded},
     counters::Counters,
     gauges::Gauges,
+    jobs::JobQueue,
     link::Link,
     peers::Peers,
     persist::{FlushQueue, LogQueue},
-    reads::ReadQueue,
     runtime::{monotonic_now, wall_millis},
 };
 use crate::{
@@ -85,7 +85,8 @@ pub struct Driver {
     requests_max: usize,
     pub log: LogQueue,
     pub flush: FlushQueue,
-    pub reads: ReadQueue,
+    /// By [`Priority`](crate::job::Priority).
+    pub jobs: [JobQueue; 2],
     pub clients: Clients,
     pub peers: Peers,
     pub counters: Arc<Counters>,
@@ -112,7 +113,7 @@ impl Driver {
             requests_max,
             log: LogQueue::default(),
             flush: FlushQueue::default(),
-            reads: ReadQueue::default(),
+            jobs: Default::default(),
             clients: Clients::default(),
             peers,
             counters,
@@ -234,8 +235,8 @@ impl Driver {
         for reply in effects.replies {
             self.answer(reply, outbox);
         }
-        if !effects.reads.is_empty() {
-            self.reads.push(effects.reads);
+        for job in effects.jobs {
+            self.jobs[job.priority as usize].push(job);
         }
     }
 
@@ -312,7 +313,7 @@ impl Driver {
         self.wake_worker();
         self.log.stop();
         self.flush.stop();
-        self.reads.stop();
+        self.jobs.iter().for_each(JobQueue::stop);
     }
 
     /// Drops the core, and with it the engine.
@@ -343,7 +344,7 @@ pub fn fatal(reason: &str) -> ! {
 }
 
 /// A core that has panicked in the middle of a step is in no known state. Tasks would swallow the panic.
-struct AbortOnPanic;
+pub struct AbortOnPanic;
 
 impl Drop for AbortOnPanic {
     fn drop(&mut self) {

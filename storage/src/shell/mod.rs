@@ -19,7 +19,7 @@
 //! | worker | ticks; works off what others left |
 //! | log | appends and syncs, one fsync for all that has gathered; steps the core with `Persisted` |
 //! | flush | flushes the engine in the background; measures in between (see [`gauges`]) |
-//! | reads | do what the core lets go (see [`reads`]), one thread for each processor |
+//! | reads, writes | run jobs of low and high priority (see [`jobs`]), one thread of each for each processor |
 //!
 //! `docs/architecture.md` says why there are so few: waking a thread costs more than a read.
 
@@ -31,10 +31,10 @@ mod driver;
 mod frame;
 mod gauges;
 mod identity;
+mod jobs;
 mod link;
 mod peers;
 mod persist;
-mod reads;
 mod runtime;
 mod server;
 mod stream;
@@ -72,6 +72,7 @@ use crate::{
     },
     error::{Error, Result},
     evaluate::EvaluateFactory,
+    job::Priority,
     log::LogStore,
     store::{Options, Store},
     wal::{FileLog, FileLogOptions, MemoryLog},
@@ -164,8 +165,10 @@ impl Node {
         let driver = self.driver.clone();
         self.spawn("worker", move || driver.work(tick))?;
         for _ in 0..thread::available_parallelism().map_or(1, NonZero::get) {
-            let driver = self.driver.clone();
-            self.spawn("reads", move || reads::run_reads(&driver))?;
+            for (role, priority) in [("writes", Priority::High), ("reads", Priority::Low)] {
+                let driver = self.driver.clone();
+                self.spawn(role, move || jobs::run_jobs(&driver, priority))?;
+            }
         }
         let driver = self.driver.clone();
         self.spawn("log", move || persist::run_log(&driver, log))?;

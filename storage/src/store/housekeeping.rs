@@ -51,11 +51,27 @@ pub(super) struct Housekeeping {
     /// Whether the start has been noted as an event, and the other nodes that were alive when it was last looked.
     started: bool,
     live: BTreeSet<NodeId>,
+    pub(super) logs: LogSizes,
     flush_sequence: u64,
     flushing: Option<Flushing>,
     spread_after: BTreeMap<RangeId, Monotonic>,
     /// How often this node has campaigned for a range without having waited for an election timeout.
     hurried: BTreeMap<RangeId, u64>,
+}
+
+/// The sizes of the logs in memory, noted as they change, so that nobody has to walk all replicas.
+#[derive(Default)]
+pub(super) struct LogSizes {
+    /// Logs that are not empty.
+    bytes: BTreeMap<RangeId, u64>,
+    total_bytes: u64,
+}
+
+impl LogSizes {
+    pub(super) fn note(&mut self, range: RangeId, bytes: u64) {
+        let before = if bytes == 0 { self.bytes.remove(&range) } else { self.bytes.insert(range, bytes) };
+        self.total_bytes = self.total_bytes + bytes - before.unwrap_or(0);
+    }
 }
 
 /// A flush under way, and what had been applied before it began.
@@ -75,6 +91,7 @@ impl Housekeeping {
             next_flush: now,
             started: false,
             live: BTreeSet::new(),
+            logs: LogSizes::default(),
             flush_sequence: 0,
             flushing: None,
             spread_after: BTreeMap::new(),
@@ -267,7 +284,7 @@ impl Store {
             if admin::size_bytes(&*self.engine, &span)? <= self.options.split_bytes {
                 continue;
             }
-            if let Some(key) = admin::middle_key(&*self.engine, &span, &|key| replica.split_key(key))? {
+            if let Some(key) = admin::middle_key(&*self.engine, &span, replica.evaluator())? {
                 self.ask_range_id(*range, key, Target::Nobody, self.clock.now + SPLIT_PATIENCE);
             }
         }
@@ -275,8 +292,8 @@ impl Store {
     }
 
     fn want_truncation(&mut self) {
-        let bytes: u64 = self.replicas.values().map(|replica| replica.log().bytes()).sum();
-        if bytes > self.options.log_bytes_max && self.clock.now >= self.housekeeping.next_flush {
+        let (bytes, bytes_max) = (self.housekeeping.logs.total_bytes, self.options.log_bytes_max);
+        if bytes > bytes_max && self.clock.now >= self.housekeeping.next_flush {
             self.out.flush_wanted = true;
         }
     }
@@ -290,10 +307,13 @@ impl Store {
         self.housekeeping.flush_sequence += 1;
         self.housekeeping.next_flush = self.clock.now + FLUSH_INTERVAL;
         let sequence = self.housekeeping.flush_sequence;
-        let applied = self.replicas.iter().map(|(range, replica)| (*range, replica.applied_index())).collect();
+        let logged = self.housekeeping.logs.bytes.keys().filter_map(|range| self.replicas.get(range));
+        let applied = logged.map(|replica| (replica.id(), replica.applied_index())).collect();
         self.housekeeping.flushing = Some(Flushing { sequence, applied });
-        for replica in self.replicas.values_mut() {
-            replica.restore_flush_asked(sequence);
+        for range in &self.unsynced {
+            if let Some(replica) = self.replicas.get_mut(range) {
+                replica.restore_flush_asked(sequence);
+            }
         }
         self.out.count("flushes");
         Some(sequence)
@@ -305,7 +325,9 @@ impl Store {
         };
         for (range, applied) in flushing.applied {
             let needed = self.needed_from(range);
-            let kept = self.options.log_bytes_max.min(LOG_BYTES_KEPT * 8) / 8;
+            // Nobody lags behind in a range that sleeps.
+            let is_awake = !self.quiescence.is_asleep(range);
+            let kept = if is_awake { LOG_BYTES_KEPT.min(self.options.log_bytes_max / 8) } else { 0 };
             self.with(range, |replica, cx| {
                 let index = applied.min(needed).min(replica.log().index_leaving(kept));
                 replica.truncate(index, cx);
@@ -319,11 +341,13 @@ impl Store {
     fn needed_from(&self, range: RangeId) -> u64 {
         let Some(replica) = self.replicas.get(&range) else { return 0 };
         let snapshots = self.snapshots.needed_from(range).unwrap_or(u64::MAX);
-        let patient = replica.log().bytes() <= self.options.log_bytes_max / 2;
+        // Bulk work fills the log between two flushes: what counts is how much of it a follower still needs.
+        let too_far = replica.log().index_leaving(self.options.log_bytes_max);
         let followers = replica.descriptor().into_iter().flat_map(|descriptor| &descriptor.replicas);
         let matched = followers
-            .filter(|node| patient && **node != self.options.node && self.is_live(**node))
+            .filter(|node| **node != self.options.node && self.is_live(**node))
             .filter_map(|node| replica.matched(*node))
+            .filter(|matched| *matched >= too_far)
             .min()
             .unwrap_or(u64::MAX);
         snapshots.min(matched)

@@ -28,6 +28,8 @@ pub struct Options {
     /// Proposals in flight in one range.
     pub proposals_max: usize,
     pub snapshot_chunk_bytes: usize,
+    /// An entry of this size or more is applied by a job. For a smaller one, waking a thread would cost more than the write.
+    pub apply_job_bytes: usize,
     /// Hand leadership to the range's preferred node, so that leaders are spread evenly.
     pub spread_leaders: bool,
     /// So far behind the oracle leaders close timestamps, once a second: whoever commits later than this after its timestamp was
@@ -58,6 +60,7 @@ impl Options {
             parked_max: 10_000,
             proposals_max: 4096,
             snapshot_chunk_bytes: 512 << 10,
+            apply_job_bytes: 16 << 10,
             spread_leaders: true,
             close_after: Some(Duration::from_secs(3)),
             sleep_after: Some(Duration::from_secs(25)),

@@ -1,18 +1,23 @@
 //! What replicas want done, gathered over one step.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::{
+    collections::{BTreeMap, VecDeque},
+    sync::Arc,
+};
 
 use base::{Monotonic, NodeId, RangeId, Span};
 use bytes::Bytes;
 
 use crate::{
     engine::{Engine, Reader},
+    error::Result,
+    evaluate::Work,
+    job::{Done, Finished, Job, Priority},
     log::LogRecord,
     message::{ClientId, Level, Reply, Response, ResponseBody},
     peer::{Envelope, PeerMessage},
-    range::Descriptor,
+    range::{Descriptor, panics, propose::refusal},
     store::Options,
-    task::{ReadTask, ReadWork},
 };
 
 /// Who waits for the end of a piece of work.
@@ -72,7 +77,7 @@ pub struct Output {
     pub envelopes: BTreeMap<NodeId, Vec<Envelope>>,
     pub messages: Vec<(NodeId, PeerMessage)>,
     pub replies: Vec<Reply>,
-    pub reads: Vec<ReadTask>,
+    pub jobs: Vec<Job>,
     /// To be answered `RangeChanged` with what the node knows about the span.
     pub range_changed: Vec<(ClientId, u64, Span)>,
     pub upcalls: VecDeque<Upcall>,
@@ -88,11 +93,22 @@ impl Output {
         }
     }
 
-    /// Has somebody else do the work, and answer.
-    pub fn read(&mut self, target: Target, reader: Box<dyn Reader>, work: ReadWork) {
-        if let Target::Client { client, id } = target {
-            self.reads.push(ReadTask { client, id, reader, work });
-        }
+    /// Leaves a read to a job, which answers it.
+    pub fn read(&mut self, target: Target, reader: Box<dyn Reader>, work: Work<Bytes>) {
+        let Target::Client { client, id } = target else { return };
+        self.jobs.push(Job::new(Priority::Low, move || {
+            let body = match panics::refusing(|| work(&*reader)) {
+                Ok(reply) => ResponseBody::Evaluated { reply, replicated: false },
+                Err(error) => refusal(error)?,
+            };
+            Ok(Done::Reply(Reply { client, response: Response { id, body }, valid_until: None }))
+        }));
+    }
+
+    /// Starts a job that reports to the core.
+    pub fn job(&mut self, priority: Priority, work: impl FnOnce() -> Result<Finished> + Send + 'static) {
+        self.count("jobs");
+        self.jobs.push(Job::new(priority, || work().map(Done::Finished)));
     }
 
     pub fn range_changed(&mut self, target: Target, span: Span) {
@@ -115,6 +131,6 @@ impl Output {
 pub struct Context<'a> {
     pub now: Monotonic,
     pub options: &'a Options,
-    pub engine: &'a dyn Engine,
+    pub engine: &'a Arc<dyn Engine>,
     pub out: &'a mut Output,
 }

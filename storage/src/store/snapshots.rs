@@ -4,14 +4,14 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use base::{Monotonic, NodeId, RangeId};
+use bytes::Bytes;
 
 use crate::{
     error::Result,
     peer::{PeerMessage, SnapshotAck, SnapshotChunk, SnapshotHeader},
     range::{
         Descriptor,
-        replica::Replica,
-        snapshot::{Outgoing, Staging, WINDOW},
+        snapshot::{Outgoing, Position, Staging, WINDOW},
     },
     store::Store,
 };
@@ -67,16 +67,21 @@ impl Store {
         let id = self.snapshots.next_id;
         let replica = self.replicas.get(&range);
         self.snapshots.outgoing = replica.and_then(|replica| replica.snapshot(id, to, &*self.engine, now));
-        self.out.count("snapshots_sent");
-        self.send_chunks()
-    }
-
-    fn send_chunks(&mut self) -> Result<()> {
-        let Some(outgoing) = &mut self.snapshots.outgoing else { return Ok(()) };
-        for chunk in outgoing.fill(self.options.snapshot_chunk_bytes)? {
-            self.out.messages.push((outgoing.to, PeerMessage::SnapshotChunk(chunk)));
+        if let Some(outgoing) = &mut self.snapshots.outgoing {
+            self.out.count("snapshots_sent");
+            outgoing.read_on(self.options.snapshot_chunk_bytes, &mut self.out);
         }
         Ok(())
+    }
+
+    /// Sends a chunk that a job has read, unless its snapshot was given up.
+    pub(super) fn chunk_read(&mut self, chunk: SnapshotChunk, next: Option<Position>) {
+        let Some(outgoing) = self.snapshots.outgoing.as_mut().filter(|outgoing| outgoing.id == chunk.id) else {
+            return;
+        };
+        self.out.messages.push((outgoing.to, PeerMessage::SnapshotChunk(chunk.clone())));
+        outgoing.sent(chunk, next);
+        outgoing.read_on(self.options.snapshot_chunk_bytes, &mut self.out);
     }
 
     pub(super) fn snapshot_ack(&mut self, from: NodeId, ack: SnapshotAck) -> Result<()> {
@@ -94,10 +99,10 @@ impl Store {
             Some(pause) => {
                 self.snapshots.outgoing = None;
                 self.snapshots.waiting.insert((ack.range, from), Waiting { until: now + pause, index });
-                Ok(())
             }
-            None => self.send_chunks(),
+            None => outgoing.read_on(self.options.snapshot_chunk_bytes, &mut self.out),
         }
+        Ok(())
     }
 
     /// Sends again what may have been lost; gives up what leads nowhere.
@@ -181,7 +186,12 @@ impl Store {
             .get(&wanted_here.id)
             .is_none_or(|replica| replica.wants_snapshot(header.index, header.leader_term));
         let member = wanted_here.replicas.contains(&self.options.node);
-        member && wanted && !self.replicas.values().filter_map(Replica::descriptor).any(overlaps)
+        let start = &wanted_here.span.start;
+        let before = self.by_start.range::<Bytes, _>(..start).next_back();
+        let within = self.by_start.range::<Bytes, _>(start..).take_while(|(key, _)| wanted_here.span.contains(key));
+        let near = before.into_iter().chain(within).filter_map(|(_, range)| self.replicas.get(range)?.descriptor());
+        let arriving = self.unsynced.union(&self.dirty).filter_map(|range| self.replicas.get(range)?.restoring());
+        member && wanted && !near.chain(arriving).any(overlaps)
     }
 
     fn install(&mut self, from: NodeId, header: SnapshotHeader, staging: Staging) -> Result<()> {

@@ -13,6 +13,7 @@ use bytes::Bytes;
 use storage::{
     Engine, Options, Store,
     engine::memory::MemoryEngine,
+    job::Done,
     log::LogStore,
     message::{ClientId, Effects, Event, Request, RequestBody, ResponseBody},
     wal::{MemoryDisk, MemoryLog},
@@ -289,8 +290,15 @@ impl World {
         let wall_ms = 1_700_000_000_000 + self.now / MILLI + id * 300;
         let Some(store) = self.nodes.get_mut(&id).and_then(|node| node.store.as_mut()) else { return };
         let mut effects = store.step(event, now, wall_ms);
-        effects.read_now();
+        let mut events = Vec::new();
+        for job in std::mem::take(&mut effects.jobs) {
+            match job.run().unwrap() {
+                Done::Reply(reply) => effects.replies.push(reply),
+                Done::Finished(finished) => events.push(Event::Finished(Box::new(finished))),
+            }
+        }
         self.perform(id, now, effects);
+        events.into_iter().for_each(|event| self.step(id, event));
     }
 
     fn perform(&mut self, id: u64, now: Monotonic, effects: Effects) {

@@ -10,7 +10,7 @@ use crate::{
         sender::Group,
         write_buffer::{Buffered, WriteBuffer},
     },
-    command::{Check, Command, Key, LockMode, Prewrite, Write},
+    command::{Check, Command, EarlyRun, Expected, Key, LockMode, Prewrite, Write},
 };
 
 /// One request carries at most so many keys and about so many bytes.
@@ -28,6 +28,8 @@ enum Seen {
     /// By reading it: as of this timestamp, or of the write timestamp, up to which reads are refreshed.
     Read(Option<Timestamp>),
     Blind,
+    /// A write of a [`crate::Stream`], which takes no locks.
+    Expected(Expected),
 }
 
 impl Seen {
@@ -100,6 +102,15 @@ impl Batch {
         let writes = writes.collect();
         drop(state);
         Batch::of(open, begin_ts, writes, Vec::new())
+    }
+
+    /// The writes of a run that a leader has declined.
+    pub(crate) fn of_run(open: &Open, run: &EarlyRun) -> Batch {
+        let writes = run.writes.iter().map(|(key, value)| {
+            let value = (!value.is_empty()).then(|| bytes::Bytes::copy_from_slice(value));
+            (Key::copy_from_slice(key), value, Seen::Expected(run.expected))
+        });
+        Batch::of(open, run.begin_ts, writes.collect(), Vec::new())
     }
 
     /// What was only locked, to be checked for a commit that is still to come.
@@ -196,7 +207,8 @@ impl Batch {
         let mut prewrite = self.request(items, read_ts);
         prewrite.primary = primary.clone();
         prewrite.unlock = self.locked(items, |_| true);
-        Command::WriteEarly { chunk, prewrite }
+        let are_new = matches!(self.writes.first(), Some((_, _, Seen::Expected(Expected::Absent))));
+        Command::WriteEarly { chunk, prewrite, are_new }
     }
 
     fn request(&self, items: &[usize], write_ts: Timestamp) -> Prewrite {
@@ -206,9 +218,10 @@ impl Batch {
             seen: match seen {
                 Seen::Locked(version_ts, _) => *version_ts,
                 Seen::Read(as_of) => as_of.unwrap_or(write_ts),
-                Seen::Blind => Timestamp::MAX,
+                Seen::Expected(Expected::Unchanged) => write_ts,
+                Seen::Blind | Seen::Expected(_) => Timestamp::MAX,
             },
-            keeps_key: matches!(seen, Seen::Locked(_, true)),
+            keeps_key: matches!((seen, value), (Seen::Locked(_, true) | Seen::Expected(Expected::Unchanged), Some(_))),
         });
         let checks = items.iter().filter_map(|item| item.checked_sub(self.writes.len()));
         Prewrite {
@@ -233,7 +246,7 @@ impl Batch {
 }
 
 /// Cuts groups into requests of bounded size.
-pub(crate) fn cut_groups(groups: Vec<Group<Vec<usize>>>, weight: impl Fn(usize) -> usize) -> Vec<Group<Vec<usize>>> {
+fn cut_groups(groups: Vec<Group<Vec<usize>>>, weight: impl Fn(usize) -> usize) -> Vec<Group<Vec<usize>>> {
     let mut requests = Vec::with_capacity(groups.len());
     for Group { route, work } in groups {
         let mut request = Vec::with_capacity(work.len().min(KEYS_PER_REQUEST));

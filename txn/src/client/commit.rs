@@ -53,6 +53,9 @@ impl Stop {
 impl Txn {
     /// Commits, and answers the timestamp. After an error nothing is committed, unless the error is `Ambiguous`.
     pub(super) async fn commit_writes(&mut self) -> Result<Timestamp> {
+        if self.early.as_ref().is_some_and(|early| early.is_streaming) {
+            return Err(Error::Internal("a stream of writes was left unfinished".into()));
+        }
         self.check_spans().await?;
         if self.early.is_some() || self.is_large().await? {
             return Box::pin(self.commit_early()).await;
@@ -282,6 +285,7 @@ impl Tally {
                     let reason = RetryReason::ConcurrentUpdate;
                     self.stop_with(Stop::definite(Error::Retry { reason, key: Some(key), other: Some(other) }));
                 }
+                Ok(PrewriteReply::Duplicate(duplicate)) => self.stop_with(Stop::definite(Error::Duplicate(duplicate))),
                 Ok(PrewriteReply::Aborted) => self.stop_with(Stop::definite(aborted_by_recovery())),
                 // The router has made sure that no copy was executed or is under way.
                 Err(error @ storage::Error::Unavailable { maybe_applied: false, .. }) => {

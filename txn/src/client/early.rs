@@ -12,7 +12,7 @@ use std::{
 
 use base::{Span, Timestamp, TxnId};
 use bytes::Bytes;
-use futures::future::join_all;
+use futures::{StreamExt, channel::mpsc, future::join_all};
 use parking_lot::Mutex;
 use storage::range::SYSTEM_END;
 
@@ -32,7 +32,7 @@ use crate::{
 };
 
 /// Spans whose intents are resolved at the same time.
-const SPANS_AT_ONCE: usize = 4;
+const SPANS_AT_ONCE: usize = 2;
 /// Transactions whose leftovers a gateway clears away at the same time.
 const CLEANING_MAX: usize = 64;
 /// Their owners have so many times [`Options::orphan_grace`](crate::Options) to do it.
@@ -41,12 +41,28 @@ const CLEAN_AFTER_GRACES: u32 = 5;
 /// What a transaction has written early.
 #[derive(Debug)]
 pub(crate) struct Early {
-    primary: Key,
+    pub(super) primary: Key,
     /// The primary's intent is there: until then no other may be.
     stands: bool,
     chunks: u32,
     /// Where there may be intents; wider where there are many.
-    written: ReadSet,
+    pub(super) written: ReadSet,
+    /// A [`crate::Stream`] has writes that may not be there yet.
+    pub(super) is_streaming: bool,
+    /// Nothing is sent through this. Each request that is under way in the background has a clone of the sender.
+    pub(super) under_way: (mpsc::Sender<()>, mpsc::Receiver<()>),
+}
+
+impl Early {
+    fn new(primary: Key) -> Early {
+        let (written, under_way) = (ReadSet::default(), mpsc::channel(0));
+        Early { primary, stands: false, chunks: 0, written, is_streaming: false, under_way }
+    }
+
+    pub(super) fn next_chunk(&mut self) -> u32 {
+        self.chunks += 1;
+        self.chunks - 1
+    }
 }
 
 /// What a transaction has learned of those whose early intents it has met: when they have committed, if they have, and up to which
@@ -78,6 +94,12 @@ impl Fates {
 }
 
 impl Txn {
+    /// Returns false if the transaction has neither a buffered write nor an early intent in the span.
+    pub fn may_have_written(&mut self, span: &Span) -> bool {
+        let mut early = self.early.iter_mut().flat_map(|early| early.written.spans(|_| false));
+        early.any(|written| written.overlaps(span)) || self.has_writes_in(span)
+    }
+
     /// Whether the buffered writes are too much for one request, and for a list in the primary.
     pub(super) async fn is_large(&self) -> Result<bool> {
         let options = &self.client.options;
@@ -95,24 +117,27 @@ impl Txn {
     /// Writes all that is buffered. It stays in the buffer until it is written: who cancels the statement drops this call.
     pub(super) async fn write_early(&mut self) -> Result<()> {
         let (begin_ts, read_ts) = (self.begin_ts().await?, self.read_ts().await?);
+        self.ahead.forget();
         let writes = Arc::clone(&self.writes);
         let batch = Batch::of_writes(&self.open, begin_ts, &writes);
-        let early = self.early.get_or_insert_with(|| Early {
-            primary: batch.primary().clone(),
-            stands: false,
-            chunks: 0,
-            written: ReadSet::default(),
-        });
-        let (chunk, primary) = (early.chunks, early.primary.clone());
-        early.chunks += 1;
+        let early = self.early.get_or_insert_with(|| Early::new(batch.primary().clone()));
+        let (chunk, primary) = (early.next_chunk(), early.primary.clone());
         self.open.state.lock().primary = Some(primary.clone());
         self.client.watch(&self.open);
+        self.write_chunk(&batch, (chunk, &primary), read_ts).await?;
+        self.open.written(batch.written_keys());
+        self.writes = Arc::default();
+        Ok(())
+    }
+
+    /// Sends a chunk until all of its intents are there, and waits for whoever is in the way.
+    pub(super) async fn write_chunk(&mut self, batch: &Batch, chunk: (u32, &Key), read_ts: Timestamp) -> Result<()> {
         let timeout_at = self.lock_timeout.map(|timeout| self.client.runtime.now() + timeout);
         let (mut patience, mut pace) = (Patience::endless(LockMode::Update), Pace::default());
         let mut deadline = self.client.deadline();
         let mut pending = batch.items();
         while !pending.is_empty() {
-            let mut tally = self.send_early(&batch, (chunk, &primary), &pending, read_ts, deadline).await?;
+            let mut tally = self.send_early(batch, chunk, &pending, read_ts, deadline).await?;
             if let Some(stop) = tally.stop {
                 return Err(stop.error);
             }
@@ -131,8 +156,6 @@ impl Txn {
                 self.client.pause_after_change(&mut pace, true, deadline).await?;
             }
         }
-        self.open.written(batch.written_keys());
-        self.writes = Arc::default();
         Ok(())
     }
 
@@ -273,6 +296,9 @@ impl TxnClient {
     pub(super) fn abandon(&self, txn: TxnId, mut early: Early, at: Timestamp) {
         let client = self.clone();
         self.background(Box::pin(async move {
+            // What arrived after the clearing would stay.
+            early.under_way.0.disconnect();
+            early.under_way.1.next().await;
             let deadline = client.deadline();
             let mut stats = TxnStats::default();
             match recovery::decide(&client, txn, &early.primary, at, Asker::Owner, deadline, &mut stats).await {
@@ -294,12 +320,14 @@ impl TxnClient {
 
     /// Page by page, however many there are.
     pub(super) async fn resolve_span(&self, txn: TxnId, span: Span, commit_ts: Option<Timestamp>) -> Result<()> {
-        let mut stats = TxnStats::default();
         let mut rest = Some(span);
         while let Some(span) = rest {
             let list = |span| Command::ListIntents { txn, span };
             let (page, next) = self.ask_first_range::<IntentList>(&span, list).await?;
-            recovery::resolve_keys(self, txn, &page.keys, commit_ts, self.deadline(), &mut stats).await?;
+            let mut found = page.found;
+            while let Some(span) = found {
+                ((), found) = self.ask_first_range(&span, |span| Command::ResolveSpan { txn, span, commit_ts }).await?;
+            }
             rest = match page.resume {
                 Some(resume) => Some(Span { start: resume.start, end: span.end }),
                 None => next,

@@ -7,6 +7,7 @@
 //! | `lock`, `span_lock`, `savepoint` | locks; moving forward in time (`Txn::move_forward`); going back to a savepoint |
 //! | `commit`, `batch` | 1PC, parallel commit |
 //! | `early` | writes that leave before the commit, and how others deal with them |
+//! | `stream` | the many writes of one statement, as sorted runs |
 //! | `schema_change` | what only schema changes need: fences, the newest state |
 //! | `recovery`, `wait` | somebody is in the way: settle it or wait for it |
 //! | `open`, `heartbeat`, `background`, `end` | what it holds; what happens beside and after |
@@ -44,9 +45,9 @@ use crate::{
     error::{Error, Result},
 };
 
+mod ahead;
 mod background;
 mod batch;
-mod bulk;
 mod commit;
 mod early;
 mod end;
@@ -64,6 +65,7 @@ mod savepoint;
 mod schema_change;
 mod sender;
 mod span_lock;
+mod stream;
 mod times;
 mod trace;
 mod wait;
@@ -74,6 +76,7 @@ pub use self::{
     maintenance::Settled,
     options::{Faults, Options},
     savepoint::Savepoint,
+    stream::{Lane, Stream},
     times::Isolation,
     trace::RangeWork,
     waiting::WaitView,
@@ -114,6 +117,7 @@ pub struct Txn {
     reads: ReadSet,
     /// See [`Txn::read_in_passing`].
     in_passing: bool,
+    ahead: ahead::ReadAhead,
     /// What must stay as it is at every level: cached descriptors. They need no look as long as the fence says that none has changed.
     depends: ReadSet,
     /// What must stay true below SERIALIZABLE: the answers that constraints rest on.
@@ -197,6 +201,7 @@ impl TxnClient {
             fixed: false,
             reads: ReadSet::default(),
             in_passing: false,
+            ahead: ahead::ReadAhead::default(),
             depends: ReadSet::default(),
             premises: Premises::default(),
             constrained: false,
@@ -467,14 +472,6 @@ impl Txn {
     /// the span is the same when the transaction commits. Whoever writes there opens a fence first ([`Txn::open_fence`]).
     pub fn depend_on(&mut self, span: Span) {
         self.depends.add_span(span);
-    }
-
-    /// Writes rows at once, outside the buffer and the commit protocol, into a key space that no other transaction can see
-    /// before this one commits (a new index of a new or changed table). Bounded memory; not undone by rollback: the caller
-    /// clears the key space of an index that did not come to be. With `unique`, a key written by another batch (or twice in
-    /// this one) is [`crate::Error::Duplicate`].
-    pub fn bulk_write(&mut self, rows: Vec<(Key, Bytes)>, unique: bool) -> BoxFuture<'_, Result<()>> {
-        Box::pin(self.write_bulk(rows, unique))
     }
 
     /// Marks a point to go back to. Savepoints are nested: going back to one, or releasing it, ends those made after it.

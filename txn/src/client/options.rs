@@ -10,6 +10,10 @@ pub struct Options {
     pub write_buffer_bytes_max: usize,
     /// When so much is buffered it leaves, as intents, while the transaction goes on.
     pub early_write_bytes: usize,
+    /// A large transaction streams the writes of a statement that has at least so many rows at hand ([`crate::Stream`]).
+    pub stream_rows_min: usize,
+    /// Size of the sorted runs in which a stream leaves. It holds 16 times as much of writes that come out of order.
+    pub run_bytes: usize,
     /// A commit over several ranges lists at most so many keys in its primary; with more it writes them first, as if early.
     pub staged_keys_max: usize,
     /// An open transaction that holds locks or intents says so this often. Well below the leaders' patience.
@@ -44,6 +48,8 @@ impl Default for Options {
             operation_timeout: Duration::from_secs(30),
             write_buffer_bytes_max: 512 << 20,
             early_write_bytes: 4 << 20,
+            stream_rows_min: 500,
+            run_bytes: 2 << 20,
             staged_keys_max: 1024,
             heartbeat_interval: Duration::from_secs(1),
             orphan_grace: Duration::from_secs(1),

@@ -19,8 +19,8 @@ use crate::{
     error::{Error, Result},
 };
 
-/// A page over several ranges ends after about so many bytes.
-const PAGE_BYTES: usize = 1 << 20;
+/// A page over several ranges ends once it has so many bytes. One answer of a leader may have four times as much.
+const PAGE_BYTES: usize = 256 << 10;
 /// Ranges that work on a pushed-down scan at the same time.
 const WAVE_RANGES: usize = 8;
 
@@ -199,14 +199,16 @@ impl Txn {
         let mut whole = ScanPage::default();
         // Where the leaders swallow most rows, ranges work at the same time; else one page fills up from the first.
         let parallel = request.pushdown.is_some() && request.limit_rows == 0;
+        let mut is_dense = self.ahead.dense.take().is_some_and(|rest| rest == request.span);
         while let (Some(rest), Some(wanted)) = (assembly.rest().cloned(), assembly.wanted_rows()) {
             if assembly.size_bytes() + pushed_bytes(&whole.pushed) >= PAGE_BYTES {
                 break;
             }
-            let count = if parallel { WAVE_RANGES } else { 1 };
+            let count = if parallel && !is_dense { WAVE_RANGES } else { 1 };
             let routes = self.nearest_ranges(&rest, request.reverse, count, deadline).await?;
             let scans = routes.into_iter().map(|(route, span)| RangeScan {
                 route,
+                reads_ahead: is_dense && wanted == 0,
                 scan: Scan {
                     span,
                     reverse: request.reverse,
@@ -216,6 +218,8 @@ impl Txn {
                 },
             });
             let answers = self.scan_wave(scans.collect(), read_ts, deadline).await?;
+            let last_of_first = answers.first().and_then(|(_, pages)| pages.last());
+            is_dense = last_of_first.is_some_and(|(_, page)| page.resume.is_some());
             for (asked, pages) in answers {
                 // After a page that ended early the others are not next any more.
                 if assembly.rest().is_none_or(|rest| !begins(rest, &asked, request.reverse)) {
@@ -229,6 +233,7 @@ impl Txn {
             }
         }
         (whole.rows, whole.resume) = assembly.finish();
+        self.ahead.dense = whole.resume.clone().filter(|_| is_dense);
         Ok(whole)
     }
 
@@ -278,16 +283,26 @@ impl Txn {
         let mut rest = Some(scan.scan.span.clone());
         let mut size_bytes = 0;
         while let Some(span) = rest.take() {
-            let body = ReadBody::Scan(Scan { span: span.clone(), ..scan.scan.clone() });
             outcome.requests += 1;
             let deadline = deadline.max(self.client.deadline());
             // Also a read of the past is protected: a transaction that began before it may still be about to commit there. Below
             // a closed timestamp that costs nothing.
             let anywhere = self.is_answered_anywhere(read_ts);
-            let known = self.fates.known_at(read_ts);
-            let command = Command::Read(Read { txn: self.open.id, read_ts, protect: true, anywhere, known, body });
-            match self.client.send::<ReadReply>(&scan.route, &command, deadline).await {
+            let request = |span: &Span| {
+                let body = ReadBody::Scan(Scan { span: span.clone(), ..scan.scan.clone() });
+                let known = self.fates.known_at(read_ts);
+                Command::Read(Read { txn: self.open.id, read_ts, protect: true, anywhere, known, body })
+            };
+            let command = request(&span);
+            let answer = match self.ahead.take(&command).await {
+                Some(page) => Ok((ReadReply::Rows(page), false)),
+                None => self.client.send::<ReadReply>(&scan.route, &command, deadline).await,
+            };
+            match answer {
                 Ok((ReadReply::Rows(page), _)) => {
+                    if let Some(next) = page.resume.as_ref().filter(|_| scan.reads_ahead) {
+                        self.ahead.start(&self.client, scan.route.clone(), request(next));
+                    }
                     size_bytes += page.rows.iter().map(|(key, value)| key.len() + value.len()).sum::<usize>();
                     // Aggregation may leave as much as there was.
                     size_bytes += pushed_bytes(&page.pushed);
@@ -380,6 +395,7 @@ pub(super) fn unexpected_reply() -> Error {
 
 struct RangeScan {
     route: Route,
+    reads_ahead: bool,
     scan: Scan,
 }
 

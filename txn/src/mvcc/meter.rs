@@ -7,8 +7,8 @@ use base::Monotonic;
 
 /// What looking at a version costs beside its bytes.
 const VERSION_BYTES: u64 = 64;
-/// The clock is asked each time after so many bytes.
-const CLOCK_BYTES: u64 = 4096;
+/// The clock is asked each time after so many bytes: at least, and at most while the work is quick. Asking is a system call.
+const CLOCK_BYTES: (u64, u64) = (4 << 10, 32 << 10);
 
 /// Tells the time in the middle of an evaluation, or better how much of it this thread has worked. In a simulated world it stands still,
 /// and what was read counts alone.
@@ -80,7 +80,7 @@ impl Meter {
             return false;
         }
         if self.bytes >= self.clock_at {
-            self.clock_at = self.bytes + CLOCK_BYTES;
+            self.clock_at = self.bytes + self.bytes.clamp(CLOCK_BYTES.0, CLOCK_BYTES.1);
             self.late |= (self.limits.clock)() >= self.until;
         }
         self.late || self.versions >= self.limits.versions_max || self.bytes >= self.limits.bytes_max

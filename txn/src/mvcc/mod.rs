@@ -46,6 +46,7 @@
 //! [`data_end`] and the check of the user key in every walk. Ranges are cut at prefixes or complete keys only
 //! ([`split_key`]), so a key, its intent, versions and markers are always in one range.
 
+pub mod bulk;
 pub mod gc;
 pub mod meter;
 pub mod read;
@@ -55,7 +56,7 @@ pub mod write;
 
 use base::{Timestamp, TxnId};
 use bytes::Bytes;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 use storage::{ColumnFamily, Error, Reader, Result};
 
 use crate::command::{Blocker, Key};
@@ -69,8 +70,6 @@ const BULK: u8 = 0x02;
 const TAG_INTENT: u8 = 1;
 const TAG_MARKER: u8 = 2;
 const TAG_EARLY: u8 = 3;
-/// Size of an early intent without its primary and its value.
-const EARLY_HEAD_BYTES_MAX: usize = 52;
 
 /// Separates a user key from the transaction id in a marker's key.
 const MARKER: u8 = 0x01;
@@ -101,9 +100,14 @@ pub fn parse_data_key(raw: &[u8]) -> Result<(&[u8], Timestamp)> {
     Ok((key, Timestamp(!u64::from_be_bytes(*ts))))
 }
 
-/// Where a range may be cut near an engine key of the data family: before all versions of that key.
-pub fn split_key(raw: &[u8]) -> Bytes {
-    Bytes::copy_from_slice(parse_data_key(raw).map_or(raw, |(key, _)| key))
+/// Where a range may be cut near an entry of the engine: before all that belongs to its user key.
+pub fn split_key(cf: ColumnFamily, raw: &[u8], value: &[u8]) -> Bytes {
+    let suffix_bytes = match (cf, value.first()) {
+        (ColumnFamily::Data, _) => TIMESTAMP_BYTES,
+        (ColumnFamily::Intent, Some(&TAG_MARKER)) => 1 + size_of::<TxnId>(),
+        _ => 0,
+    };
+    Bytes::copy_from_slice(&raw[..raw.len().saturating_sub(suffix_bytes)])
 }
 
 /// The bound in the data family that comes after all versions of every user key below `end`. A walk up to it may meet other
@@ -185,13 +189,54 @@ impl Intent {
     }
 }
 
-/// The rest of an early intent, after what is read of it most often.
+/// The end of an early intent: what differs between those of one run.
 #[derive(Serialize, Deserialize)]
-struct EarlyTail {
-    begin_ts: Timestamp,
-    primary: Key,
-    value: Option<Bytes>,
+struct EarlyTail<'a> {
+    #[serde(borrow, serialize_with = "serialize_value")]
+    value: Option<&'a [u8]>,
     keeps_key: bool,
+}
+
+/// Serde would take a slice for a sequence, and write it byte by byte.
+fn serialize_value<S: Serializer>(value: &Option<&[u8]>, serializer: S) -> std::result::Result<S::Ok, S::Error> {
+    struct Whole<'a>(&'a [u8]);
+    impl Serialize for Whole<'_> {
+        fn serialize<S: Serializer>(&self, serializer: S) -> std::result::Result<S::Ok, S::Error> {
+            serializer.serialize_bytes(self.0)
+        }
+    }
+    value.map(Whole).serialize(serializer)
+}
+
+impl EarlyTail<'_> {
+    fn append_to(&self, raw: &mut Vec<u8>) {
+        postcard::to_io(self, raw).expect("plain data always encodes");
+    }
+}
+
+/// The beginning of an early intent.
+struct EarlyHead<'a> {
+    txn: TxnId,
+    write_ts: Timestamp,
+    chunk: u32,
+    begin_ts: Timestamp,
+    primary: &'a [u8],
+}
+
+impl<'a> EarlyHead<'a> {
+    fn encode(&self) -> Vec<u8> {
+        let (txn, write_ts) = (self.txn.0.to_be_bytes(), self.write_ts.0.to_be_bytes());
+        let raw = [&[TAG_EARLY][..], &txn, &write_ts, &self.chunk.to_be_bytes()].concat();
+        postcard::to_extend(&(self.begin_ts, self.primary), raw).expect("plain data always encodes")
+    }
+
+    /// Takes an entry of the intent family apart, if it is an early intent.
+    fn decode(raw: &'a [u8]) -> Option<(EarlyHead<'a>, EarlyTail<'a>)> {
+        let (txn, write_ts, rest) = early_head(raw)?;
+        let (chunk, rest) = rest.split_first_chunk::<4>()?;
+        let (begin_ts, primary, tail) = postcard::from_bytes(rest).ok()?;
+        Some((EarlyHead { txn, write_ts, chunk: u32::from_be_bytes(*chunk), begin_ts, primary }, tail))
+    }
 }
 
 /// What an entry of the intent family can be.
@@ -207,18 +252,11 @@ pub enum Record {
 impl Record {
     pub fn encode(&self) -> Bytes {
         match self {
-            Record::Intent(Intent {
-                txn, begin_ts, write_ts, primary, value, early: Some(chunk), keeps_key, ..
-            }) => {
-                let mut raw =
-                    Vec::with_capacity(EARLY_HEAD_BYTES_MAX + primary.len() + value.as_ref().map_or(0, Bytes::len));
-                raw.push(TAG_EARLY);
-                raw.extend_from_slice(&txn.0.to_be_bytes());
-                raw.extend_from_slice(&write_ts.0.to_be_bytes());
-                raw.extend_from_slice(&chunk.to_be_bytes());
-                let (primary, value) = (primary.clone(), value.clone());
-                let tail = EarlyTail { begin_ts: *begin_ts, primary, value, keeps_key: *keeps_key };
-                postcard::to_extend(&tail, raw).expect("plain data always encodes").into()
+            Record::Intent(intent @ Intent { early: Some(chunk), .. }) => {
+                let Intent { txn, write_ts, begin_ts, keeps_key, .. } = *intent;
+                let mut raw = EarlyHead { txn, write_ts, chunk: *chunk, begin_ts, primary: &intent.primary }.encode();
+                EarlyTail { value: intent.value.as_deref(), keeps_key }.append_to(&mut raw);
+                raw.into()
             }
             Record::Intent(intent) => {
                 postcard::to_extend(intent, vec![TAG_INTENT]).expect("plain data always encodes").into()
@@ -234,7 +272,7 @@ impl Record {
     pub fn decode(raw: &[u8]) -> Result<Record> {
         let record = match raw.split_first() {
             Some((&TAG_INTENT, rest)) => postcard::from_bytes(rest).ok().map(Record::Intent),
-            Some((&TAG_EARLY, rest)) => decode_early(rest).map(Record::Intent),
+            Some((&TAG_EARLY, _)) => decode_early(raw).map(Record::Intent),
             Some((&TAG_MARKER, rest)) => {
                 rest.try_into().ok().map(|at| Record::Marker { at: Timestamp(u64::from_be_bytes(at)) })
             }
@@ -245,23 +283,21 @@ impl Record {
 }
 
 fn decode_early(raw: &[u8]) -> Option<Intent> {
-    let (txn, write_ts, rest) = early_head(raw)?;
-    let (chunk, rest) = rest.split_first_chunk::<4>()?;
-    let EarlyTail { begin_ts, primary, value, keeps_key } = postcard::from_bytes(rest).ok()?;
-    let early = Some(u32::from_be_bytes(*chunk));
-    Some(Intent { txn, begin_ts, write_ts, primary, value, staged: None, early, keeps_key })
+    let (EarlyHead { txn, write_ts, chunk, begin_ts, primary }, EarlyTail { value, keeps_key }) =
+        EarlyHead::decode(raw)?;
+    let (primary, value) = (Bytes::copy_from_slice(primary), value.map(Bytes::copy_from_slice));
+    Some(Intent { txn, begin_ts, write_ts, primary, value, staged: None, early: Some(chunk), keeps_key })
 }
 
 fn early_head(raw: &[u8]) -> Option<(TxnId, Timestamp, &[u8])> {
-    let (txn, rest) = raw.split_first_chunk::<16>()?;
+    let (txn, rest) = raw.strip_prefix(&[TAG_EARLY])?.split_first_chunk::<16>()?;
     let (write_ts, rest) = rest.split_first_chunk::<8>()?;
     Some((TxnId(u128::from_be_bytes(*txn)), Timestamp(u64::from_be_bytes(*write_ts)), rest))
 }
 
 /// Whose an entry of the intent family is, and its timestamp, if it is an early intent: there may be many of one transaction.
 pub fn early_owner(raw: &[u8]) -> Option<(TxnId, Timestamp)> {
-    let rest = raw.strip_prefix(&[TAG_EARLY])?;
-    early_head(rest).map(|(txn, write_ts, _)| (txn, write_ts))
+    early_head(raw).map(|(txn, write_ts, _)| (txn, write_ts))
 }
 
 /// The engine key of a marker.

@@ -16,6 +16,8 @@ pub struct Found {
     pub ts: Timestamp,
     pub writer: TxnId,
     pub batch: Option<u32>,
+    /// False for a tombstone.
+    pub has_value: bool,
 }
 
 impl Found {
@@ -107,7 +109,7 @@ impl<'r> Versions<'r> {
             return Ok(None);
         }
         let version = Version::decode(self.cursor.value())?;
-        Ok(Some(Found { ts, writer: version.writer, batch: version.batch }))
+        Ok(Some(Found { ts, writer: version.writer, batch: version.batch, has_value: version.value.is_some() }))
     }
 }
 

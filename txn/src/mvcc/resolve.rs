@@ -10,17 +10,11 @@
 //! | its early intent | *pending*: undecided until [`decide`] or [`abort`] |
 //! | nothing | unknown: not there yet, or long forgotten |
 
-use base::{Span, Timestamp, TxnId};
+use base::{Timestamp, TxnId};
 use storage::{ColumnFamily, Error, Reader, Result, WriteBatch};
 
-use super::{
-    Intent, Record, early_owner, get_intent, is_marked, marker_key, meter::Meter, read::Versions, write::put_version,
-};
-use crate::command::{IntentList, Key, PreventReply};
-
-/// Intents resolved at a time: so many keys, and about so many bytes.
-const LIST_KEYS: usize = 1000;
-const LIST_BYTES: usize = 512 << 10;
+use super::{Intent, Record, get_intent, is_marked, marker_key, read::Versions, write::put_version};
+use crate::command::{Key, PreventReply};
 
 /// What a key tells about a transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -71,7 +65,7 @@ pub fn resolve(reader: &dyn Reader, txn: TxnId, keys: &[Key], commit_ts: Option<
         let Some(intent) = get_intent(reader, key)?.filter(|intent| intent.txn == txn) else { continue };
         match commit_ts {
             Some(ts) if ts == intent.write_ts || intent.early.is_some() && ts > intent.write_ts => {
-                put_version(&mut resolved.batch, key, ts, txn, None, intent.value.as_deref());
+                put_version(&mut resolved.batch, key, ts, txn, intent.value.as_deref());
             }
             Some(ts) => {
                 let written = intent.write_ts;
@@ -125,7 +119,7 @@ pub fn decide(
         return Ok(Decided::Pushed(at_least));
     }
     let mut resolved = Resolved::default();
-    put_version(&mut resolved.batch, primary, commit_ts, txn, None, intent.value.as_deref());
+    put_version(&mut resolved.batch, primary, commit_ts, txn, intent.value.as_deref());
     resolved.remove(primary);
     Ok(Decided::Now(resolved))
 }
@@ -172,24 +166,4 @@ pub fn prevent(reader: &dyn Reader, txn: TxnId, write_ts: Timestamp, keys: &[Key
         reply = PreventReply::Missing;
     }
     Ok((reply, resolved))
-}
-
-/// The keys on which a transaction has early intents: as many as should be resolved at a time.
-pub fn list(reader: &dyn Reader, txn: TxnId, span: &Span, mut meter: Meter) -> Result<IntentList> {
-    let (mut keys, mut size_bytes) = (Vec::new(), 0);
-    let mut cursor = reader.cursor(ColumnFamily::Intent, &span.start, &span.end)?;
-    cursor.seek(&span.start)?;
-    while let Some(key) = cursor.key() {
-        let key = Key::copy_from_slice(key);
-        if keys.len() >= LIST_KEYS || size_bytes >= LIST_BYTES || meter.is_over() {
-            return Ok(IntentList { keys, resume: Some(Span::new(key, span.end.clone())) });
-        }
-        meter.version(&key, &[]);
-        if early_owner(cursor.value()).is_some_and(|(owner, _)| owner == txn) {
-            size_bytes += key.len() + cursor.value().len();
-            keys.push(key);
-        }
-        cursor.next()?;
-    }
-    Ok(IntentList { keys, resume: None })
 }

@@ -314,6 +314,12 @@ struct Intents<'a> {
 impl<'a> Intents<'a> {
     fn new(reader: &'a dyn Reader, request: &'a Request) -> Result<Intents<'a>> {
         let Span { start, end } = &request.span;
+        if reader.few_entries(ColumnFamily::Intent, &request.span, WINDOW_VERSIONS.0)?.is_some() {
+            // The usual case: one window will do.
+            let border = if request.reverse { start.clone() } else { end.clone() };
+            let cursor = window(reader, start, end, request.reverse)?;
+            return Ok(Intents { reader, cursor, ahead: None, border, width: 0, request });
+        }
         let mut ahead = reader.cursor(ColumnFamily::Data, start, &data_end(end))?;
         let border = if request.reverse {
             ahead.seek_before(&data_end(end))?;
@@ -354,12 +360,7 @@ impl<'a> Intents<'a> {
         };
         let last = std::mem::replace(&mut self.border, border.clone());
         let (low, high) = if reverse { (border, last) } else { (last, border) };
-        self.cursor = self.reader.cursor(ColumnFamily::Intent, &low, &high)?;
-        if reverse {
-            self.cursor.seek_before(&high)?
-        } else {
-            self.cursor.seek(&low)?
-        }
+        self.cursor = window(self.reader, &low, &high, reverse)?;
         self.ahead = next.map(|_| ahead);
         Ok(true)
     }
@@ -427,6 +428,13 @@ impl<'a> Intents<'a> {
     fn step(&mut self) -> Result<()> {
         if self.request.reverse { self.cursor.prev() } else { self.cursor.next() }
     }
+}
+
+/// Returns a cursor at the first intent between two keys, in the direction of the scan.
+fn window<'a>(reader: &'a dyn Reader, low: &[u8], high: &[u8], reverse: bool) -> Result<Box<dyn Cursor + 'a>> {
+    let mut cursor = reader.cursor(ColumnFamily::Intent, low, high)?;
+    let sought = if reverse { cursor.seek_before(high) } else { cursor.seek(low) };
+    sought.map(|()| cursor)
 }
 
 /// What came of passing the intents before a key, and the one on it.

@@ -57,6 +57,8 @@ pub struct Clear {
     pub present: Vec<bool>,
     /// Keys with an intent of this transaction.
     pub own_intents: Vec<Key>,
+    /// Of early writes: the position of the first whose key has a value that this chunk has not given it.
+    pub taken: Option<usize>,
 }
 
 impl Clear {
@@ -64,6 +66,7 @@ impl Clear {
     pub fn all_present(prewrite: &Prewrite) -> Clear {
         Clear {
             newest: Timestamp::ZERO,
+            taken: None,
             present: vec![true; prewrite.writes.len()],
             own_intents: prewrite.writes.iter().map(|write| write.key.clone()).collect(),
         }
@@ -111,7 +114,12 @@ pub fn examine(reader: &dyn Reader, prewrite: &Prewrite, horizon: Timestamp) -> 
 }
 
 /// As [`examine`], for the `chunk`th early write of a transaction. Present is what this chunk or a later one has put.
-pub fn examine_early(reader: &dyn Reader, prewrite: &Prewrite, chunk: u32, horizon: Timestamp) -> Result<Finding> {
+pub fn examine_early(
+    reader: &dyn Reader,
+    prewrite: &Prewrite,
+    (chunk, are_new): (u32, bool),
+    horizon: Timestamp,
+) -> Result<Finding> {
     let mut versions = Versions::over(reader, prewrite.writes.iter().map(|write| &write.key))?;
     let states = match undecided(reader, &mut versions, prewrite, horizon)? {
         Ok(states) => states,
@@ -120,6 +128,9 @@ pub fn examine_early(reader: &dyn Reader, prewrite: &Prewrite, chunk: u32, horiz
     let mut blockers = Vec::new();
     let mut clear = Clear::default();
     for (write, state) in prewrite.writes.iter().zip(states) {
+        if state.has_value && state.own_chunk != Some(chunk) {
+            clear.taken.get_or_insert(clear.present.len());
+        }
         clear.present.push(state.own_chunk >= Some(chunk));
         if state.own_intent.is_some() {
             clear.own_intents.push(write.key.clone());
@@ -134,9 +145,9 @@ pub fn examine_early(reader: &dyn Reader, prewrite: &Prewrite, chunk: u32, horiz
         blockers.extend(state.foreign_intent.map(|intent| intent.blocker(&write.key)));
     }
     Ok(match clear.present.iter().all(|present| *present) {
-        true => Finding::Present,
-        false if !blockers.is_empty() => Finding::Intents(blockers),
-        false => Finding::Clear(clear),
+        true if !are_new || clear.taken.is_none() => Finding::Present,
+        _ if !blockers.is_empty() => Finding::Intents(blockers),
+        _ => Finding::Clear(clear),
     })
 }
 
@@ -194,6 +205,8 @@ fn conflict(key: &Key, newest: Found) -> Finding {
 struct KeyState {
     committed: Option<Timestamp>,
     marked: bool,
+    /// By its own intent, or else by the newest version.
+    has_value: bool,
     own_intent: Option<Timestamp>,
     /// Of an own early intent.
     own_chunk: Option<u32>,
@@ -206,6 +219,7 @@ impl KeyState {
     fn read(reader: &dyn Reader, versions: &mut Versions<'_>, key: &Key, prewrite: &Prewrite) -> Result<KeyState> {
         let mut state = KeyState::default();
         let mut next = versions.seek(key, Timestamp::MAX)?;
+        state.has_value = next.is_some_and(|newest| newest.has_value);
         // A commit of the transaction is not older than its begin: most often the first version ends the search.
         while let Some(found) = next {
             if found.writer != prewrite.txn {
@@ -223,6 +237,7 @@ impl KeyState {
         match get_intent(reader, key)? {
             Some(intent) if intent.txn == prewrite.txn => {
                 (state.own_intent, state.own_chunk) = (Some(intent.write_ts), intent.early);
+                state.has_value = intent.value.is_some();
             }
             intent => state.foreign_intent = intent,
         }
@@ -273,7 +288,7 @@ pub fn put_early_intents(prewrite: &Prewrite, chunk: u32, write_ts: Timestamp, p
 pub fn put_versions(prewrite: &Prewrite, own_intents: &[Key]) -> WriteBatch {
     let mut batch = WriteBatch::default();
     for write in &prewrite.writes {
-        put_version(&mut batch, &write.key, prewrite.write_ts, prewrite.txn, None, write.value.as_deref());
+        put_version(&mut batch, &write.key, prewrite.write_ts, prewrite.txn, write.value.as_deref());
     }
     for key in own_intents {
         batch.delete(ColumnFamily::Intent, key.clone());
@@ -281,19 +296,6 @@ pub fn put_versions(prewrite: &Prewrite, own_intents: &[Key]) -> WriteBatch {
     batch
 }
 
-pub fn put_version(
-    batch: &mut WriteBatch,
-    key: &[u8],
-    ts: Timestamp,
-    writer: TxnId,
-    bulk: Option<u32>,
-    value: Option<&[u8]>,
-) {
-    batch.put(ColumnFamily::Data, data_key(key, ts), Version { writer, batch: bulk, value }.encode());
-}
-
-/// Whether a key was written by somebody else than this batch of this transaction, and is still there: a duplicate.
-pub fn is_duplicate(versions: &mut Versions<'_>, key: &[u8], txn: TxnId, batch: u32) -> Result<bool> {
-    let Some(newest) = versions.seek(key, Timestamp::MAX)? else { return Ok(false) };
-    Ok((newest.writer, newest.batch) != (txn, Some(batch)) && versions.value()?.is_some())
+pub fn put_version(batch: &mut WriteBatch, key: &[u8], ts: Timestamp, writer: TxnId, value: Option<&[u8]>) {
+    batch.put(ColumnFamily::Data, data_key(key, ts), Version { writer, batch: None, value }.encode());
 }

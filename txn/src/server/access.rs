@@ -7,7 +7,7 @@ use base::Span;
 use storage::Access;
 
 use super::runs;
-use crate::command::{Command, Key, Prewrite, ReadBody};
+use crate::command::{BulkWrite, Command, EarlyRun, Key, Prewrite, ReadBody};
 
 pub fn of(command: &Command) -> Vec<Access> {
     match command {
@@ -28,15 +28,14 @@ pub fn of(command: &Command) -> Vec<Access> {
         Command::Query { primary, .. } => points([primary], false),
         Command::Abort { primary, .. } | Command::Decide { primary, .. } => points([primary], true),
         Command::Unlock(_) | Command::Heartbeat { .. } | Command::Wait { .. } => Vec::new(),
-        // One span for thousands of rows: nobody else uses that part of the key space yet.
-        Command::BulkWrite(bulk) => {
-            let (keys, highest) = (bulk.rows.iter().map(|(key, _)| key), bulk.rows.iter().map(|(key, _)| key).max());
-            let span = keys.min().zip(highest).map(|(low, high)| Span::new(low.clone(), Span::point(high.clone()).end));
-            span.map(|span| Access { span, exclusive: true }).into_iter().collect()
+        Command::BulkWrite(BulkWrite { rows: run, .. }) | Command::WriteRun(EarlyRun { writes: run, .. }) => {
+            vec![Access { span: run.span(), exclusive: true }]
         }
         // Drops only what no request looks at, or lists what is decided: the latch is there for the sake of the route alone.
         Command::CollectGarbage { span, .. } | Command::ListIntents { span, .. } => points([&span.start], false),
-        Command::ClearSpan { span } => vec![Access { span: span.clone(), exclusive: true }],
+        Command::ClearSpan { span } | Command::ResolveSpan { span, .. } => {
+            vec![Access { span: span.clone(), exclusive: true }]
+        }
     }
 }
 

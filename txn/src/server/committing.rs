@@ -5,17 +5,12 @@ use std::{borrow::Cow, collections::BTreeSet};
 
 use base::{Span, Timestamp, TxnId};
 use bytes::Bytes;
-use storage::{ColumnFamily, Error, Outcome, Reader, Result, Token, WriteBatch};
+use storage::{Error, Outcome, Reader, Result, Token};
 
 use super::{Evaluator, Proposed, answer, lock::Acquired};
 use crate::{
-    command::{
-        Blocker, BulkReply, BulkWrite, Check, CollectReply, Key, LockMode, PreventReply, Prewrite, PrewriteReply,
-        SpanMode, TxnStatus,
-    },
+    command::{Blocker, Check, Key, LockMode, PreventReply, Prewrite, PrewriteReply, SpanMode, TxnStatus},
     mvcc::{
-        gc,
-        read::Versions,
         resolve::{self, Fate},
         write::{self, Clear, Finding},
     },
@@ -143,11 +138,13 @@ impl Evaluator {
             return Acquired::Yes;
         }
         let mut own = clear.own_intents.iter().peekable();
-        let written = prewrite.writes.iter().map(|write| &write.key).filter(|key| own.next_if_eq(key).is_none());
-        let keys: BTreeSet<&Key> = written.filter(|key| self.locks.is_contested(prewrite.txn, key)).collect();
-        for key in keys {
+        let written = prewrite.writes.iter().filter(|write| own.next_if_eq(&&write.key).is_none());
+        let contested = written.filter(|write| self.locks.is_contested(prewrite.txn, &write.key));
+        let keys: BTreeSet<(&Key, bool)> = contested.map(|write| (&write.key, write.keeps_key)).collect();
+        for (key, keeps_key) in keys {
+            let mode = if keeps_key { LockMode::NoKeyUpdate } else { LockMode::Update };
             let who = (prewrite.txn, prewrite.begin_ts);
-            match self.locks.acquire(token, who, key, LockMode::Update, self.now) {
+            match self.locks.acquire(token, who, key, mode, self.now) {
                 Acquired::Yes => {}
                 otherwise => return otherwise,
             }
@@ -179,7 +176,7 @@ impl Evaluator {
     }
 
     /// Nothing was written; the locks that were held before stay.
-    fn commit_refused(&mut self, txn: TxnId, reply: &PrewriteReply) -> Outcome {
+    pub(super) fn commit_refused(&mut self, txn: TxnId, reply: &PrewriteReply) -> Outcome {
         self.locks.give_up(txn);
         answer(reply)
     }
@@ -259,71 +256,5 @@ impl Evaluator {
         }
         let effects = Proposed { removed: resolved.removed, ..Proposed::default() };
         Ok(self.propose(token, resolved.batch, &reply, effects))
-    }
-
-    pub(super) fn bulk_write(&mut self, token: Token, bulk: &BulkWrite, reader: &dyn Reader) -> Result<Outcome> {
-        self.locks.hear(bulk.txn, self.now);
-        self.learn(bulk.write_ts)?;
-        if bulk.write_ts < self.horizon() {
-            return Ok(answer(&BulkReply::TooOld));
-        }
-        if bulk.unique {
-            let mut versions = Versions::over(reader, bulk.rows.iter().map(|(key, _)| key))?;
-            let mut keys = BTreeSet::new();
-            for (key, _) in &bulk.rows {
-                if !keys.insert(key) || write::is_duplicate(&mut versions, key, bulk.txn, bulk.batch)? {
-                    return Ok(answer(&BulkReply::Duplicate { key: key.clone() }));
-                }
-            }
-        }
-        let mut batch = WriteBatch::default();
-        for (key, value) in &bulk.rows {
-            write::put_version(&mut batch, key, bulk.write_ts, bulk.txn, Some(bulk.batch), Some(value));
-        }
-        let done = if bulk.write_ts > self.cache.low_water() { BulkReply::Done } else { BulkReply::DoneLate };
-        if batch.is_empty() {
-            return Ok(answer(&done));
-        }
-        Ok(self.propose(token, batch, &done, Proposed::default()))
-    }
-
-    pub(super) fn collect_garbage(
-        &mut self,
-        token: Token,
-        (span, below, limit): (&Span, Timestamp, u32),
-        range: &Span,
-        reader: &dyn Reader,
-    ) -> Result<Outcome> {
-        self.learn(below)?;
-        self.horizon = Some(self.horizon().max(below));
-        let Some(span) = span.intersect(range) else {
-            return Ok(answer(&CollectReply { dropped: 0, resume: None, intents: Vec::new() }));
-        };
-        if gc::horizon(reader, &range.start)? < below && !self.options.faults.forget_horizon {
-            // First it has to be in the log, behind all writes that were evaluated without it: their intents are seen then.
-            let mut batch = WriteBatch::default();
-            gc::put_horizon(&mut batch, &range.start, below);
-            let reply = CollectReply { dropped: 0, resume: Some(span), intents: Vec::new() };
-            return Ok(self.propose(token, batch, &reply, Proposed::default()));
-        }
-        let (reply, batch) = gc::collect(reader, &span, below, limit, self.options.limits)?;
-        if batch.is_empty() {
-            return Ok(answer(&reply));
-        }
-        Ok(self.propose(token, batch, &reply, Proposed::default()))
-    }
-
-    pub(super) fn clear_span(&mut self, token: Token, span: &Span, reader: &dyn Reader) -> Result<Outcome> {
-        let (mut reply, mut batch) = gc::clear(reader, span, self.horizon())?;
-        if self.options.faults.clear_over_intents {
-            reply.intents.clear();
-            for cf in [ColumnFamily::Data, ColumnFamily::Intent] {
-                batch.delete_range(cf, span.start.clone(), span.end.clone());
-            }
-        }
-        if batch.is_empty() {
-            return Ok(answer(&reply));
-        }
-        Ok(self.propose(token, batch, &reply, Proposed { cleared: Some(span.clone()), ..Proposed::default() }))
     }
 }

@@ -6,14 +6,13 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use base::{Monotonic, Span, Timestamp, TxnId};
-use storage::{Outcome, Reader, Result, Token};
+use base::{Monotonic, Timestamp, TxnId};
+use storage::{Duplicate, Outcome, Reader, Result, Token};
 
 use super::{Evaluator, Proposed, answer, cache::TimestampCache};
 use crate::{
-    command::{IntentList, Key, Prewrite, PrewriteReply, TxnStatus},
+    command::{Key, Prewrite, PrewriteReply, TxnStatus},
     mvcc::{
-        meter::Meter,
         resolve::{self, Decided, Fate},
         write,
     },
@@ -71,18 +70,24 @@ impl Evaluator {
     pub(super) fn write_early(
         &mut self,
         token: Token,
-        (prewrite, chunk): (&Prewrite, u32),
+        prewrite: &Prewrite,
+        (chunk, are_new): (u32, bool),
         reader: &dyn Reader,
     ) -> Result<Outcome> {
         let txn = prewrite.txn;
         if let Some(outcome) = self.begin_writing(token, prewrite)? {
             return Ok(outcome);
         }
-        let finding = write::examine_early(reader, &self.as_seen(prewrite), chunk, self.horizon())?;
+        let finding = write::examine_early(reader, &self.as_seen(prewrite), (chunk, are_new), self.horizon())?;
         let clear = match self.admit(token, prewrite, finding, reader)? {
             Ok(clear) => clear,
             Err(outcome) => return Ok(outcome),
         };
+        // Only now: whoever held the key may have been about to remove it.
+        if let Some(write) = clear.taken.filter(|_| are_new).map(|position| &prewrite.writes[position]) {
+            let duplicate = Duplicate { key: write.key.clone(), value: write.value.clone().unwrap_or_default() };
+            return Ok(self.commit_refused(txn, &PrewriteReply::Duplicate(duplicate)));
+        }
         // Above every read so far, as each has told its timestamp; and not above any that the oracle has yet to hand out, among them
         // the one at which this becomes a version.
         let write_ts = self.newest_ts.max(clear.newest).next();
@@ -133,13 +138,5 @@ impl Evaluator {
                 Ok(self.propose(token, resolved.batch, &PrewriteReply::Committed(commit_ts), effects))
             }
         }
-    }
-
-    pub(super) fn list_intents(&self, txn: TxnId, span: &Span, range: &Span, reader: &dyn Reader) -> Result<Outcome> {
-        let list = match span.intersect(range) {
-            Some(span) => resolve::list(reader, txn, &span, Meter::start(self.options.limits))?,
-            None => IntentList { keys: Vec::new(), resume: None },
-        };
-        Ok(answer(&list))
     }
 }

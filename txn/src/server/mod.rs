@@ -22,6 +22,7 @@ pub mod committing;
 pub mod deadlock;
 mod early;
 mod handover;
+mod jobs;
 pub mod lock;
 mod lock_queue;
 mod lock_search;
@@ -32,6 +33,7 @@ mod runs;
 mod scanning;
 mod span_lock;
 pub mod wait;
+mod written;
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -39,12 +41,13 @@ use base::{Monotonic, Span, Timestamp, TxnId};
 use bytes::Bytes;
 use serde::Serialize;
 use storage::{
-    Access, Descriptor, Error, Evaluate, EvaluateContext, EvaluateFactory, Outcome, Reader, Result, Token, WriteBatch,
+    Access, ColumnFamily, Computed, Descriptor, Error, Evaluate, EvaluateContext, EvaluateFactory, Outcome, Reader,
+    Result, Token, WriteBatch,
 };
 
 use self::{
-    cache::TimestampCache, deadlock::Detector, early::Told, lock::LockTable, record::Liveness, runs::Prefetched,
-    span_lock::SpanLocks, wait::Waits,
+    cache::TimestampCache, deadlock::Detector, early::Told, jobs::Computing, lock::LockTable, record::Liveness,
+    runs::Prefetched, span_lock::SpanLocks, wait::Waits, written::Written,
 };
 use crate::{
     command::{self, Command, Key, Pushdown},
@@ -136,6 +139,7 @@ pub struct Evaluator {
     options: Options,
     cache: TimestampCache,
     told: Told,
+    written: Written,
     locks: LockTable,
     spans: SpanLocks,
     waits: Waits,
@@ -143,6 +147,7 @@ pub struct Evaluator {
     detector: Detector,
     /// Proposals that are under way.
     proposed: BTreeMap<Token, Proposed>,
+    computing: BTreeMap<Token, Computing>,
     /// An oracle timestamp, not later than now, as great as is known.
     newest_ts: Timestamp,
     /// See [`Evaluator::horizon`]; `None` until the stored one has been read.
@@ -157,7 +162,7 @@ struct Proposed {
     unlock: Option<(TxnId, Vec<Key>)>,
     /// Keys whose intent is gone or replaced then.
     removed: Vec<Key>,
-    /// A span of which nothing is left.
+    /// A span in which intents are gone then.
     cleared: Option<Span>,
 }
 
@@ -166,6 +171,7 @@ impl Evaluator {
         let start = Monotonic::default();
         Evaluator {
             cache: new_cache(&options, Timestamp::ZERO, start),
+            written: Written::new(Timestamp::MAX),
             told: Told::new(Timestamp::ZERO, start),
             locks: LockTable::new(options.place_ttl, options.owner_ttl),
             spans: SpanLocks::default(),
@@ -173,6 +179,7 @@ impl Evaluator {
             liveness: Liveness::new(start, options.silence_max),
             detector: Detector::new(options.edge_ttl),
             proposed: BTreeMap::new(),
+            computing: BTreeMap::new(),
             newest_ts: Timestamp::ZERO,
             horizon: None,
             now: start,
@@ -210,15 +217,19 @@ impl Evaluator {
                 let holders = holders.into_iter().filter(|holder| holder.txn != waiter.txn).collect();
                 Ok(answer(&self.detector.report(waiter, holders, self.now)))
             }
-            Command::BulkWrite(bulk) => self.bulk_write(token, &bulk, reader),
+            Command::BulkWrite(bulk) => self.bulk_write(token, bulk),
             Command::CollectGarbage { span, below, limit } => {
                 self.collect_garbage(token, (&span, below, limit), &context.descriptor.span, reader)
             }
-            Command::ClearSpan { span } => self.clear_span(token, &span, reader),
+            Command::ClearSpan { span } => Ok(self.clear_span(token, span)),
             Command::LockSpans(lock) => self.lock_spans(token, &lock, &context.descriptor.span, reader),
-            Command::WriteEarly { chunk, prewrite } => self.write_early(token, (&prewrite, chunk), reader),
+            Command::WriteEarly { chunk, prewrite, are_new } => {
+                self.write_early(token, &prewrite, (chunk, are_new), reader)
+            }
             Command::Decide { txn, primary, commit_ts } => self.decide(token, txn, (&primary, commit_ts), reader),
-            Command::ListIntents { txn, span } => self.list_intents(txn, &span, &context.descriptor.span, reader),
+            Command::ListIntents { txn, span } => self.list_intents(txn, &span, &context.descriptor.span),
+            Command::ResolveSpan { txn, span, commit_ts } => Ok(self.resolve_span(token, txn, span, commit_ts)),
+            Command::WriteRun(run) => self.write_run(token, run, reader),
         }
     }
 
@@ -250,6 +261,7 @@ impl Evaluator {
     }
 
     fn propose<T: Serialize>(&mut self, token: Token, batch: WriteBatch, reply: &T, proposed: Proposed) -> Outcome {
+        self.written.note(&batch);
         self.proposed.insert(token, proposed);
         Outcome::Propose { batch, reply: command::encode(reply) }
     }
@@ -294,6 +306,10 @@ impl Evaluate for Evaluator {
         outcome
     }
 
+    fn computed(&mut self, token: Token, computed: Computed) -> Result<Outcome> {
+        self.conclude(token, computed)
+    }
+
     fn finished(&mut self, token: Token, applied: bool) {
         if let Some(proposed) = self.proposed.remove(&token).filter(|_| applied) {
             self.apply_effects(proposed);
@@ -301,6 +317,7 @@ impl Evaluate for Evaluator {
     }
 
     fn cancel(&mut self, token: Token) {
+        self.computing.remove(&token);
         if let Some(txn) = self.waits.end(token) {
             self.locks.cancel(token, txn);
         }
@@ -329,6 +346,7 @@ impl Evaluate for Evaluator {
         self.now = now;
         self.newest_ts = low_water;
         self.cache = new_cache(&self.options, low_water, now);
+        self.written = Written::new(low_water);
         self.told = Told::new(low_water, now);
         self.liveness = Liveness::new(now, self.options.silence_max);
     }
@@ -344,6 +362,7 @@ impl Evaluate for Evaluator {
             pushdown: self.pushdown.clone(),
             options: self.options.clone(),
             cache: self.cache.split(&at),
+            written: self.written.clone(),
             told: self.told.split(&at),
             locks: self.locks.split(&at, self.now),
             spans: self.spans.split(),
@@ -351,6 +370,7 @@ impl Evaluate for Evaluator {
             liveness: self.liveness.clone(),
             detector: self.detector.clone(),
             proposed: BTreeMap::new(),
+            computing: BTreeMap::new(),
             newest_ts: self.newest_ts,
             horizon: self.horizon,
             now: self.now,
@@ -406,8 +426,8 @@ impl Evaluate for Evaluator {
         Ok(batch)
     }
 
-    fn split_key(&self, engine_key: &[u8]) -> Bytes {
-        mvcc::split_key(engine_key)
+    fn split_key(&self, cf: ColumnFamily, engine_key: &[u8], value: &[u8]) -> Bytes {
+        mvcc::split_key(cf, engine_key, value)
     }
 }
 

@@ -150,7 +150,10 @@ impl Evaluator {
         let (mut same, mut unseen) = (Vec::with_capacity(spans.len()), Vec::new());
         let mut unclear = Vec::new();
         for (position, span) in spans.iter().enumerate() {
-            let versions = read::compare(reader, span, view.txn, (from, view.ts), &mut meter)?;
+            let versions = match span.is_point() || self.written.newest_in(span) > from {
+                true => read::compare(reader, span, view.txn, (from, view.ts), &mut meter)?,
+                false => Comparison::Same,
+            };
             let mut end = match versions {
                 Comparison::Same => None,
                 Comparison::Changed(key, other) => return Ok(Compared::Changed { key, other }),

@@ -87,6 +87,10 @@ impl Reader for Prefetched<'_> {
     fn cursor<'a>(&'a self, cf: ColumnFamily, start: &[u8], end: &[u8]) -> Result<Box<dyn Cursor + 'a>> {
         self.reader.cursor(cf, start, end)
     }
+
+    fn few_entries(&self, cf: ColumnFamily, span: &Span, steps_max: usize) -> Result<Option<Vec<(Bytes, Bytes)>>> {
+        self.reader.few_entries(cf, span, steps_max)
+    }
 }
 
 #[cfg(test)]

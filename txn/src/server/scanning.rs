@@ -45,7 +45,7 @@ impl Evaluator {
     pub(super) fn scan(&mut self, token: Token, read: &Read, scan: &Scan, reader: &dyn Reader) -> Result<Outcome> {
         let scanner = self.scanner();
         // Who wants a few rows only would find the rest protected for nothing.
-        let may_leave = scan.pushdown.is_some() && scan.limit_rows == 0;
+        let may_leave = scan.limit_rows == 0;
         let scanned = scanner.run(read, scan, if may_leave { Place::Trial } else { Place::Core }, reader)?;
         if scanned.is_spent {
             if read.protect {

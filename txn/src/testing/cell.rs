@@ -364,10 +364,7 @@ impl State {
         let Some(range) = self.ranges.get_mut(start) else { return };
         let answer = match Self::outcome(range, &self.engine, token, &parked.command, now) {
             Ok(Outcome::Reply(reply)) => Ok(Evaluated { reply, replicated: false }),
-            Ok(Outcome::Read(work)) => match work(&self.engine) {
-                Ok(reply) => Ok(Evaluated { reply, replicated: false }),
-                Err(error) => Err(refused(error)),
-            },
+            Ok(Outcome::Read(_) | Outcome::Compute(_)) => unreachable!("jobs have run"),
             Ok(Outcome::Propose { batch, reply }) => {
                 self.engine.write(&batch).expect("memory does not fail");
                 self.proposals += 1;
@@ -401,6 +398,6 @@ impl State {
             return Err(Refusal::RangeChanged(Vec::new()));
         }
         let context = EvaluateContext { now, descriptor: &range.descriptor };
-        range.evaluator.evaluate(token, command, context, engine).map_err(refused)
+        super::evaluate_now(&mut *range.evaluator, token, command, context, engine).map_err(refused)
     }
 }

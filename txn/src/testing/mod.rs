@@ -11,9 +11,11 @@
 use std::{future::Future, sync::Arc, time::Duration};
 
 use base::{Monotonic, Rng, Timestamp};
-use storage::EvaluateFactory;
+use bytes::Bytes;
+use storage::{Evaluate, EvaluateContext, EvaluateFactory, Outcome, Reader, Token};
 
 use crate::{
+    Lane, Txn,
     client::{Options, TxnClient},
     command::{Pushdown, RowSink},
     server,
@@ -93,4 +95,26 @@ impl Pushdown for NoPushdown {
     fn compile(&self, _program: &[u8]) -> Result<Box<dyn RowSink>, String> {
         Err("no pushdown here".into())
     }
+}
+
+/// Evaluates a command and runs its job, if it has one, at once: the outcome is neither `Read` nor `Compute`.
+pub fn evaluate_now(
+    evaluator: &mut dyn Evaluate,
+    token: Token,
+    command: &Bytes,
+    context: EvaluateContext<'_>,
+    reader: &dyn Reader,
+) -> storage::Result<Outcome> {
+    match evaluator.evaluate(token, command, context, reader)? {
+        Outcome::Read(work) => work(reader).map(Outcome::Reply),
+        Outcome::Compute(work) => evaluator.computed(token, work(reader)?),
+        outcome => Ok(outcome),
+    }
+}
+
+/// Writes rows as versions, through a stream of their own.
+pub async fn load(txn: &mut Txn, rows: Vec<(Bytes, Bytes)>, unique: bool) -> crate::Result<()> {
+    let mut stream = txn.stream(vec![Lane::Versions { unique }]).await?;
+    rows.iter().for_each(|(key, value)| stream.put(0, key, value));
+    stream.finish(txn).await
 }

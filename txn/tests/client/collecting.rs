@@ -156,7 +156,7 @@ fn rows_in_bulk_become_known_above_what_is_closed() {
     let (_, client) = world.gateway(Options::default());
     let mut txn = client.begin();
     let begun = world.block_on(async move {
-        txn.bulk_write(vec![(key("x1"), key("v"))], true).await.unwrap();
+        txn::testing::load(&mut txn, vec![(key("x1"), key("v"))], true).await.unwrap();
         txn
     });
     // A new leader closes everything, as time does.
@@ -164,7 +164,7 @@ fn rows_in_bulk_become_known_above_what_is_closed() {
     let closed = world.timestamp();
     let mut txn = begun;
     let commit_ts: Timestamp = world.block_on(async move {
-        txn.bulk_write(vec![(key("x2"), key("v"))], true).await.unwrap();
+        txn::testing::load(&mut txn, vec![(key("x2"), key("v"))], true).await.unwrap();
         txn.put_blind(key("a"), key("x has rows")).unwrap();
         txn.commit().await.unwrap().commit_ts
     });

@@ -93,7 +93,8 @@ fn a_page_is_bounded_by_its_time() {
         world(Limits { time_max: Duration::from_millis(5), clock, ..Limits::default() }, 23, 4096);
     let mut txn = client.begin();
     let page = world.block_on(async move { txn.scan(&request("slow")).await }).unwrap();
-    assert_eq!(counts(&page.pushed), [5, 5, 5, 5, 3]);
+    // The clock is asked after 1, 2, 4 and 8 rows of a millisecond.
+    assert_eq!(counts(&page.pushed), [8, 8, 7]);
 }
 
 /// The answer to the one request is an error; its range goes on with the locks and reads that it knew.

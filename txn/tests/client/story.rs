@@ -275,7 +275,7 @@ fn operation(command: &Command, rounds: bool) -> Result<Operation, Box<dyn Error
                 "delete" => keys.iter().try_for_each(|key| txn.delete(key.clone(), false)).map(|()| String::new()),
                 "bulk" => {
                     let rows = pairs.into_iter().filter(|(key, _)| key != "unique").collect();
-                    txn.bulk_write(rows, unique.is_some()).await.map(|()| String::new())
+                    txn::testing::load(&mut txn, rows, unique.is_some()).await.map(|()| String::new())
                 }
                 "fence" => txn.open_fence().await.map(|_| String::new()),
                 "catch_up" => txn.catch_up().await.map(|_| String::new()),
@@ -336,7 +336,7 @@ fn show_error(error: &txn::Error) -> String {
             format!("error: {error} ({})", text(key))
         }
         txn::Error::Deadlock(cycle) => format!("error: {error} (of {}: {})", cycle.len(), show_waits(cycle)),
-        txn::Error::Duplicate { key } => format!("error: {error} ({})", text(key)),
+        txn::Error::Duplicate(txn::Duplicate { key, .. }) => format!("error: {error} ({})", text(key)),
         other => format!("error: {other}"),
     }
 }

@@ -177,11 +177,11 @@ fn answer(
     engine: &MemoryEngine,
 ) -> (Answer, Option<WriteBatch>) {
     for _ in 0..2 {
-        match evaluator.evaluate(1, raw, context, engine) {
+        match txn::testing::evaluate_now(evaluator, 1, raw, context, engine) {
             Ok(Outcome::Reply(reply)) => return (Answer::Reply(reply), None),
             Ok(Outcome::Propose { batch, reply }) => return (Answer::Reply(reply), Some(batch)),
             Ok(Outcome::Blocked) => evaluator.tick(NOW),
-            Ok(Outcome::Read(_)) => panic!("the model has no scans"),
+            Ok(Outcome::Read(_) | Outcome::Compute(_)) => unreachable!("jobs have run"),
             Err(error) => return (Answer::Refused(error.to_string()), None),
         }
     }

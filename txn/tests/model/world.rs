@@ -443,7 +443,7 @@ pub fn describe(raw: &Bytes) -> String {
             let read = read.map_or(String::new(), |(reader, at)| format!(", for t{} {at:?}", reader.0));
             format!("query(t{}, {}{read})", txn.0, keys(&[primary]))
         }
-        Command::WriteEarly { chunk, prewrite } => {
+        Command::WriteEarly { chunk, prewrite, .. } => {
             let written: Vec<Bytes> = prewrite.writes.iter().map(|write| write.key.clone()).collect();
             format!("write_early({}, chunk {chunk})", keys(&written))
         }

@@ -42,7 +42,7 @@ impl World {
         let (engine, mut batch) = (MemoryEngine::new(), WriteBatch::default());
         for ((n, ts), value) in &self.versions {
             let value = value.map(|value| vec![value; 3]);
-            put_version(&mut batch, &key(*n), Timestamp(*ts), WRITER, None, value.as_deref());
+            put_version(&mut batch, &key(*n), Timestamp(*ts), WRITER, value.as_deref());
         }
         for (n, ts) in &self.intents {
             let intent = Intent {

@@ -67,9 +67,9 @@ impl Ranges {
         let range = &mut self.ranges[at];
         let descriptor = descriptor(&range.span);
         let context = EvaluateContext { now: self.now, descriptor: &descriptor };
-        match range.evaluator.evaluate(token, &command, context, &self.engine)? {
+        match txn::testing::evaluate_now(&mut *range.evaluator, token, &command, context, &self.engine)? {
             Outcome::Reply(reply) => Ok(Answer::Reply { reply, replicated: false }),
-            Outcome::Read(work) => Ok(Answer::Reply { reply: work(&self.engine)?, replicated: false }),
+            Outcome::Read(_) | Outcome::Compute(_) => unreachable!("jobs have run"),
             Outcome::Propose { batch, reply } => {
                 self.engine.write(&batch)?;
                 range.evaluator.finished(token, true);

@@ -24,9 +24,9 @@ use storage::{ColumnFamily, Reader};
 use txn::{
     Command, LockMode, WaitPolicy,
     command::{
-        self, Blocker, BulkReply, BulkWrite, Check, CollectReply, IntentList, Key, Known, Lock, LockReply,
-        PreventReply, Prewrite, PrewriteReply, Read, ReadBody, ReadReply, RefreshReply, Scan, TxnStatus, Unlock,
-        WaitEdge, WaitFor, WaitNode, WaitReply, Write,
+        self, Blocker, BulkReply, BulkWrite, Check, CollectReply, EarlyRun, Expected, IntentList, Key, Known, Lock,
+        LockReply, PreventReply, Prewrite, PrewriteReply, Read, ReadBody, ReadReply, RefreshReply, Scan, TxnStatus,
+        Unlock, WaitEdge, WaitFor, WaitNode, WaitReply, Write,
     },
     mvcc::{Record, Version, parse_data_key},
     server::Options,
@@ -236,8 +236,15 @@ impl Runner {
             }
             "early" => {
                 let chunk = args.number("chunk")?.unwrap_or(0) as u32;
-                Command::WriteEarly { chunk, prewrite: prewrite(args, txn, begin_ts)? }
+                Command::WriteEarly { chunk, prewrite: prewrite(args, txn, begin_ts)?, are_new: args.has("new") }
             }
+            "run" => {
+                let Prewrite { write_ts: read_ts, primary, .. } = prewrite(args, txn, begin_ts)?;
+                let expected = if args.has("new") { Expected::Absent } else { Expected::Unchanged };
+                let chunk = args.number("chunk")?.unwrap_or(0) as u32;
+                Command::WriteRun(EarlyRun { txn, begin_ts, read_ts, primary, chunk, expected, writes: sorted(args)? })
+            }
+            "resolve_span" => Command::ResolveSpan { txn, span: args.span()?, commit_ts: args.ts("commit").ok() },
             "decide" => Command::Decide { txn, primary: args.key()?, commit_ts: args.ts("at")? },
             "list" => Command::ListIntents { txn, span: args.span()? },
             "abort" => Command::Abort { txn, primary: args.key()?, at: args.ts("at")? },
@@ -260,7 +267,7 @@ impl Runner {
                 txn,
                 batch: args.number("batch")?.unwrap_or(1) as u32,
                 write_ts: args.ts("ts")?,
-                rows: args.writes.iter().map(|(key, value)| (key.clone(), value.clone().unwrap_or_default())).collect(),
+                rows: sorted(args)?,
                 unique: args.has("unique"),
             }),
             "gc" => Command::CollectGarbage {
@@ -400,8 +407,12 @@ fn show(command: &Command, answer: &Answer) -> Outcome<String> {
             show_prewrite(&command::decode(reply)?)
         }
         Command::ListIntents { .. } => {
-            let IntentList { keys, resume } = command::decode(reply)?;
-            format!("{}{}", list(&keys), resume.map_or(String::new(), |span| format!(", go on with {span:?}")))
+            let IntentList { found, resume } = command::decode(reply)?;
+            format!(
+                "{}{}",
+                found.map_or("nothing".into(), |span| format!("{span:?}")),
+                resume.map_or(String::new(), |span| format!(", go on with {span:?}"))
+            )
         }
         Command::Query { .. } | Command::Abort { .. } => match command::decode(reply)? {
             TxnStatus::Committed(ts) => format!("committed @{ts}"),
@@ -424,9 +435,10 @@ fn show(command: &Command, answer: &Answer) -> Outcome<String> {
             WaitReply::Wait => "wait on".into(),
             WaitReply::Deadlock(cycle) => format!("deadlock: {}", show_cycle(&cycle)),
         },
-        Command::BulkWrite(_) => match command::decode(reply)? {
+        Command::BulkWrite(_) | Command::WriteRun(_) => match command::decode(reply)? {
             BulkReply::Done => "done".into(),
-            BulkReply::Duplicate { key } => format!("duplicate {}", key.escape_ascii()),
+            BulkReply::Declined => "declined".into(),
+            BulkReply::Duplicate(storage::Duplicate { key, .. }) => format!("duplicate {}", key.escape_ascii()),
             BulkReply::DoneLate => "done, commit later than now".into(),
             BulkReply::TooOld => "too old".into(),
         },
@@ -511,7 +523,14 @@ fn show_prewrite(reply: &PrewriteReply) -> String {
             format!("conflict on {} with {} @{version_ts}", key.escape_ascii(), who(*other))
         }
         PrewriteReply::Blocked(blockers) => format!("blocked by {}", show_blockers(blockers)),
+        PrewriteReply::Duplicate(duplicate) => format!("duplicate {}", duplicate.key.escape_ascii()),
         PrewriteReply::Aborted => "aborted".into(),
         PrewriteReply::Deadlock(cycle) => format!("deadlock: {}", show_cycle(cycle)),
     }
+}
+
+fn sorted(args: &Args) -> Outcome<storage::SortedRun> {
+    let mut run = storage::RunBuilder::default();
+    args.writes.iter().for_each(|(key, value)| run.push(key, value.as_deref().unwrap_or_default()));
+    Ok(run.finish().map_err(|_| "a key is given twice")?)
 }

@@ -107,7 +107,7 @@ impl Connection for Session {
         self.count += 1;
         let row = vec![Some("1".to_owned()), Some("1".to_owned())];
         let rows = if self.count.is_multiple_of(3) { Vec::new() } else { vec![row] };
-        Box::pin(async move { Ok(Answer { affected: 1, rows }) })
+        Box::pin(async move { Ok(Answer { affected: 1, rows, notifications: Vec::new() }) })
     }
 }
 

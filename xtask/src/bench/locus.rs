@@ -5,6 +5,7 @@ use std::{
     fs,
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
+    time::Duration,
 };
 
 use anyhow::{Context, Result};
@@ -19,6 +20,7 @@ pub struct Cluster {
     pids: Vec<u32>,
     /// `locus start`, everything in one process; else a demo cluster of four.
     single: Option<Child>,
+    restarted: Vec<Child>,
 }
 
 impl Cluster {
@@ -37,7 +39,7 @@ impl Cluster {
         let url = report["sql_urls"][0].as_str().context("no URL in the report of `locus demo`")?.to_owned();
         let processes = report["processes"].as_array().context("no processes in the report of `locus demo`")?;
         let pids = processes.iter().filter_map(|process| process["pid"].as_u64()).map(|pid| pid as u32).collect();
-        Ok(Cluster { program, data, url, pids, single: None })
+        Ok(Cluster { program, data, url, pids, single: None, restarted: Vec::new() })
     }
 
     fn start_single(program: PathBuf, data: PathBuf) -> Result<Cluster> {
@@ -46,9 +48,31 @@ impl Cluster {
         command.args(["--log", "warn", "start", "--insecure", "--sql-addr", &address, "--data"]).arg(&data);
         let child = command.spawn().context("cannot start `locus start`")?;
         let url = format!("postgresql://locus@{address}/locus");
-        let cluster = Cluster { program, data, url, pids: vec![child.id()], single: Some(child) };
+        let cluster =
+            Cluster { program, data, url, pids: vec![child.id()], single: Some(child), restarted: Vec::new() };
         super::failover::pause_until_success(&cluster.url, "SELECT 1")?;
         Ok(cluster)
+    }
+
+    /// Kills its processes: one that is stuck would take long to stop.
+    pub fn kill(&self) {
+        let _some_may_be_gone = output(Command::new("kill").arg("-KILL").args(self.pids.iter().map(u32::to_string)));
+    }
+
+    /// Kills the gateway, starts it again with the same arguments, and returns the time until it has answered `statement`.
+    pub fn restart_gateway(&mut self, statement: &str) -> Result<Duration> {
+        let arguments = |pid: &u32| fs::read_to_string(format!("/proc/{pid}/cmdline")).unwrap_or_default();
+        let serves_sql = |pid: &&mut u32| arguments(pid).split('\0').any(|word| word == "gateway" || word == "start");
+        let pid = self.pids.iter_mut().find(serves_sql).context("no process is a gateway")?;
+        let mut command = Command::new(&self.program);
+        command.args(arguments(pid).split_terminator('\0').skip(1)).stdout(Stdio::null()).stderr(Stdio::null());
+        output(Command::new("kill").args(["-KILL", &pid.to_string()]))?;
+        // Its port and its files are free then.
+        super::failover::sleep(Duration::from_millis(500));
+        let child = command.spawn()?;
+        *pid = child.id();
+        self.restarted.push(child);
+        super::failover::pause_until_success(&self.url, statement)
     }
 
     /// Its processes.
@@ -84,9 +108,11 @@ impl System for Cluster {
 
 impl Drop for Cluster {
     fn drop(&mut self) {
-        if let Some(child) = &mut self.single {
+        for child in self.single.iter_mut().chain(&mut self.restarted) {
             let _ = child.kill();
             let _ = child.wait();
+        }
+        if self.single.is_some() {
             return;
         }
         let mut stop = Command::new(&self.program);

@@ -54,14 +54,14 @@ const LINES_PER_CART: u64 = 4;
 
 pub fn run(arguments: &Arguments) -> Result<()> {
     let directory = Scratch::new("scale")?;
-    let cluster = locus::Cluster::start(&directory, arguments.single)?;
+    let mut cluster = locus::Cluster::start(&directory, arguments.single)?;
     let rows = arguments.size.unwrap_or(1_000_000);
     match arguments.case {
         Case::Bulk => bulk(&cluster, &directory, rows),
         Case::Load => load(&cluster, &directory, rows),
         Case::Index => index(&cluster, &directory, rows),
         Case::Cores => cores(&cluster, &directory, rows),
-        Case::Tables => tables(&cluster.url(), arguments.size.unwrap_or(10_000)),
+        Case::Tables => tables(&mut cluster, arguments.size.unwrap_or(10_000)),
         Case::Idle => idle(&cluster, arguments.size.unwrap_or(1000)),
     }
 }
@@ -69,19 +69,27 @@ pub fn run(arguments: &Arguments) -> Result<()> {
 fn bulk(cluster: &locus::Cluster, directory: &Path, rows: u64) -> Result<()> {
     let postgres = postgres::Cluster::start(directory, false)?;
     let systems: [&dyn System; 2] = [&postgres, cluster];
-    systems.iter().try_for_each(|system| psql(&system.url(), TABLE).map(drop))?;
     let copy = write_rows(directory, rows)?;
-    let update = "UPDATE items SET total = total + 1";
+    let (update, delete) = ("UPDATE items SET total = total + 1", "DELETE FROM items");
     println!("{rows} rows, {}", cluster.name());
-    println!("{:<13} {:>12} {:>8} {:>6} {:>18}", "", "PostgreSQL s", "Locus s", "ratio", "then busy for, s");
-    for (name, text) in [("COPY", &*copy), ("UPDATE", update), ("CREATE INDEX", INDEX), ("DELETE", "DELETE FROM items")]
-    {
-        let theirs = seconds(&postgres.url(), text)?;
-        quiet(&postgres);
-        let ours = seconds(&cluster.url(), text)?;
-        println!("{name:<13} {theirs:>12.2} {ours:>8.2} {:>6.2} {:>18.1}", theirs / ours, quiet(cluster));
-        let [expected, found] = systems.map(|system| psql(&system.url(), "SELECT count(*), sum(total) FROM items"));
-        ensure!(expected? == found?, "the tables differ after {name}");
+    println!("{:<22} {:>12} {:>8} {:>6} {:>18}", "", "PostgreSQL s", "Locus s", "ratio", "then busy for, s");
+    // PostgreSQL leaves the entries of deleted rows to VACUUM; Locus removes them with the rows.
+    let rounds = [
+        [("COPY", &*copy), ("UPDATE", update), ("DELETE", delete)],
+        [("COPY", &*copy), ("CREATE INDEX", INDEX), ("DELETE with the index", delete)],
+    ];
+    for round in rounds {
+        systems
+            .iter()
+            .try_for_each(|system| psql(&system.url(), &format!("DROP TABLE IF EXISTS items; {TABLE}")).map(drop))?;
+        for (name, text) in round {
+            let theirs = seconds(&postgres.url(), text)?;
+            quiet(&postgres);
+            let ours = seconds(&cluster.url(), text)?;
+            println!("{name:<22} {theirs:>12.2} {ours:>8.2} {:>6.2} {:>18.1}", theirs / ours, quiet(cluster));
+            let [expected, found] = systems.map(|system| psql(&system.url(), "SELECT count(*), sum(total) FROM items"));
+            ensure!(expected? == found?, "the tables differ after {name}");
+        }
     }
     Ok(())
 }
@@ -139,10 +147,14 @@ fn cores(cluster: &locus::Cluster, directory: &Path, rows: u64) -> Result<()> {
     Ok(())
 }
 
-fn tables(url: &str, count: u64) -> Result<()> {
+fn tables(cluster: &mut locus::Cluster, count: u64) -> Result<()> {
+    let url = &cluster.url();
     let create = |name: String| format!("CREATE TABLE {name} (id int PRIMARY KEY, name text);");
     let mut made = 0;
-    println!("{:>7} {:>16} {:>10} {:>14}", "tables", "CREATE TABLE ms", "SELECT ms", "DROP TABLE ms");
+    println!(
+        "{:>7} {:>16} {:>10} {:>14} {:>19}",
+        "tables", "CREATE TABLE ms", "SELECT ms", "DROP TABLE ms", "gateway restart ms"
+    );
     for count in [10, count] {
         while made < count {
             let next = count.min(made + 100);
@@ -153,7 +165,8 @@ fn tables(url: &str, count: u64) -> Result<()> {
         let creating = typical_ms(url, |n| create(format!("more{n}")))?;
         let selecting = typical_ms(url, |n| format!("SELECT * FROM t{n} WHERE id = 1"))?;
         let dropping = typical_ms(url, |n| format!("DROP TABLE more{n}"))?;
-        println!("{count:>7} {creating:>16.2} {selecting:>10.2} {dropping:>14.2}");
+        let restart = cluster.restart_gateway("SELECT * FROM t1")?.as_millis();
+        println!("{count:>7} {creating:>16.2} {selecting:>10.2} {dropping:>14.2} {restart:>19}");
     }
     Ok(())
 }

@@ -21,10 +21,10 @@ pub const SHORT: &[&str] = &[
     "SELECT count(*) FROM hostile WHERE made AT TIME ZONE '+999999999:00' IS NOT NULL",
     "SELECT format('%*0$s', 'x')",
     // Panics of plans and changes.
-    "UPDATE hostile SET amount = 2e9",
-    "UPDATE hostile SET body = NULL WHERE id = 1",
+    "UPDATE hostile_keyless SET amount = -1",
+    "UPDATE hostile_keyless SET id = NULL",
     "SELECT generate_series(1, 2), count(*) FROM hostile GROUP BY 1",
-    "SELECT (SELECT max(q.id) FROM hostile q WHERE q.id = p.id), count(*) FROM hostile p GROUP BY 1 LIMIT 5",
+    "SELECT (SELECT max(q.id) FROM hostile_keyless q WHERE q.amount = p.amount), count(*) FROM hostile_keyless p GROUP BY 1",
     "SELECT FROM generate_series(1, 2)",
     // Joins, subqueries and recursion without an end in sight.
     "SELECT count(*) FROM hostile a, hostile b JOIN LATERAL (VALUES (a.big)) s(x) ON b.big = s.x",

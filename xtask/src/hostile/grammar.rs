@@ -13,6 +13,8 @@ CREATE TABLE hostile_documents (id int PRIMARY KEY, body text);
 INSERT INTO hostile_documents SELECT g, repeat('the quick brown fox and so on, ' || g, 110) FROM generate_series(1, 3000) g;
 CREATE TABLE hostile_children (id int PRIMARY KEY, parent int REFERENCES hostile ON DELETE CASCADE, note text);
 INSERT INTO hostile_children SELECT g, g, 'x' FROM generate_series(1, 500) g;
+CREATE TABLE hostile_keyless (id int NOT NULL, amount int CHECK (amount > 0));
+INSERT INTO hostile_keyless VALUES (1, 1);
 ";
 
 struct Function {
@@ -159,7 +161,8 @@ fn huge(rng: &mut Rng) -> String {
 /// Writes, most of which must be refused, and locks.
 fn change(rng: &mut Rng) -> String {
     let id = rng.below(12_000);
-    match rng.below(12) {
+    match rng.below(20) {
+        12.. => bulk(rng),
         0 => format!("UPDATE hostile SET amount = 2e9 WHERE id = {id}"),
         1 => format!("UPDATE hostile SET body = NULL WHERE id > {id}"),
         2 => format!(
@@ -175,6 +178,26 @@ fn change(rng: &mut Rng) -> String {
         10 => format!("DROP INDEX IF EXISTS hostile_{}", rng.below(3)),
         _ => format!("CREATE TABLE hostile_t{0} AS SELECT * FROM hostile; DROP TABLE hostile_t{0}", rng.below(3)),
     }
+}
+
+/// Bulk work and schema changes on two tables. Sessions get in each other's way, and timeouts end much of it in the middle.
+fn bulk(rng: &mut Rng) -> String {
+    let (table, first) = (format!("hostile_bulk{}", rng.below(2)), rng.below(100) * 20_000);
+    let rows = format!("SELECT g AS id, g % 977 + 1 AS part FROM generate_series({first}, {first} + 19999) g");
+    let statement = match rng.below(12) {
+        0 | 1 => format!("INSERT INTO {table} {rows}"),
+        2 => format!("BEGIN; TRUNCATE {table}; INSERT INTO {table} {rows}; COMMIT"),
+        3 => format!("\n\\copy {table} (id) FROM PROGRAM 'seq {first} {}'\n", first + 19_999),
+        4 => format!("UPDATE {table} SET part = part + 1"),
+        5 => format!("DELETE FROM {table} WHERE id % 3 > 0"),
+        6 => format!("CREATE INDEX {table}_part ON {table} (part)"),
+        7 => format!("ALTER TABLE {table} ADD PRIMARY KEY (id)"),
+        8 => format!("ALTER TABLE {table} ADD CHECK (part > 0)"),
+        9 => format!("ALTER TABLE {table} ADD UNIQUE (part, id)"),
+        10 => format!("ALTER TABLE {table} ALTER part TYPE int8"),
+        _ => format!("DROP TABLE {table}"),
+    };
+    format!("CREATE TABLE IF NOT EXISTS {table} AS {rows}; {statement}")
 }
 
 const NOISE: &[&str] = &["(", ")", "SELECT", "::", "$1", "''", ".", "\"é\"", "/*", "--", "::int4[]"];

@@ -109,11 +109,15 @@ fn one_by_one(arguments: &Arguments) -> Result<()> {
         let watch = Watch::new(cluster.pids(), &url, arguments.memory_mib)?;
         let session = Session::new(0, arguments.seed, &url, &directory, arguments.statement_timeout_ms);
         for statement in left.by_ref() {
-            let failures = [session.send(&statement)?.failures, watch.run(&AtomicBool::new(true))].concat();
+            let mut failures = session.send(&statement)?.failures;
+            if !failures.iter().any(|failure| failure.starts_with("no answer")) {
+                failures.extend(watch.run(&AtomicBool::new(true)));
+            }
             let kinds: Vec<&str> = failures.iter().filter_map(|failure| failure.split(": ").next()).collect();
             if !kinds.is_empty() {
                 println!("FAILED ({}): {statement:.100}", kinds.join(", "));
                 failed += 1;
+                cluster.kill();
                 break;
             }
             println!("ok: {statement:.100}");

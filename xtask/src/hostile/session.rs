@@ -136,6 +136,10 @@ fn read(answers: &str, statements: &[String], report: &mut Report) -> usize {
             current = number;
             report.statements += 1;
         }
+        // These are the words of libpq for messages out of their order.
+        if line.contains("server sent data") || line.contains("lost synchronization") {
+            report.failures.push(format!("broken protocol: {}", short(statements, current)));
+        }
         let error = line.split_once("ERROR:  ").or_else(|| line.split_once("FATAL:  "));
         let Some((state, message)) = error.and_then(|(_, error)| error.split_once(": ")) else { continue };
         errors += 1;

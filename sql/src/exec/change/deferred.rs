@@ -13,9 +13,9 @@ use parking_lot::Mutex;
 
 use super::{foreign, unique};
 use crate::{
-    catalog::Relation,
+    catalog::{Relation, routine::Event},
     error::Result,
-    exec::{Context, MemoryPool, Reservation},
+    exec::{Context, MemoryPool, Reservation, routine::Firing},
     plan::Target,
     types::{Value, row_bytes},
 };
@@ -43,11 +43,31 @@ pub struct Doubtful {
     pub values: Arc<BTreeSet<Vec<Value>>>,
 }
 
-/// When the constraints of a transaction are checked, as SET CONSTRAINTS has said.
+/// When the constraints of a transaction are checked, as SET CONSTRAINTS has said, and the triggers that wait for it.
 #[derive(Clone, Debug, Default)]
 pub struct Modes {
     all: Option<bool>,
     single: BTreeMap<u32, bool>,
+    /// Oldest first. Savepoints share them.
+    firings: rpds::VectorSync<Arc<DeferredFiring>>,
+}
+
+impl Modes {
+    fn defers(&self, constraint: u32, initially: bool) -> bool {
+        self.single.get(&constraint).copied().or(self.all).unwrap_or(initially)
+    }
+}
+
+/// A row that a constraint trigger is still to be told of.
+#[derive(Debug)]
+pub struct DeferredFiring {
+    /// OID of the trigger.
+    pub trigger: u32,
+    pub table: Arc<Relation>,
+    pub event: Event,
+    pub old: Option<Vec<Value>>,
+    pub new: Option<Vec<Value>>,
+    _memory: Option<Reservation>,
 }
 
 /// What the statements of one transaction share.
@@ -72,8 +92,40 @@ impl Deferral {
         let Some(initially) = relation.table().and_then(|table| table.details.deferrable.get(&constraint)) else {
             return false;
         };
-        let modes = &self.0.lock().modes;
-        modes.single.get(&constraint).copied().or(modes.all).unwrap_or(*initially)
+        self.0.lock().modes.defers(constraint, *initially)
+    }
+
+    /// Keeps a firing for later and returns true, if its trigger is deferred now.
+    pub(super) fn put_off(&self, firing: &Firing<'_>) -> Result<bool> {
+        let (mut state, trigger) = (self.0.lock(), firing.trigger.oid);
+        if !firing.trigger.options.deferrable.is_some_and(|initially| state.modes.defers(trigger, initially)) {
+            return Ok(false);
+        }
+        let (old, new) = (firing.old.map(<[Value]>::to_vec), firing.new.map(<[Value]>::to_vec));
+        let bytes = size_of::<DeferredFiring>() + old.iter().chain(&new).map(row_bytes).sum::<usize>();
+        let mut memory = state.memory.as_ref().map(Reservation::another);
+        memory.iter_mut().try_for_each(|memory| memory.add_bytes(bytes))?;
+        let (table, event) = (Arc::clone(firing.table), firing.event);
+        state.modes.firings.push_back_mut(Arc::new(DeferredFiring {
+            trigger,
+            table,
+            event,
+            old,
+            new,
+            _memory: memory,
+        }));
+        Ok(true)
+    }
+
+    /// Removes and returns the firings of these triggers (`None`: of all), oldest first.
+    pub fn take_firings(&self, triggers: Option<&BTreeSet<u32>>) -> Vec<Arc<DeferredFiring>> {
+        let firings = &mut self.0.lock().modes.firings;
+        let is_due = |firing: &Arc<DeferredFiring>| triggers.is_none_or(|due| due.contains(&firing.trigger));
+        let (due, rest): (Vec<_>, Vec<_>) = firings.iter().cloned().partition(is_due);
+        if !due.is_empty() {
+            *firings = rest.into_iter().collect();
+        }
+        due
     }
 
     /// Keeps values that `written` was given or has lost, for a constraint of `table`.
@@ -109,7 +161,7 @@ impl Deferral {
     pub fn set(&self, constraints: Option<&BTreeSet<u32>>, deferred: bool) {
         let modes = &mut self.0.lock().modes;
         match constraints {
-            None => *modes = Modes { all: Some(deferred), single: BTreeMap::new() },
+            None => (modes.all, modes.single) = (Some(deferred), BTreeMap::new()),
             Some(constraints) => modes.single.extend(constraints.iter().map(|constraint| (*constraint, deferred))),
         }
     }
@@ -125,7 +177,9 @@ impl Deferral {
 
     /// Whether something that was written to this table is in doubt.
     pub fn has_written(&self, table: TableId) -> bool {
-        self.0.lock().doubtful.values().any(|doubtful| doubtful.written == table)
+        let state = self.0.lock();
+        state.doubtful.values().any(|doubtful| doubtful.written == table)
+            || state.modes.firings.iter().any(|firing| firing.table.id == table)
     }
 
     /// Everything that is in doubt, or what these constraints have put off.

@@ -13,14 +13,15 @@ use txn::{LockMode, LockedRow, WaitPolicy};
 
 use super::{
     deferred::Doubt,
-    row::{key_text, validate},
-    trigger::{self, Assigned, Happened},
+    reference::{declared_key, equal_in, no_parent, parent_key, referring},
+    row::validate,
+    trigger::{self, AfterTriggers, Assigned, Triggering},
     unique::Written,
     update::apply,
     write::{ChangedRow, remove, values_at},
 };
 use crate::{
-    catalog::{ColumnId, ForeignKeyAction, Relation, details::partly_null, routine::Event},
+    catalog::{ForeignKeyAction, Relation, routine::Event},
     error::{Result, SqlError, SqlState},
     exec::{
         Run,
@@ -31,8 +32,8 @@ use crate::{
         spool::Spool,
     },
     expr::{EvalContext, Expr, cast, function},
-    plan::{IncomingKey, OutgoingKey, Target, Targets, table_of},
-    types::{DataType, FormatOptions, Row, Value, convert::CastContext, registry, row_bytes, to_text},
+    plan::{IncomingKey, OutgoingKey, Target, Targets},
+    types::{DataType, FormatOptions, Row, Value, row_bytes, to_text},
 };
 
 /// Values that are looked up by one request.
@@ -49,8 +50,7 @@ pub(super) struct Pending {
     gone: Spool<Gone>,
     /// Keys that may be there twice.
     unique: Written,
-    /// What triggers are to be told when all is written.
-    happened: Spool<Happened>,
+    pub after: AfterTriggers,
     /// What the statement assigns.
     pub assigned: Assigned,
 }
@@ -144,44 +144,33 @@ async fn check_all(values: BTreeSet<Row>, (table, number): Which, targets: &Targ
     let values: Vec<Row> = values.into_iter().collect();
     for values in values.chunks(PORTION_ROWS) {
         if let Some(values) = without_parent(relation, outgoing, values, run).await?.first() {
-            return Err(no_parent(relation, outgoing, values, run));
+            return Err(no_parent(relation, outgoing, values, run.eval));
         }
     }
     Ok(())
 }
 
 impl Pending {
-    /// Of a statement that assigns something.
-    pub fn new(assigned: Assigned, run: &Run<'_>) -> Pending {
+    pub fn new(statement: Triggering<'_>, run: &Run<'_>) -> Pending {
         let needed = Needed { values: BTreeMap::new(), memory: run.reservation(), tape: None };
-        let (gone, happened) = (Spool::new(run.reservation()), Spool::new(run.reservation()));
+        let (gone, after) = (Spool::new(run.reservation()), AfterTriggers::new(&statement, run));
         Pending {
             enforces_keys: !run.eval.session.is_replica(),
             needed,
             gone,
             unique: Written::new(run),
-            happened,
-            assigned,
+            after,
+            assigned: statement.assigned,
         }
     }
 
     /// A row was inserted (`old` is `None`) or changed.
     pub async fn written(&mut self, target: &Target, old: Option<&Row>, new: &Row) -> Result<()> {
-        let event = if old.is_some() { Event::Update } else { Event::Insert };
-        if let Some(happened) = Happened::row(target, event, old, Some(new), &self.assigned) {
-            self.happened.push(happened).await?;
-        }
+        self.after.row(target, old, Some(new), &self.assigned).await?;
         self.unique.add(target, old, new)?;
         let table = target.relation.id;
         for (number, outgoing) in target.outgoing.iter().enumerate().filter(|_| self.enforces_keys) {
-            // A NULL among the values: nothing to find.
-            let Some(values) = values_at(new, &outgoing.slots) else {
-                let is_full = table_of(&target.relation).details.full_matches.contains(&outgoing.key.oid);
-                if is_full && !outgoing.slots.iter().all(|&slot| new[slot].is_null()) {
-                    return Err(partly_null(&target.relation, &outgoing.key));
-                }
-                continue;
-            };
+            let Some(values) = referring(&target.relation, outgoing, new)? else { continue };
             if old.is_none_or(|old| values_at(old, &outgoing.slots).as_ref() != Some(&values)) {
                 self.needed.add((table, number), values).await?;
             }
@@ -199,9 +188,7 @@ impl Pending {
     }
 
     pub async fn removed(&mut self, target: &Target, old: &Row) -> Result<()> {
-        if let Some(happened) = Happened::row(target, Event::Delete, Some(old), None, &self.assigned) {
-            self.happened.push(happened).await?;
-        }
+        self.after.row(target, Some(old), None, &self.assigned).await?;
         for (number, incoming) in target.incoming.iter().enumerate().filter(|_| self.enforces_keys) {
             if let Some(values) = values_at(old, &incoming.referenced_slots) {
                 self.gone.push(Gone { which: (target.relation.id, number), values, replaced: None }).await?;
@@ -224,12 +211,7 @@ impl Pending {
         }
         self.needed.check(targets, run).await?;
         self.unique.check(targets, run).await?;
-        let mut happened = std::mem::replace(&mut self.happened, Spool::new(run.reservation())).finish().await?;
-        while let Some(happened) = happened.next().await? {
-            run.step().await?;
-            happened.fire(targets, run).await?;
-        }
-        Ok(())
+        self.after.fire(targets, run).await
     }
 
     /// Deals with the rows that refer to values which are gone, a page at a time: a row that was changed no longer refers to them, or
@@ -255,7 +237,9 @@ impl Pending {
             return Ok(());
         }
         let child = find(targets, incoming.referencing.id)?;
-        if action == ForeignKeyAction::Cascade && replaced.is_none() {
+        let removes = action == ForeignKeyAction::Cascade && replaced.is_none();
+        self.after.begin_action(child, if removes { Event::Delete } else { Event::Update }, run).await?;
+        if removes {
             while let Some(found) = referencing.next(Some(LockMode::Removal), run).await? {
                 for (row, key) in found {
                     run.step().await?;
@@ -393,21 +377,6 @@ fn reference(incoming: &IncomingKey, values: &[Value]) -> Result<Expr> {
     Ok(Expr::And(equal.collect::<Result<_>>()?))
 }
 
-/// The value of another type that `=` finds equal; `None` where there is none (an int8 beyond the reach of int4).
-fn equal_in(value: &Value, from: DataType, to: DataType, eval: &EvalContext) -> Option<Value> {
-    if from == to || value.is_null() {
-        return Some(value.clone());
-    }
-    let cast = |value: &Value, from: DataType, to: DataType| {
-        let cast = cast::coerce(Expr::constant(value.clone(), from), to, -1, CastContext::Explicit);
-        cast.and_then(|cast| cast.eval(&[], eval)).ok()
-    };
-    let found = cast(value, from, to)?;
-    // Text is text, whatever its length may be; a number may have been rounded.
-    let is_exact = registry::category(from) == 'S' || cast(&found, to, from)? == *value;
-    is_exact.then_some(found)
-}
-
 /// Values of the referenced columns as the referencing ones store them.
 fn stored_as(parent: &Relation, incoming: &IncomingKey, values: Vec<Value>, eval: &EvalContext) -> Result<Vec<Value>> {
     let columns = incoming.referenced_slots.iter().zip(&incoming.slots);
@@ -437,7 +406,7 @@ async fn without_parent<'v>(
     let mut keys = Vec::with_capacity(values.len());
     let mut missing = Vec::new();
     for values in values {
-        match parent_key(relation, outgoing, values, run)? {
+        match parent_key(relation, outgoing, values, run.eval)? {
             Some(key) => keys.push((values, key)),
             None => missing.push(values),
         }
@@ -464,7 +433,7 @@ pub(super) async fn check_children(
             let position = |slot: &usize| outgoing.slots.iter().position(|other| other == slot);
             let ordered = incoming.slots.iter().filter_map(|slot| Some(values[position(slot)?].clone()));
             if Referencing::with_values(incoming, ordered.collect(), run)?.is_any(run).await? {
-                return Err(no_parent(&child.relation, outgoing, values, run));
+                return Err(no_parent(&child.relation, outgoing, values, run.eval));
             }
         }
     }
@@ -486,36 +455,6 @@ pub(super) async fn check_removed(
         }
     }
     Ok(())
-}
-
-/// The key as messages show it, with its columns in the order of the constraint: that of the index may be another one.
-fn declared_key(
-    relation: &Relation,
-    columns: &[ColumnId],
-    slots: &[usize],
-    values: &[Value],
-    eval: &EvalContext,
-) -> String {
-    let place = |slot: usize| columns.iter().position(|id| *id == relation.columns()[slot].id);
-    let mut parts: Vec<(usize, Value)> = slots.iter().copied().zip(values.iter().cloned()).collect();
-    parts.sort_by_key(|(slot, _)| place(*slot));
-    let (slots, values): (Vec<usize>, Vec<Value>) = parts.into_iter().unzip();
-    key_text(relation, &slots, &values, eval).unwrap_or_else(|| "Key".to_owned())
-}
-
-fn no_parent(relation: &Relation, outgoing: &OutgoingKey, values: &[Value], run: &Run<'_>) -> SqlError {
-    let message = format!(
-        "insert or update on table \"{}\" violates foreign key constraint \"{}\"",
-        relation.name, outgoing.key.name
-    );
-    SqlError::new(SqlState::FOREIGN_KEY_VIOLATION, message)
-        .detail(format!(
-            "{} is not present in table \"{}\".",
-            declared_key(relation, &outgoing.key.columns, &outgoing.slots, values, run.eval),
-            outgoing.referenced.name
-        ))
-        .table(&relation.schema, &relation.name)
-        .constraint(&outgoing.key.name)
 }
 
 /// Whether there is a row under each of these keys of the referenced index; it is locked so that it keeps its key.
@@ -546,21 +485,6 @@ async fn lock_parents(outgoing: &OutgoingKey, keys: Vec<bytes::Bytes>, run: &mut
         });
     }
     Ok(found)
-}
-
-/// The key of the parent; the referencing columns may be of other types (int8 for int4). `None`: there can be no such parent.
-fn parent_key(
-    relation: &Relation,
-    outgoing: &OutgoingKey,
-    values: &[Value],
-    run: &Run<'_>,
-) -> Result<Option<bytes::Bytes>> {
-    let layout = &outgoing.layouts[outgoing.index];
-    let columns = values.iter().zip(&outgoing.slots).zip(layout.columns());
-    let converted: Option<Vec<Value>> = columns
-        .map(|((value, &slot), column)| equal_in(value, relation.columns()[slot].ty, column.ty, run.eval))
-        .collect();
-    converted.map(|values| Ok(layout.prefix_key(&values)?.into())).transpose()
 }
 
 fn still_referenced(parent: &Relation, incoming: &IncomingKey, values: &[Value], run: &Run<'_>) -> SqlError {

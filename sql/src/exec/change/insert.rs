@@ -1,6 +1,6 @@
 //! INSERT and the rows of COPY.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::collections::BTreeSet;
 
 use bytes::Bytes;
 
@@ -9,40 +9,41 @@ use super::{
     claim::{Claimed, IfTaken, UniqueKey},
     row::{duplicate, validate},
     source::Source,
-    trigger::{self, Triggering},
+    trigger::{self},
     update::hold_for_removal,
     write::{ChangedRow, store, unique_keys},
 };
 use crate::{
     catalog::routine::Event,
     error::{Result, SqlError, SqlState},
-    exec::{
-        Context, Reservation, Run, StatementState,
-        bulk::{BulkFailure, write_entries},
-        rows, sequence,
-    },
-    plan::{ConflictAction, Insert, OnConflict, Plan, Target},
+    exec::{Context, Reservation, Run, StatementState, mismatch, rows, sequence},
+    expr::Expr,
+    plan::{Change, ConflictAction, Insert, OnConflict, Plan, Target},
     types::{Row, Value},
 };
 
-pub(super) async fn insert(insert: &Insert, outcome: &mut Outcome, run: &mut Run<'_>) -> Result<()> {
+pub(super) async fn insert(change: &Change, insert: &Insert, outcome: &mut Outcome, run: &mut Run<'_>) -> Result<()> {
     let mut source = Source::of_insert(insert, run).await?;
     let mut touched = Touched::new(run);
     while let Some(portion) = source.portion(run).await? {
+        outcome.streaming.next_portion(change, portion.rows.len(), run).await?;
         Inserting { insert, outcome, touched: &mut touched }.insert(portion.rows, run).await?;
     }
     Ok(())
 }
 
-/// Primary keys of rows that a statement with ON CONFLICT has inserted or changed.
+/// The rows that an INSERT has dealt with.
 struct Touched {
+    /// Position, in its portion, of the one that is being dealt with.
+    current: Option<usize>,
+    /// With ON CONFLICT: the primary keys of those that were inserted or changed.
     keys: BTreeSet<Bytes>,
     memory: Reservation,
 }
 
 impl Touched {
     fn new(run: &Run<'_>) -> Touched {
-        Touched { keys: BTreeSet::new(), memory: run.reservation() }
+        Touched { current: None, keys: BTreeSet::new(), memory: run.reservation() }
     }
 
     fn add(&mut self, key: Bytes) -> Result<()> {
@@ -61,34 +62,51 @@ struct Inserting<'i> {
 impl Inserting<'_> {
     /// Complete rows of the table.
     async fn insert(mut self, rows: Vec<Row>, run: &mut Run<'_>) -> Result<()> {
-        if !self.insert.target.decides_rows(Event::Insert) {
-            return self.insert_rows(rows, run).await;
-        }
-        for row in rows {
-            let assigned = &self.outcome.pending.assigned;
-            let row = trigger::before_row(&self.insert.target, Event::Insert, None, Some(row), assigned, run).await?;
-            if let Some(row) = row {
-                self.insert_rows(vec![row], run).await?;
+        if self.insert.target.decides_rows(Event::Insert) {
+            for (position, row) in rows.into_iter().enumerate() {
+                self.touched.current = Some(position);
+                let (target, assigned) = (&self.insert.target, &self.outcome.pending.assigned);
+                if let Some(row) = trigger::before_row(target, Event::Insert, None, Some(row), assigned, run).await? {
+                    self.insert_rows(vec![row], position, run).await?;
+                }
             }
+        } else {
+            self.insert_rows(rows, 0, run).await?;
         }
+        self.touched.current = None;
         Ok(())
     }
 
-    async fn insert_rows(&mut self, mut rows: Vec<Row>, run: &mut Run<'_>) -> Result<()> {
+    /// Inserts rows of a portion, from its position `first` on.
+    async fn insert_rows(&mut self, mut rows: Vec<Row>, first: usize, run: &mut Run<'_>) -> Result<()> {
         let insert = self.insert;
         let target = &insert.target;
-        for row in &mut rows {
+        for (position, row) in (first..).zip(&mut rows) {
             run.step().await?;
+            self.touched.current = Some(position);
             target.generate(row, run.eval)?;
             validate(target, row, run).await?;
         }
+        self.touched.current = None;
         let rows = with_row_ids(target, rows, run).await?;
+        if let Some(loader) = self.outcome.streaming.loader() {
+            for row in &rows {
+                run.step().await?;
+                loader.insert(row)?;
+            }
+            for row in &rows {
+                self.outcome.pending.written(target, None, row).await?;
+                self.outcome.count(insert.returning.as_ref(), row, run).await?;
+            }
+            return Ok(());
+        }
         let keys: Result<Vec<Vec<UniqueKey>>> = rows.iter().map(|row| unique_keys(target, row)).collect();
         let keys = keys?;
         let if_taken = insert.if_taken();
         let mut claimed = claim(target, &keys, if_taken, run).await?;
         let mut calls = run.state.calls;
-        for (row, keys) in rows.into_iter().zip(keys) {
+        for ((position, row), keys) in (first..).zip(rows).zip(keys) {
+            self.touched.current = Some(position);
             run.step().await?;
             if run.is_changed_since(calls, target.relation.id) {
                 // A function in RETURNING or DO UPDATE may have taken or freed any key.
@@ -233,75 +251,52 @@ async fn with_row_ids(target: &Target, mut rows: Vec<Row>, run: &mut Run<'_>) ->
 
 /// Inserts rows that come from outside (COPY). The insert is one of `bind::bind_insert`.
 pub struct Inserter {
-    insert: Arc<Insert>,
+    change: Change,
     /// Both since the first call.
     state: Option<StatementState>,
     progress: Option<(Outcome, Touched)>,
 }
 
 impl Inserter {
-    pub fn new(insert: Arc<Insert>) -> Inserter {
-        Inserter { insert, state: None, progress: None }
+    pub fn new(insert: Insert) -> Inserter {
+        Inserter { change: Change::Insert(insert), state: None, progress: None }
     }
 
-    /// Checks and buffers rows of the columns that were given to `bind_insert`. One batch (a few hundred rows) per call.
+    /// Checks and writes rows of the columns that were given to `bind_insert`. One batch (a few hundred rows) per call.
     pub async fn insert(&mut self, rows: Vec<Row>, context: &mut Context<'_>) -> Result<()> {
+        let Change::Insert(insert) = &self.change else { return Err(mismatch()) };
         let mut run = context.begun(&mut self.state);
         run.step().await?;
-        let (outcome, touched) = progress(&self.insert, &mut self.progress, &mut run).await?;
-        let rows = feed(&self.insert.source, rows, &mut run).await?;
-        Inserting { insert: &self.insert, outcome, touched }.insert(rows, &mut run).await
+        let (outcome, touched) = progress(&self.change, &mut self.progress, &mut run).await?;
+        outcome.streaming.next_portion(&self.change, rows.len(), &mut run).await?;
+        let rows = feed(&insert.source, rows, &mut run).await?;
+        Inserting { insert, outcome, touched }.insert(rows, &mut run).await
     }
 
-    /// As [`Inserter::insert`], past the write buffer: for a table whose key spaces nobody else can see and that bulk writes
-    /// were prepared for (`ddl::backfill`).
-    pub async fn insert_bulk(&mut self, rows: Vec<Row>, context: &mut Context<'_>) -> Result<()> {
-        let mut run = context.begun(&mut self.state);
-        run.step().await?;
-        let target = &self.insert.target;
-        let mut rows = feed(&self.insert.source, rows, &mut run).await?;
-        for row in &mut rows {
-            target.generate(row, run.eval)?;
-            validate(target, row, &mut run).await?;
-        }
-        let rows = with_row_ids(target, rows, &mut run).await?;
-        for (position, layout) in target.layouts.iter().enumerate() {
-            match write_entries(run.txn, layout, layout.is_unique(), &rows).await {
-                Ok(()) => {}
-                Err(BulkFailure::Duplicate(row)) => return Err(duplicate(target, position, &row, run.eval)),
-                Err(BulkFailure::Other(error)) => return Err(error),
-            }
-        }
-        let (outcome, _) = progress(&self.insert, &mut self.progress, &mut run).await?;
-        for row in &rows {
-            outcome.pending.written(target, None, row).await?;
-        }
-        outcome.affected += rows.len() as u64;
-        Ok(())
+    /// Returns the position, in its batch, of the row that the last error was about, if that is known.
+    pub fn failed_row(&self) -> Option<usize> {
+        self.progress.as_ref().and_then(|(_, touched)| touched.current)
     }
 
     /// Checks the foreign keys of all rows; the number of rows inserted.
     pub async fn finish(mut self, context: &mut Context<'_>) -> Result<u64> {
         let mut run = context.begun(&mut self.state);
-        let (outcome, _) = progress(&self.insert, &mut self.progress, &mut run).await?;
-        outcome.pending.check(&self.insert.targets, &mut run).await?;
-        Triggering::of_insert(&self.insert).after(&mut run).await?;
+        let (outcome, _) = progress(&self.change, &mut self.progress, &mut run).await?;
+        outcome.conclude(&self.change, &mut run).await?;
         Ok(outcome.affected)
     }
 }
 
 /// What the insert has brought so far. The first to ask begins it.
 async fn progress<'p>(
-    insert: &Insert,
+    change: &Change,
     progress: &'p mut Option<(Outcome, Touched)>,
     run: &mut Run<'_>,
 ) -> Result<&'p mut (Outcome, Touched)> {
-    if progress.is_none() {
-        let triggering = Triggering::of_insert(insert);
-        triggering.before(run).await?;
-        *progress = Some((Outcome::new(&triggering, run), Touched::new(run)));
+    match progress {
+        Some(progress) => Ok(progress),
+        None => Ok(progress.insert((Outcome::begin(change, run).await?, Touched::new(run)))),
     }
-    progress.as_mut().ok_or_else(|| SqlError::internal("an insert that was not begun"))
 }
 
 /// Sends rows through the plan that fills in defaults, in place of its `Values`.
@@ -319,6 +314,7 @@ async fn feed(plan: &Plan, rows: Vec<Row>, run: &mut Run<'_>) -> Result<Vec<Row>
     let mut rows = rows;
     for node in nodes.into_iter().rev() {
         match node {
+            Plan::Project { expressions, input } if is_identity(expressions, input.width()) => {}
             Plan::Project { expressions, .. } => {
                 for row in &mut rows {
                     *row = run.values(expressions, row).await?;
@@ -334,4 +330,10 @@ async fn feed(plan: &Plan, rows: Vec<Row>, run: &mut Run<'_>) -> Result<Vec<Row>
         }
     }
     Ok(rows)
+}
+
+/// Returns true if the expressions give a row of this width back as it is.
+fn is_identity(expressions: &[Expr], width: usize) -> bool {
+    let is_in_place = |(position, expr): (usize, &Expr)| matches!(expr, Expr::Column { slot, .. } if *slot == position);
+    expressions.len() == width && expressions.iter().enumerate().all(is_in_place)
 }

@@ -8,6 +8,7 @@
 //! | `row` | whether a row may be stored: NOT NULL, CHECK, and the words for it when not |
 //! | `claim` | which unique keys are free, and whom to wait for |
 //! | `write` | which keys a row has, the puts and deletes |
+//! | `streaming` | when many rows are written without locks |
 //! | `insert`, `update` | one statement; DELETE is in `update` |
 //! | `foreign`, `unique` | foreign keys and deferrable unique keys, when all rows are written |
 //! | `deferred` | what of that waits until the transaction ends |
@@ -17,17 +18,20 @@ mod claim;
 pub mod deferred;
 mod foreign;
 mod insert;
+pub(super) mod reference;
 mod row;
 mod source;
+mod streaming;
 mod trigger;
 mod unique;
 mod update;
+mod view;
 mod write;
 
 use async_trait::async_trait;
 
 pub use self::insert::Inserter;
-use self::{foreign::Pending, trigger::Triggering};
+use self::{foreign::Pending, streaming::Streaming, trigger::Triggering};
 use super::{
     Run, mismatch,
     operator::{Batch, Operator},
@@ -52,6 +56,7 @@ struct Outcome {
     /// The rows of RETURNING. Nobody sees them before the change is complete.
     returned: Spool<Row>,
     pending: Pending,
+    streaming: Streaming,
 }
 
 impl Running {
@@ -63,16 +68,14 @@ impl Running {
         let returned = match &mut self.returned {
             Some(returned) => returned,
             None => {
-                let triggering = Triggering::of_change(change);
-                let mut outcome = Outcome::new(&triggering, run);
-                triggering.before(run).await?;
+                let mut outcome = Outcome::begin(change, run).await?;
                 match change {
-                    Change::Insert(insert) => insert::insert(insert, &mut outcome, run).await?,
-                    Change::Update(update) => update::update(update, &mut outcome, run).await?,
-                    Change::Delete(delete) => update::delete(delete, &mut outcome, run).await?,
+                    _ if change.target().is_view() => Box::pin(view::change(change, &mut outcome, run)).await?,
+                    Change::Insert(insert) => insert::insert(change, insert, &mut outcome, run).await?,
+                    Change::Update(update) => update::update(change, update, &mut outcome, run).await?,
+                    Change::Delete(delete) => update::delete(change, delete, &mut outcome, run).await?,
                 }
-                outcome.pending.check(change.targets(), run).await?;
-                triggering.after(run).await?;
+                outcome.conclude(change, run).await?;
                 self.affected = outcome.affected;
                 self.returned.insert(outcome.returned.finish().await?)
             }
@@ -82,9 +85,19 @@ impl Running {
 }
 
 impl Outcome {
-    fn new(triggering: &Triggering<'_>, run: &Run<'_>) -> Outcome {
-        let pending = Pending::new(triggering.assigned.clone(), run);
-        Outcome { affected: 0, returned: Spool::new(run.reservation()), pending }
+    /// Fires the triggers BEFORE the statement.
+    async fn begin(change: &Change, run: &mut Run<'_>) -> Result<Outcome> {
+        let triggering = Triggering::of_change(change);
+        triggering.before(run).await?;
+        let pending = Pending::new(triggering, run);
+        Ok(Outcome { affected: 0, returned: Spool::new(run.reservation()), pending, streaming: Streaming::default() })
+    }
+
+    /// Does what follows the last row: constraints, and the triggers AFTER.
+    async fn conclude(&mut self, change: &Change, run: &mut Run<'_>) -> Result<()> {
+        self.streaming.finish(change.target(), run).await?;
+        self.pending.check(change.targets(), run).await?;
+        Triggering::of_change(change).after(&self.pending.after, run).await
     }
 
     /// A row has been written or removed. `row`: as RETURNING sees it.

@@ -56,7 +56,7 @@ impl<'p> Source<'p> {
         run: &mut Run<'_>,
     ) -> Result<Source<'p>> {
         let mut input = run.build(plan);
-        let calls = assigned.iter().any(|(_, expr)| expr.any(&mut |part| matches!(part, Expr::Routine { .. })));
+        let calls = assigned.iter().any(|(_, expr)| expr.calls_routine());
         let writes_elsewhere = calls || !target.triggers.is_empty();
         if !writes_elsewhere && scan_of(plan).is_some_and(|scan| stays_behind(scan, assigned, run.txn.isolation())) {
             return Ok(Source::Plan(input, plan));

@@ -1,14 +1,22 @@
 //! Triggers. Those BEFORE a row is written decide what is written; those AFTER fire when the statement has written everything and its
 //! foreign keys have been looked at, in the order of the rows.
 
+use std::{collections::BTreeMap, sync::Arc};
+
 use base::{Span, TableId};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
+use super::foreign::find;
 use crate::{
     catalog::routine::{Event, Timing},
     error::{Result, SqlError, SqlState},
-    exec::{Run, routine::Firing, rows, spill::Item},
+    exec::{
+        Reservation, Run, Spool,
+        routine::{Firing, Transition},
+        rows,
+        spill::Item,
+    },
     expr::Expr,
     plan::{Change, ConflictAction, Insert, OnConflict, Target, Targets, TriggerCall},
     types::{Row, Value, row_bytes},
@@ -34,7 +42,7 @@ pub(super) struct Triggering<'c> {
 
 /// Something that has happened, and the triggers that are due.
 #[derive(Serialize, Deserialize)]
-pub(super) struct Happened {
+struct Happened {
     table: TableId,
     event: Event,
     old: Option<Row>,
@@ -70,7 +78,7 @@ impl Target {
     }
 }
 
-/// What the triggers BEFORE a row make of it: the new row, or the old one where it is removed; `None`: leave it as it is.
+/// What the triggers BEFORE or INSTEAD OF a row make of it: the new row, or the old one where it is removed; `None`: leave it as it is.
 pub(super) async fn before_row(
     target: &Target,
     event: Event,
@@ -83,16 +91,17 @@ pub(super) async fn before_row(
         return Ok(new.or_else(|| old.cloned()));
     }
     let width = target.relation.columns().len();
+    let timing = if target.is_view() { Timing::InsteadOf } else { Timing::Before };
     let mut row = new;
     let is_assigned = |slot| assigned.has(target, slot, old, row.as_ref());
-    let due: Vec<usize> = target.due(Timing::Before, event, true, &is_assigned).map(|(position, _)| position).collect();
+    let due: Vec<usize> = target.due(timing, event, true, &is_assigned).map(|(position, _)| position).collect();
     for position in due {
         let call = &target.triggers[position];
         let (before, now) = (old.map(|old| &old[..width]), row.as_ref().map(|row| &row[..width]));
         if !applies(call, target, before, now, run).await? {
             continue;
         }
-        let firing = Firing { trigger: &call.trigger, table: &target.relation, event, old: before, new: now };
+        let firing = Firing { old: before, new: now, ..Firing::new(&call.trigger, &target.relation, event) };
         match run.fire(firing).await? {
             None => return Ok(None),
             // What is there behind the columns (a hidden id) stays.
@@ -120,7 +129,7 @@ impl<'c> Triggering<'c> {
         }
     }
 
-    pub fn of_insert(insert: &'c Insert) -> Triggering<'c> {
+    fn of_insert(insert: &'c Insert) -> Triggering<'c> {
         let target = &*insert.target;
         match &insert.on_conflict {
             Some(OnConflict { action: ConflictAction::Update { assignments, .. }, .. }) => {
@@ -131,29 +140,40 @@ impl<'c> Triggering<'c> {
         }
     }
 
+    /// Returns the table and the events that the statement itself fires triggers for.
+    pub fn own(&self) -> (TableId, &'static [Event]) {
+        (self.target.relation.id, self.events)
+    }
+
     /// The statement begins.
     pub async fn before(&self, run: &mut Run<'_>) -> Result<()> {
         for event in self.events {
-            self.fire(Timing::Before, *event, run).await?;
+            self.fire(Timing::Before, *event, None, run).await?;
         }
         Ok(())
     }
 
     /// All rows are written and checked.
-    pub async fn after(&self, run: &mut Run<'_>) -> Result<()> {
+    pub async fn after(&self, after: &AfterTriggers, run: &mut Run<'_>) -> Result<()> {
         for event in self.events.iter().rev() {
-            self.fire(Timing::After, *event, run).await?;
+            self.fire(Timing::After, *event, after.transitions.get(&(self.target.relation.id, *event)), run).await?;
         }
         Ok(())
     }
 
-    async fn fire(&self, timing: Timing, event: Event, run: &mut Run<'_>) -> Result<()> {
+    async fn fire(
+        &self,
+        timing: Timing,
+        event: Event,
+        transition: Option<&Transition>,
+        run: &mut Run<'_>,
+    ) -> Result<()> {
         let Triggering { target, assigned, .. } = self;
         let is_assigned = |slot: usize| matches!(assigned, Assigned::Named(_, slots) if slots.contains(&slot));
         let due: Vec<usize> = target.due(timing, event, false, &is_assigned).map(|(position, _)| position).collect();
         for position in due {
             let call = &target.triggers[position];
-            let firing = Firing { trigger: &call.trigger, table: &target.relation, event, old: None, new: None };
+            let firing = Firing { transition, ..Firing::new(&call.trigger, &target.relation, event) };
             if applies(call, target, None, None, run).await? {
                 run.fire(firing).await?;
             }
@@ -192,9 +212,83 @@ impl Assigned {
     }
 }
 
+/// What the triggers AFTER are told when all rows of a statement are written.
+pub(super) struct AfterTriggers {
+    happened: Spool<Happened>,
+    transitions: BTreeMap<(TableId, Event), Transition>,
+    /// Of `transitions`.
+    memory: Reservation,
+    /// What the actions of foreign keys have set about. Each counts as a statement.
+    actions: Vec<(TableId, Event)>,
+    /// See [`Triggering::own`].
+    own: (TableId, &'static [Event]),
+}
+
+impl AfterTriggers {
+    pub fn new(statement: &Triggering<'_>, run: &Run<'_>) -> AfterTriggers {
+        let (happened, memory) = (Spool::new(run.reservation()), run.reservation());
+        AfterTriggers { happened, transitions: BTreeMap::new(), memory, actions: Vec::new(), own: statement.own() }
+    }
+
+    /// Notes a row that was inserted (no `old`), changed, or removed (no `new`).
+    pub async fn row(
+        &mut self,
+        target: &Target,
+        old: Option<&Row>,
+        new: Option<&Row>,
+        assigned: &Assigned,
+    ) -> Result<()> {
+        let event = match (old, new) {
+            (None, _) => Event::Insert,
+            (_, None) => Event::Delete,
+            _ => Event::Update,
+        };
+        if target
+            .triggers
+            .iter()
+            .any(|call| call.trigger.options.has_transitions() && call.trigger.events.contains(&event))
+        {
+            let transition = self.transitions.entry((target.relation.id, event)).or_default();
+            for (rows, row) in [(&mut transition.old, old), (&mut transition.new, new)] {
+                self.memory.add_bytes(row.map_or(0, row_bytes))?;
+                Arc::make_mut(rows).extend(row.map(|row| row[..target.relation.columns().len()].to_vec()));
+            }
+        }
+        match Happened::row(target, event, old, new, assigned) {
+            Some(happened) => self.happened.push(happened).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Fires the triggers BEFORE the statement that the action of a foreign key is, once for each table and event.
+    pub async fn begin_action(&mut self, target: &Target, event: Event, run: &mut Run<'_>) -> Result<()> {
+        let is_own = self.own.0 == target.relation.id && self.own.1.contains(&event);
+        if is_own || self.actions.contains(&(target.relation.id, event)) {
+            return Ok(());
+        }
+        self.actions.push((target.relation.id, event));
+        Triggering { target, events: &[], assigned: Assigned::Changed }.fire(Timing::Before, event, None, run).await
+    }
+
+    /// Fires the triggers AFTER each row, and AFTER the actions of foreign keys.
+    pub async fn fire(&mut self, targets: &Targets, run: &mut Run<'_>) -> Result<()> {
+        let mut happened = std::mem::replace(&mut self.happened, Spool::new(run.reservation())).finish().await?;
+        while let Some(happened) = happened.next().await? {
+            run.step().await?;
+            let transition = self.transitions.get(&(happened.table, happened.event));
+            happened.fire(targets, transition, run).await?;
+        }
+        for action @ (table, event) in std::mem::take(&mut self.actions) {
+            let triggering = Triggering { target: find(targets, table)?, events: &[], assigned: Assigned::Changed };
+            triggering.fire(Timing::After, event, self.transitions.get(&action), run).await?;
+        }
+        Ok(())
+    }
+}
+
 impl Happened {
     /// A row was written or removed; `None` where no trigger wants to know.
-    pub fn row(
+    fn row(
         target: &Target,
         event: Event,
         old: Option<&Row>,
@@ -213,7 +307,7 @@ impl Happened {
         (!due.is_empty()).then_some(Happened { table: target.relation.id, event, old, new, due })
     }
 
-    pub async fn fire(self, targets: &Targets, run: &mut Run<'_>) -> Result<()> {
+    async fn fire(self, targets: &Targets, transition: Option<&Transition>, run: &mut Run<'_>) -> Result<()> {
         let Some(target) = targets.0.get(&self.table) else {
             return Err(SqlError::internal("a trigger of a table that was not bound"));
         };
@@ -221,8 +315,11 @@ impl Happened {
         for position in self.due {
             let call = &target.triggers[position];
             if applies(call, target, old, new, run).await? {
-                let table = &target.relation;
-                run.fire(Firing { trigger: &call.trigger, table, event: self.event, old, new }).await?;
+                let firing =
+                    Firing { old, new, transition, ..Firing::new(&call.trigger, &target.relation, self.event) };
+                if !run.deferral.put_off(&firing)? {
+                    run.fire(firing).await?;
+                }
             }
         }
         Ok(())

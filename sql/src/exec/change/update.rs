@@ -9,6 +9,7 @@ use super::{
     foreign::Pending,
     row::validate,
     source::{PORTION_ROWS, Source, key_of, scan_of},
+    streaming::Streaming,
     trigger,
     write::{ChangedRow, remove},
 };
@@ -23,25 +24,34 @@ use crate::{
         spool::Spool,
     },
     expr::Expr,
-    plan::{Delete, Mark, Plan, Target, Update},
+    plan::{Change, Delete, Mark, Target, Update},
     types::{Row, row_bytes},
 };
 
 /// A changed row, and the row of the source that it comes from where RETURNING wants it.
 type Changed = (ChangedRow, Option<Row>);
 
-pub(super) async fn update(update: &Update, outcome: &mut Outcome, run: &mut Run<'_>) -> Result<()> {
-    let (source, mode) = (&update.source, (!update.locked).then_some(LockMode::NoKeyUpdate));
-    let mut found = Found::new(source, update.mark, &update.target, &update.assignments, mode, run).await?;
+pub(super) async fn update(change: &Change, update: &Update, outcome: &mut Outcome, run: &mut Run<'_>) -> Result<()> {
+    let mode = (!update.locked).then_some(LockMode::NoKeyUpdate);
+    let mut found = Found::new(change, update.mark, &update.assignments, mode, run).await?;
     if !changes_unique_key(update) {
         // A trigger that decides sees what the rows before have left.
         let at_once = if update.target.decides_rows(Event::Update) { 1 } else { PORTION_ROWS };
-        while let Some(mut portion) = found.next(run).await? {
+        while let Some(mut portion) = found.next(&mut outcome.streaming, run).await? {
             let mut rows = std::mem::take(&mut portion.rows).into_iter();
             while !rows.as_slice().is_empty() {
                 portion.rows = rows.by_ref().take(at_once).collect();
                 let (changes, sources) = changed(update, &mut portion, outcome, run).await?;
-                apply(&update.target, &changes, &mut outcome.pending, run).await?;
+                match outcome.streaming.loader() {
+                    Some(loader) => {
+                        for ChangedRow { old, new, old_key, .. } in &changes {
+                            run.step().await?;
+                            loader.replace(old, new, old_key)?;
+                            outcome.pending.written(&update.target, Some(old), new).await?;
+                        }
+                    }
+                    None => apply(&update.target, &changes, &mut outcome.pending, run).await?,
+                }
                 count(update, changes, sources, outcome, run).await?;
             }
         }
@@ -49,7 +59,7 @@ pub(super) async fn update(update: &Update, outcome: &mut Outcome, run: &mut Run
     }
     // Keys may change hands: all rows give up theirs before any takes a new one.
     let mut vacated: Spool<Changed> = Spool::new(run.reservation());
-    while let Some(mut portion) = found.next(run).await? {
+    while let Some(mut portion) = found.next(&mut outcome.streaming, run).await? {
         let (changes, sources) = changed(update, &mut portion, outcome, run).await?;
         vacate(&update.target, &changes, run).await?;
         for changed in changes.into_iter().zip(sources) {
@@ -128,12 +138,12 @@ async fn count(
     Ok(())
 }
 
-fn changes_unique_key(update: &Update) -> bool {
+pub(super) fn changes_unique_key(update: &Update) -> bool {
     let mut unique = update.target.layouts.iter().filter(|layout| layout.is_unique());
-    // What a computed key depends on is not looked into.
+    // What a computed key or a generated column depends on is not looked into.
+    let assigned = || update.assignments.iter().chain(&update.target.generated);
     unique.any(|layout| {
-        layout.is_computed()
-            || layout.columns().iter().any(|column| update.assignments.iter().any(|(slot, _)| *slot == column.slot))
+        layout.is_computed() || layout.columns().iter().any(|column| assigned().any(|(slot, _)| *slot == column.slot))
     })
 }
 
@@ -187,15 +197,27 @@ pub(super) async fn hold_for_removal(target: &Target, changes: &[ChangedRow], ru
     Ok(())
 }
 
-pub(super) async fn delete(delete: &Delete, outcome: &mut Outcome, run: &mut Run<'_>) -> Result<()> {
+pub(super) async fn delete(change: &Change, delete: &Delete, outcome: &mut Outcome, run: &mut Run<'_>) -> Result<()> {
     let target = &delete.target;
     let mode = (!delete.locked).then_some(LockMode::Removal);
-    let mut found = Found::new(&delete.source, delete.mark, target, &[], mode, run).await?;
+    let mut found = Found::new(change, delete.mark, &[], mode, run).await?;
     let width = target.relation.columns().len();
-    while let Some(rows) = found.next(run).await? {
+    while let Some(rows) = found.next(&mut outcome.streaming, run).await? {
         for row in rows.rows {
             run.step().await?;
             let key = key_of(&row, target)?;
+            if let Some(loader) = outcome.streaming.loader() {
+                if target.layouts[0].hidden_slot().is_none() && target.computed.is_empty() {
+                    loader.remove(&row, &key)?;
+                } else {
+                    let mut old = rows::with_row_id(&target.layouts, &row[..width], &key)?;
+                    target.complete(&mut old, run.eval)?;
+                    loader.remove(&old, &key)?;
+                }
+                outcome.pending.removed(target, &row).await?;
+                outcome.count(delete.returning.as_ref(), &row, run).await?;
+                continue;
+            }
             let old = rows::with_row_id(&target.layouts, &row[..width], &key)?;
             let assigned = &outcome.pending.assigned;
             if trigger::before_row(target, Event::Delete, Some(&old), None, assigned, run).await?.is_none() {
@@ -210,27 +232,26 @@ pub(super) async fn delete(delete: &Delete, outcome: &mut Outcome, run: &mut Run
     Ok(())
 }
 
-/// The rows that are to be changed or removed, locked.
+/// The rows that are to be changed or removed: locked, unless they are streamed.
 struct Found<'p> {
     source: Source<'p>,
-    plan: &'p Plan,
+    change: &'p Change,
     mark: Mark,
-    target: &'p Target,
     /// `None`: the source has locked them.
     mode: Option<LockMode>,
 }
 
 impl<'p> Found<'p> {
     async fn new(
-        plan: &'p Plan,
+        change: &'p Change,
         mark: Mark,
-        target: &'p Target,
         assigned: &[(usize, Expr)],
         mode: Option<LockMode>,
         run: &mut Run<'_>,
     ) -> Result<Found<'p>> {
-        let source = Source::of_change(plan, target, assigned, run).await?;
-        let found = Found { source, plan, mark, target, mode };
+        let plan = change.source();
+        let source = Source::of_change(plan, change.target(), assigned, run).await?;
+        let found = Found { source, change, mark, mode };
         // The source may have to be run again for a row that has changed ([`recheck`]). Where it reads other rows as well, all are
         // locked before any is written: it must not see what this statement writes.
         let runs_again = mode.is_some() && run.txn.isolation() == Isolation::ReadCommitted;
@@ -239,7 +260,7 @@ impl<'p> Found<'p> {
 
     async fn locked_first(mut self, run: &mut Run<'_>) -> Result<Found<'p>> {
         let mut locked = Spool::new(run.reservation());
-        while let Some(rows) = self.next(run).await? {
+        while let Some(rows) = self.next(&mut Streaming::Never, run).await? {
             for row in rows.rows {
                 locked.push(row).await?;
             }
@@ -248,17 +269,20 @@ impl<'p> Found<'p> {
     }
 
     /// The next of them. Of a portion there may be none left.
-    async fn next(&mut self, run: &mut Run<'_>) -> Result<Option<Batch>> {
+    async fn next(&mut self, streaming: &mut Streaming, run: &mut Run<'_>) -> Result<Option<Batch>> {
         let Some(mut portion) = self.source.portion(run).await? else { return Ok(None) };
         if let Some(mode) = self.mode {
-            portion.rows = self.lock(portion.rows, mode, run).await?;
+            streaming.next_portion(self.change, portion.rows.len(), run).await?;
+            if streaming.loader().is_none() {
+                portion.rows = self.lock(portion.rows, mode, run).await?;
+            }
         }
         Ok(Some(portion))
     }
 
     /// Locks rows; those that are still meant, at their newest.
     async fn lock(&mut self, rows: Vec<Row>, mode: LockMode, run: &mut Run<'_>) -> Result<Vec<Row>> {
-        let keys = rows.iter().map(|row| key_of(row, self.target)).collect::<Result<Vec<Bytes>>>()?;
+        let keys = rows.iter().map(|row| key_of(row, self.change.target())).collect::<Result<Vec<Bytes>>>()?;
         let locked = run.txn.lock(&keys, mode, WaitPolicy::Wait).await?;
         let mut kept = Vec::with_capacity(rows.len());
         for ((row, key), locked) in rows.into_iter().zip(keys).zip(locked) {
@@ -269,8 +293,8 @@ impl<'p> Found<'p> {
                 kept.push(row);
                 continue;
             }
-            let pins = Pins::from([(self.mark, recheck::pin(&self.target.layouts, &key, &value)?)]);
-            let again = recheck::run_again(self.plan, pins, run).await?;
+            let pins = Pins::from([(self.mark, recheck::pin(&self.change.target().layouts, &key, &value)?)]);
+            let again = recheck::run_again(self.change.source(), pins, run).await?;
             kept.extend(again.into_iter().next());
         }
         Ok(kept)

@@ -173,10 +173,12 @@ fn similar_to(pattern: &str, escape: &str) -> Result<String> {
 }
 
 fn regex_operators(registry: &mut Registry) {
-    define!(registry, "~(text, text) bool", |_, s: &str, p: &str| compile(p, "").map(|regex| regex.is_match(s)));
-    define!(registry, "!~(text, text) bool", |_, s: &str, p: &str| compile(p, "").map(|regex| !regex.is_match(s)));
-    define!(registry, "~*(text, text) bool", |_, s: &str, p: &str| compile(p, "i").map(|regex| regex.is_match(s)));
-    define!(registry, "!~*(text, text) bool", |_, s: &str, p: &str| compile(p, "i").map(|regex| !regex.is_match(s)));
+    define!(registry, "~(text, text) bool", |_, s: &str, p: &str| compile(p, "").and_then(|regex| regex.is_match(s)));
+    define!(registry, "!~(text, text) bool", |_, s: &str, p: &str| compile(p, "")
+        .and_then(|regex| Ok(!regex.is_match(s)?)));
+    define!(registry, "~*(text, text) bool", |_, s: &str, p: &str| compile(p, "i").and_then(|regex| regex.is_match(s)));
+    define!(registry, "!~*(text, text) bool", |_, s: &str, p: &str| compile(p, "i")
+        .and_then(|regex| Ok(!regex.is_match(s)?)));
 }
 
 /// The arguments of a call, where the last ones may be left out.
@@ -319,12 +321,12 @@ fn finding(registry: &mut Registry) {
         Ok(found.and_then(|found| found.texts().next().flatten()).map(str::to_owned))
     });
     define!(registry, "regexp_like(text, text) bool", |_, s: &str, p: &str| compile(p, "")
-        .map(|regex| regex.is_match(s)));
+        .and_then(|regex| regex.is_match(s)));
     registry.add(
         "regexp_like(text, text, text) bool",
         Body::Many(|call, values| {
             let args = Arguments::new(call, values);
-            Ok(Value::Bool(compile(args.text(1), args.flags(2)?)?.is_match(args.text(0))))
+            Ok(Value::Bool(compile(args.text(1), args.flags(2)?)?.is_match(args.text(0))?))
         }),
     );
     for types in ["", ", int4", ", int4, text"] {

@@ -39,7 +39,7 @@ impl Frame<'_> {
                 let Some(statement) = super::inner::statements(&text)?.pop().filter(super::inner::has_plan) else {
                     return Err(SqlError::new(SqlState::INVALID_CURSOR_NAME, "cannot open this statement as cursor"));
                 };
-                let inner = self.plan_dynamic(&statement, &types).await?;
+                let inner = self.session.plan_dynamic(&statement, &types).await?;
                 self.session.begin_within()?;
                 let portal = self.session.open_within(&inner, values.into()).await?;
                 self.keep(cursor, portal, &inner, scrolls).await

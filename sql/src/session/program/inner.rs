@@ -88,11 +88,34 @@ impl Session {
         self.check_databases(&statement.parsed)?;
         let (view, catalog) = self.view(snapshot)?;
         let options = BindOptions { source: &statement.parsed.source, parameters: &[] };
+        let variables = &super::trigger::WithTransitions(variables, &self.programs.transition_tables);
         stack::with_all(|| {
             let bound = bind::bind_statement_within(syntax, &catalog, &options, variables)?;
             let (planned, _, columns) = Planned::new(bound, snapshot, view)?;
             Ok((planned, columns))
         })
+    }
+
+    /// Plans a statement that sees no variables but its parameters.
+    pub(super) async fn plan_dynamic(&mut self, statement: &Statement, types: &[DataType]) -> Result<Inner> {
+        let snapshot = self.snapshot().await?;
+        let (planned, columns) = self.plan_within(statement, &snapshot, &Numbered(types))?;
+        Ok(Inner {
+            expression: only_expression(&planned.statement),
+            prepared: Arc::new(Prepared::bare(statement)),
+            planned: Arc::new(planned),
+            columns,
+            sources: Vec::new(),
+            looked_into: Vec::new(),
+        })
+    }
+
+    /// Runs one statement with a plan, as a function would. Returns the number of its rows.
+    pub(in crate::session) async fn run_text(&mut self, text: &str) -> Result<i64> {
+        let statement = statements(text)?.pop().ok_or_else(|| SqlError::internal("a text without a statement"))?;
+        self.begin_within()?;
+        let inner = self.plan_dynamic(&statement, &[]).await?;
+        Ok(self.run_within(&inner, Arc::from([]), 0).await?.affected())
     }
 
     /// Whether a plan made earlier is true for whoever runs it now.

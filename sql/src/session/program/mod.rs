@@ -44,6 +44,7 @@ use crate::{
     settings::Identity,
     stack,
     types::{DataType, Row, Value},
+    views::TransitionTable,
 };
 
 /// Calls within each other.
@@ -70,6 +71,8 @@ pub(super) struct Programs {
     changed: BTreeSet<u32>,
     /// Bytes that RAISE has queued for the client.
     notice_bytes: usize,
+    /// Of the trigger function that runs.
+    pub transition_tables: Vec<TransitionTable>,
     kept: HashMap<(u32, Vec<DataType>), Arc<Program>>,
 }
 
@@ -124,6 +127,7 @@ struct Outside {
     may_commit: bool,
     is_restricted: bool,
     identity: Option<Identity>,
+    transition_tables: Vec<TransitionTable>,
     settings: Vec<(String, Option<String>)>,
 }
 
@@ -155,12 +159,13 @@ impl Session {
             return Err(SqlError::new(SqlState::STATEMENT_TOO_COMPLEX, "stack depth limit exceeded")
                 .hint(format!("Functions may call each other up to {DEPTH_MAX} levels deep.")));
         }
-        let programs = &self.programs;
+        let programs = &mut self.programs;
         let mut outside = Outside {
             fixed: programs.fixed,
             may_commit: programs.may_commit,
             is_restricted: programs.is_restricted,
             identity: None,
+            transition_tables: std::mem::take(&mut programs.transition_tables),
             settings: Vec::new(),
         };
         self.programs.depth += 1;
@@ -188,6 +193,7 @@ impl Session {
         self.programs.depth = self.programs.depth.saturating_sub(1);
         (self.programs.fixed, self.programs.may_commit) = (outside.fixed, outside.may_commit);
         self.programs.is_restricted = outside.is_restricted;
+        self.programs.transition_tables = outside.transition_tables;
         for (name, value) in outside.settings.into_iter().rev() {
             self.settings.set(&name, value.as_deref(), true)?;
         }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::{
     block::{Flow, Returning},
     frame::{Frame, Typed, asks_for_rows, record, shape_of},
-    inner::{Inner, Numbered, Ran, has_plan, only_expression, statements},
+    inner::{Ran, has_plan, statements},
 };
 use crate::{
     error::{Result, SqlError, SqlState},
@@ -15,7 +15,6 @@ use crate::{
         Sql,
         syntax::{Action, Destination, Query},
     },
-    session::Prepared,
     types::{DataType, Row, Value, format_type},
 };
 
@@ -150,7 +149,7 @@ impl Frame<'_> {
         for statement in statements(&text)? {
             let ran = match has_plan(&statement) {
                 false => self.session.run_utility(&statement).await,
-                true => match self.plan_dynamic(&statement, &types).await {
+                true => match self.session.plan_dynamic(&statement, &types).await {
                     Ok(inner) => {
                         self.session.begin_within()?;
                         let limit = if asks_for_rows(&inner) { limit } else { 0 };
@@ -162,20 +161,6 @@ impl Frame<'_> {
             last = ran.map_err(|error| error.in_statement("statement", &text))?;
         }
         Ok(last)
-    }
-
-    /// Plans a statement that sees no variables but its parameters.
-    pub async fn plan_dynamic(&mut self, statement: &crate::session::Statement, types: &[DataType]) -> Result<Inner> {
-        let snapshot = self.session.snapshot().await?;
-        let (planned, columns) = self.session.plan_within(statement, &snapshot, &Numbered(types))?;
-        Ok(Inner {
-            expression: only_expression(&planned.statement),
-            prepared: Arc::new(Prepared::bare(statement)),
-            planned: Arc::new(planned),
-            columns,
-            sources: Vec::new(),
-            looked_into: Vec::new(),
-        })
     }
 
     /// INTO: the first row, or NULL.

@@ -10,13 +10,16 @@ use super::{
     frame::{Frame, Typed},
 };
 use crate::{
-    catalog::{Column, Routine},
+    bind::Variables,
+    catalog::{Column, Relation, RelationKind, Routine},
     error::{Result, SqlError, SqlState},
     exec::routine::Firing,
-    plpgsql::{self, prelude::trigger_prelude},
+    expr::Expr,
+    plpgsql::{self, prelude::trigger_prelude, syntax::Precedence},
     session::Session,
     stack,
     types::{Array, DataType, Record, Row, RowType, Value, user::Attribute},
+    views::TransitionTable,
 };
 
 impl Session {
@@ -36,8 +39,9 @@ impl Session {
     }
 
     async fn run_trigger(&mut self, routine: &Arc<Routine>, firing: Firing<'_>) -> Result<Option<Row>> {
-        // Its plans are for the rows of this table.
-        let key = [DataType(firing.table.id.0)];
+        // Its plans are for the rows of this trigger.
+        let key = [DataType(firing.trigger.oid)];
+        self.programs.transition_tables = transition_tables(&firing);
         let program = self.program(routine, &key, |routine| {
             plpgsql::parse(&routine.body, trigger_prelude(routine)).map(Text::PlPgSql)
         })?;
@@ -81,5 +85,33 @@ impl Session {
             Some(Value::Record(row)) => Ok(Some(row.values)),
             _ => Ok(None),
         }
+    }
+}
+
+fn transition_tables(firing: &Firing<'_>) -> Vec<TransitionTable> {
+    let (options, rows) = (&firing.trigger.options, firing.transition);
+    let named = [(&options.old_table, rows.map(|rows| &rows.old)), (&options.new_table, rows.map(|rows| &rows.new))];
+    let table = |(name, rows): (&Option<String>, Option<&Arc<Vec<Row>>>)| {
+        let (name, kind) = (name.clone()?, RelationKind::System { columns: firing.table.columns().to_vec() });
+        let relation = Arc::new(Relation { name, kind, schema: String::new(), ..Relation::clone(firing.table) });
+        Some(TransitionTable { relation, rows: rows.cloned().unwrap_or_default() })
+    };
+    named.into_iter().filter_map(table).collect()
+}
+
+/// The variables of a function, and its transition tables.
+pub(super) struct WithTransitions<'v>(pub &'v dyn Variables, pub &'v [TransitionTable]);
+
+impl Variables for WithTransitions<'_> {
+    fn find(&self, names: &[String]) -> Result<Option<Expr>> {
+        self.0.find(names)
+    }
+
+    fn precedence(&self) -> Precedence {
+        self.0.precedence()
+    }
+
+    fn relation(&self, name: &str) -> Option<Arc<Relation>> {
+        self.1.iter().map(|table| &table.relation).find(|relation| relation.name == name).cloned()
     }
 }

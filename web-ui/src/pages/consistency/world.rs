@@ -109,8 +109,10 @@ impl Connection for Session {
             self.is_busy = false;
             let mut outcomes = outcome.map_err(failure)?;
             Ok(match outcomes.pop() {
-                Some(Outcome::Rows(rows)) => Answer { affected: rows.len() as u64, rows: rows.rows },
-                Some(Outcome::Done(affected)) => Answer { affected, rows: Vec::new() },
+                Some(Outcome::Rows(rows)) => {
+                    Answer { affected: rows.len() as u64, rows: rows.rows, ..Answer::default() }
+                }
+                Some(Outcome::Done(affected)) => Answer { affected, ..Answer::default() },
                 None => Answer::default(),
             })
         })

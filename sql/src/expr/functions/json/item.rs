@@ -163,7 +163,7 @@ impl Item {
 
 pub(super) fn matches_regex(value: &Item, pattern: &str, flags: RegexFlags) -> Result<Option<bool>> {
     let Some(text) = value.as_text() else { return Ok(None) };
-    Ok(Some(compile(pattern, flags.letters())?.is_match(text)))
+    Ok(Some(compile(pattern, flags.letters())?.is_match(text)?))
 }
 
 /// Values of one kind compare, containers do not. Null is unequal to everything else.

@@ -1,4 +1,4 @@
-//! CREATE INDEX, which outside a block keeps nobody from writing the table.
+//! CREATE INDEX and ALTER TABLE, which outside a block leave the rows to a job and keep nobody from writing the table.
 
 use std::{pin::pin, sync::Arc};
 
@@ -6,23 +6,21 @@ use sqlparser::ast;
 
 use super::{Ending, Portal, Session, Step, state::State};
 use crate::{
-    catalog::store::BuildId,
-    ddl::build,
+    ddl::job,
     error::{Result, SqlError, SqlState},
 };
 
-/// The index that a statement makes, if it may be filled after its transaction.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+/// Whether a statement leaves a job to be done after its transaction.
+#[derive(Default)]
 pub(super) enum Later {
     #[default]
     Not,
     Perhaps,
-    /// It was entered in the catalog, without entries.
-    Entered(BuildId),
+    Entered(Arc<job::Job>),
 }
 
 impl Session {
-    pub(super) async fn create_index(
+    pub(super) async fn change_with_job(
         &mut self,
         portal: &mut Portal,
         syntax: &ast::Statement,
@@ -34,18 +32,19 @@ impl Session {
             let message = "CREATE INDEX CONCURRENTLY cannot run inside a transaction block";
             return Err(SqlError::new(SqlState::ACTIVE_SQL_TRANSACTION, message));
         }
-        self.index = if alone { Later::Perhaps } else { Later::Not };
+        // Several operations happen together or not at all.
+        let is_one = !matches!(syntax, ast::Statement::AlterTable(alter) if alter.operations.len() > 1);
+        self.job = if alone && is_one { Later::Perhaps } else { Later::Not };
         let outcome = self.run_transactional(portal, max_rows, ending).await;
-        let index = std::mem::take(&mut self.index);
-        let Later::Entered(id) = index else { return outcome };
+        let Later::Entered(job) = std::mem::take(&mut self.job) else { return outcome };
         let step = outcome?;
         let canceller = self.activity.canceller.clone();
         let runtime = Arc::clone(&self.database.client.runtime);
         let database = Arc::clone(&self.database);
-        let filled = canceller.guard(&runtime, self.statement_timeout(), pin!(build::fill(&database, id))).await;
+        let filled = canceller.guard(&runtime, self.statement_timeout(), pin!(job.run(&database))).await;
         if let Err(error) = filled {
-            if let Err(error) = build::give_up(&database, id).await {
-                tracing::warn!(%error, "an index that was not wanted any more is left to be built in the background");
+            if let Err(error) = job.give_up(&database).await {
+                tracing::warn!(%error, "a job that was not wanted any more is left to the background");
             }
             return Err(error);
         }

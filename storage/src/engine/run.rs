@@ -1,0 +1,231 @@
+//! Sorted runs: many keys and values in one buffer. Bulk work travels in them from the gateway to the engine's files, without an
+//! allocation for each entry.
+//!
+//! An entry is the length of its key, the length of its value (both LEB128), the key and the value.
+
+use base::Span;
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+/// Entries in ascending order of their keys. One that was received must pass [`SortedRun::is_valid`] before it is relied on.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SortedRun {
+    entries: Bytes,
+    /// Offset of the last entry.
+    last: usize,
+}
+
+impl SortedRun {
+    pub fn is_empty(&self) -> bool {
+        self.entries.is_empty()
+    }
+
+    pub fn size_bytes(&self) -> usize {
+        self.entries.len()
+    }
+
+    /// Returns keys and values in order.
+    pub fn iter(&self) -> Entries<'_> {
+        Entries(&self.entries)
+    }
+
+    /// Returns the least key; empty if there is none.
+    pub fn first_key(&self) -> &[u8] {
+        entry_at(&self.entries, 0).0
+    }
+
+    /// Returns the greatest key; empty if there is none.
+    pub fn last_key(&self) -> &[u8] {
+        entry_at(&self.entries, self.last).0
+    }
+
+    /// Returns the least span that holds all keys.
+    pub fn span(&self) -> Span {
+        Span::new(Bytes::copy_from_slice(self.first_key()), Span::point(Bytes::copy_from_slice(self.last_key())).end)
+    }
+
+    /// Returns true if the keys ascend strictly up to [`SortedRun::last_key`], and nothing follows it.
+    pub fn is_valid(&self) -> bool {
+        let mut entries = self.iter();
+        let last = entries.try_fold(&[][..], |before, (key, _)| (before < key).then_some(key));
+        last == Some(self.last_key()) && entries.0.is_empty()
+    }
+
+    /// Removes and returns the first entries: those below `end` (empty: no bound), until they fill `size_bytes`.
+    pub fn take_front(&mut self, end: &[u8], size_bytes: usize) -> SortedRun {
+        let (mut entries, mut last, mut taken) = (self.iter(), 0, 0);
+        while taken <= size_bytes && entries.next().is_some_and(|(key, _)| end.is_empty() || key < end) {
+            (last, taken) = (taken, self.entries.len() - entries.0.len());
+        }
+        self.last = self.last.saturating_sub(taken);
+        SortedRun { entries: self.entries.split_to(taken), last }
+    }
+}
+
+/// The keys and values of a run. Ends early at a malformed entry.
+pub struct Entries<'r>(&'r [u8]);
+
+impl<'r> Iterator for Entries<'r> {
+    type Item = (&'r [u8], &'r [u8]);
+
+    #[inline(always)]
+    fn next(&mut self) -> Option<Self::Item> {
+        let (key_len, rest) = take_length(self.0)?;
+        let (value_len, rest) = take_length(rest)?;
+        let (key, rest) = rest.split_at_checked(key_len)?;
+        let (value, rest) = rest.split_at_checked(value_len)?;
+        self.0 = rest;
+        Some((key, value))
+    }
+}
+
+/// Collects entries in any order.
+#[derive(Debug, Default)]
+pub struct RunBuilder {
+    entries: Vec<u8>,
+    last: usize,
+    len: usize,
+    is_shuffled: bool,
+}
+
+/// An entry whose key was given twice.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Duplicate {
+    pub key: Bytes,
+    pub value: Bytes,
+}
+
+impl Duplicate {
+    pub fn new(key: &[u8], value: &[u8]) -> Duplicate {
+        Duplicate { key: Bytes::copy_from_slice(key), value: Bytes::copy_from_slice(value) }
+    }
+}
+
+impl RunBuilder {
+    /// Adds an entry. The key must not be empty.
+    #[inline]
+    pub fn push(&mut self, key: &[u8], value: &[u8]) {
+        self.is_shuffled = self.is_shuffled || entry_at(&self.entries, self.last).0 >= key;
+        (self.last, self.len) = (self.entries.len(), self.len + 1);
+        put_length(&mut self.entries, key.len());
+        put_length(&mut self.entries, value.len());
+        self.entries.extend_from_slice(key);
+        self.entries.extend_from_slice(value);
+    }
+
+    pub fn size_bytes(&self) -> usize {
+        self.entries.len()
+    }
+
+    /// Returns a measure of the work that writing the entries takes, in bytes: each counts as a little longer than it is.
+    pub fn weight(&self) -> usize {
+        self.entries.len() + 48 * self.len
+    }
+
+    /// Returns true if each key was greater than the one before.
+    pub fn is_sorted(&self) -> bool {
+        !self.is_shuffled
+    }
+
+    /// Sorts the entries, unless they came in order. Fails with the later of two entries that have the same key.
+    pub fn finish(self) -> Result<SortedRun, Duplicate> {
+        if self.is_sorted() {
+            return Ok(SortedRun { entries: self.entries.into(), last: self.last });
+        }
+        let mut sorted = RunBuilder { entries: Vec::with_capacity(self.entries.len()), ..RunBuilder::default() };
+        for (_, offset) in self.order() {
+            let (key, value) = entry_at(&self.entries, offset);
+            sorted.push(key, value);
+            if sorted.is_shuffled {
+                return Err(Duplicate::new(key, value));
+            }
+        }
+        sorted.finish()
+    }
+
+    /// Returns the offsets of the entries in key order. Most comparisons are decided by an abbreviated key, as in PostgreSQL's sorts:
+    /// the 16 bytes after the prefix that all keys share.
+    fn order(&self) -> Vec<((u64, u64), usize)> {
+        let shared = Entries(&self.entries).fold(entry_at(&self.entries, 0).0, |shared, (key, _)| {
+            &shared[..shared.iter().zip(key).take_while(|(a, b)| a == b).count()]
+        });
+        let (mut order, mut entries, mut offset) = (Vec::with_capacity(self.len), Entries(&self.entries), 0);
+        while let Some((key, _)) = entries.next() {
+            let mut abbreviated = [0; 16];
+            abbreviated.iter_mut().zip(&key[shared.len()..]).for_each(|(to, from)| *to = *from);
+            let abbreviated = u128::from_be_bytes(abbreviated);
+            order.push((((abbreviated >> 64) as u64, abbreviated as u64), offset));
+            offset = self.entries.len() - entries.0.len();
+        }
+        order.sort_unstable_by_key(|(abbreviated, _)| *abbreviated);
+        for tied in order.chunk_by_mut(|a, b| a.0 == b.0) {
+            tied.sort_unstable_by_key(|(_, offset)| (entry_at(&self.entries, *offset).0, *offset));
+        }
+        order
+    }
+}
+
+#[inline]
+fn entry_at(entries: &[u8], offset: usize) -> (&[u8], &[u8]) {
+    entries.get(offset..).and_then(|rest| Entries(rest).next()).unwrap_or_default()
+}
+
+#[inline]
+fn put_length(out: &mut Vec<u8>, mut length: usize) {
+    while length >= 0x80 {
+        out.push(length as u8 | 0x80);
+        length >>= 7;
+    }
+    out.push(length as u8);
+}
+
+#[inline]
+fn take_length(input: &[u8]) -> Option<(usize, &[u8])> {
+    if let [short @ ..0x80, rest @ ..] = input {
+        return Some((usize::from(*short), rest));
+    }
+    let mut length = 0;
+    for (position, byte) in input.iter().enumerate().take(5) {
+        length |= usize::from(byte & 0x7f) << (7 * position);
+        if *byte < 0x80 {
+            return Some((length, &input[position + 1..]));
+        }
+    }
+    None
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use proptest::{collection::vec, prelude::*};
+
+    use super::*;
+
+    proptest! {
+        #[test]
+        fn a_run_is_its_entries_in_order_however_it_is_cut(
+            entries in vec((vec(0..2u8, 1..24), vec(any::<u8>(), 0..300)), 0..20),
+            size_bytes in 0..600usize,
+        ) {
+            let mut builder = RunBuilder::default();
+            entries.iter().for_each(|(key, value)| builder.push(key, value));
+            let expected: BTreeMap<Vec<u8>, Vec<u8>> = entries.iter().cloned().collect();
+            let run = builder.finish();
+            prop_assert_eq!(run.is_ok(), expected.len() == entries.len());
+            let (Ok(mut run), mut found) = (run, Vec::new()) else { return Ok(()) };
+            while !run.is_empty() {
+                let piece = run.take_front(&[], size_bytes);
+                prop_assert!(piece.is_valid() && run.is_valid());
+                found.extend(piece.iter().map(|(key, value)| (key.to_vec(), value.to_vec())));
+            }
+            prop_assert_eq!(found, Vec::from_iter(expected));
+        }
+
+        #[test]
+        fn a_valid_run_stays_within_its_span(entries in vec(0..3u8, 0..12), last in 0..14usize) {
+            let run = SortedRun { entries: entries.into(), last };
+            prop_assert!(!run.is_valid() || run.iter().all(|(key, _)| run.span().contains(key)));
+        }
+    }
+}

@@ -1,0 +1,86 @@
+//! Jobs: work that the core has decided on and leaves to other threads. A job ends in an answer to a client, or in an event for the
+//! core. The simulator runs the same jobs, at moments drawn from its seed.
+//!
+//! | job | made by | ends in |
+//! |---|---|---|
+//! | a long read | [`Outcome::Read`](crate::Outcome) | its answer |
+//! | computing a large batch | [`Outcome::Compute`](crate::Outcome) | [`Finished::Computed`] |
+//! | applying a large entry | `range::apply` | [`Finished::Applied`] |
+//! | reading a chunk of a snapshot | `range::snapshot` | [`Finished::ChunkRead`] |
+//! | putting a snapshot into the engine | `range::snapshot` | [`Finished::Restored`] |
+//!
+//! The answer of a read may leave at any time, also when the lease is over. It asks for the state at a timestamp that was handed out
+//! before the request arrived, and no later leader writes at or below that: its low-water mark is fetched after its election, which
+//! comes after the lease.
+
+use std::fmt;
+
+use base::RangeId;
+
+use crate::{
+    error::Result,
+    evaluate::{Computed, Token},
+    message::{Reply, ResponseBody},
+    peer::SnapshotChunk,
+    range::snapshot::Position,
+};
+
+pub struct Job {
+    pub priority: Priority,
+    work: Box<dyn FnOnce() -> Result<Done> + Send>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Priority {
+    /// Other requests may wait for it: it holds latches, or a place in the log.
+    High,
+    Low,
+}
+
+/// The end of a job.
+#[derive(Debug)]
+pub enum Done {
+    /// To be sent to the client.
+    Reply(Reply),
+    /// To be given to the core, as [`Event::Finished`](crate::message::Event).
+    Finished(Finished),
+}
+
+/// The report of a job to the core.
+#[derive(Clone, Debug)]
+pub enum Finished {
+    /// An error is the answer to the request.
+    Computed {
+        range: RangeId,
+        term: u64,
+        token: Token,
+        result: std::result::Result<Computed, ResponseBody>,
+    },
+    Applied {
+        range: RangeId,
+    },
+    ChunkRead {
+        chunk: SnapshotChunk,
+        next: Option<Position>,
+    },
+    Restored {
+        range: RangeId,
+    },
+}
+
+impl Job {
+    pub(crate) fn new(priority: Priority, work: impl FnOnce() -> Result<Done> + Send + 'static) -> Job {
+        Job { priority, work: Box::new(work) }
+    }
+
+    /// Does the work. An error means that the node must stop.
+    pub fn run(self) -> Result<Done> {
+        (self.work)()
+    }
+}
+
+impl fmt::Debug for Job {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Job({:?})", self.priority)
+    }
+}

@@ -1,0 +1,122 @@
+//! The state of a leader: its lease, and the requests that it has admitted and not answered yet.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use base::{Monotonic, RangeId};
+use bytes::Bytes;
+
+use crate::{
+    evaluate::{Access, Token},
+    oracle::SystemCommand,
+    range::{latch::Latches, lease::Lease},
+    store::output::Target,
+};
+
+/// What a replica has only while it leads.
+pub struct Leading {
+    pub term: u64,
+    pub since: Monotonic,
+    pub phase: Phase,
+    pub lease: Lease,
+    next_token: Token,
+    pub(super) latches: Latches,
+    pub(super) requests: BTreeMap<Token, Pending>,
+    pub(super) deadlines: BTreeSet<(Monotonic, Token)>,
+    /// Hold their latches and are to be evaluated.
+    pub(super) runnable: VecDeque<Token>,
+    pub(super) proposed: usize,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Phase {
+    /// Nothing of this term has been applied yet: committed writes of earlier terms may be missing.
+    Electing,
+    /// The timestamp cache has no lower bound yet.
+    AwaitingLowWater,
+    Serving,
+}
+
+pub(super) struct Pending {
+    pub(super) target: Target,
+    pub(super) deadline: Monotonic,
+    pub(super) work: Work,
+    pub(super) accesses: Vec<Access>,
+    pub(super) stage: Stage,
+}
+
+pub(super) enum Work {
+    Command(Bytes),
+    Split { key: Bytes, child: RangeId },
+    System(SystemCommand),
+}
+
+pub(super) enum Stage {
+    Latching,
+    Parked,
+    /// A job works on it, under its latches.
+    Computing,
+    Proposed {
+        reply: Bytes,
+    },
+}
+
+impl Leading {
+    pub fn new(term: u64, now: Monotonic) -> Leading {
+        Leading {
+            term,
+            since: now,
+            phase: Phase::Electing,
+            lease: Lease::default(),
+            next_token: 1,
+            latches: Latches::default(),
+            requests: BTreeMap::new(),
+            deadlines: BTreeSet::new(),
+            runnable: VecDeque::new(),
+            proposed: 0,
+        }
+    }
+
+    pub(super) fn token(&mut self) -> Token {
+        self.next_token += 1;
+        self.next_token - 1
+    }
+
+    pub(super) fn insert(&mut self, token: Token, pending: Pending) {
+        if pending.deadline < Monotonic(u64::MAX) {
+            self.deadlines.insert((pending.deadline, token));
+        }
+        self.proposed += usize::from(matches!(pending.stage, Stage::Proposed { .. }));
+        self.requests.insert(token, pending);
+    }
+
+    pub(super) fn remove(&mut self, token: Token) -> Option<Pending> {
+        let pending = self.requests.remove(&token)?;
+        self.deadlines.remove(&(pending.deadline, token));
+        self.proposed -= usize::from(matches!(pending.stage, Stage::Proposed { .. }));
+        Some(pending)
+    }
+
+    pub(super) fn release(&mut self, token: Token) {
+        let granted = self.latches.release(token);
+        self.runnable.extend(granted);
+    }
+
+    /// Removes the parked requests; who waits for them.
+    pub(super) fn take_parked(&mut self) -> Vec<Target> {
+        let parked = self.requests.iter().filter(|(_, pending)| matches!(pending.stage, Stage::Parked));
+        let tokens: Vec<Token> = parked.map(|(token, _)| *token).collect();
+        tokens.into_iter().filter_map(|token| self.remove(token)).map(|pending| pending.target).collect()
+    }
+
+    /// The evaluator wants a parked request to be evaluated again.
+    pub(super) fn wake(&mut self, token: Token) {
+        if let Some(pending) = self.requests.get_mut(&token)
+            && matches!(pending.stage, Stage::Parked)
+        {
+            pending.stage = Stage::Latching;
+            if self.latches.acquire(token, pending.accesses.clone()) {
+                self.runnable.push_back(token);
+            }
+        }
+    }
+}
