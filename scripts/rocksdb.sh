@@ -40,7 +40,7 @@ hot+='|db/(arena_wrapped_db_iter|builder|c|column_family|db_iter|dbformat|file_i
 hot+='|range_del_aggregator|range_tombstone_fragmenter|table_cache|table_properties_collector|version_edit|version_set|write_batch'
 hot+='|write_thread|db_impl/db_impl(_write)?|compaction/(compaction|compaction_(iterator|job|outputs)|subcompaction_state))'
 hot+='|file/(file_prefetch_buffer|random_access_file_reader|writable_file_writer)|memtable/skiplistrep|monitoring/instrumented_mutex'
-hot+='|table/(block_fetcher|format|get_context|iterator|(compaction_)?merging_iterator|sst_file_writer'
+hot+='|table/(block_fetcher|format|get_context|iterator|(compaction_)?merging_iterator|meta_blocks|sst_file_writer'
 hot+='|block_based/(binary_search_index_reader|block|block_based_table_(builder|iterator|reader)|block_(builder|cache|prefetcher)'
 hot+='|filter_block_reader_common|filter_policy|flush_block_policy|full_filter_block|index_builder|index_reader_common|reader_common))'
 hot+='|util/(cleanable|coding|comparator|compression|crc32c|crc32c_arm64|hash|random|slice|status|thread_local|xxhash))\.cc$'
@@ -62,7 +62,7 @@ jobs=$(nproc)
 say "compiling RocksDB once for this machine ($jobs jobs, several minutes) into $out"
 grep -Ev "$unused" "$sys/rocksdb_lib_sources.txt" > "$work/sources"
 # Dozens of neighbours to a unit. A unit whose files clash is compiled file by file.
-(cd "$work" && grep -E "$hot" sources | split -l 36 -d - unit-hot- && grep -Ev "$hot" sources | split -l 60 -d - unit-plain-)
+(cd "$work" && grep -E "$hot" sources | split -l 37 -d - unit-hot- && grep -Ev "$hot" sources | split -l 60 -d - unit-plain-)
 for unit in "$work"/unit-*; do
     sed "s|.*|#include \"$sys/rocksdb/&\"|" "$unit" > "$unit.cc"
 done

@@ -388,10 +388,10 @@ impl IndexLayout {
         Ok(())
     }
 
-    /// The value with only the marked slots' columns in it; decodes as before, for those.
-    pub fn project_value(&self, value: &[u8], needed: &[bool]) -> Result<Bytes> {
+    /// The value with only the marked slots' columns in it; decodes as before, for those. `out` is a buffer to work in.
+    pub fn project_value(&self, value: &[u8], needed: &[bool], out: &mut Vec<u8>) -> Result<Bytes> {
         let mut fields = value::Fields::new(value).ok_or_else(|| corrupt("a row of an unknown version"))?;
-        let mut out = Vec::with_capacity(value.len());
+        out.clear();
         out.push(value::VERSION);
         // Both are in the order of column ids.
         let mut wanted = self.stored.iter().filter(|column| needed.get(column.slot) == Some(&true)).peekable();
@@ -403,7 +403,7 @@ impl IndexLayout {
                 out.extend_from_slice(field.raw);
             }
         }
-        Ok(out.into())
+        Ok(Bytes::copy_from_slice(out))
     }
 
     /// All entries.

@@ -47,8 +47,8 @@ pub(crate) use locking::{strength, strength_marker};
 pub use own::{AlterSequence, OwnStatement};
 pub(crate) use place::Source;
 pub use routine::{Mode as ParameterMode, RoutineStatement};
-pub(crate) use spellings::{ROWS_FROM, VARIADIC, respelled};
-pub(crate) use subscripts::ASSIGNED_PART;
+pub(crate) use spellings::{CURRENT_OF, ROWS_FROM, VARIADIC, respelled};
+pub(crate) use subscripts::indirection;
 pub use table::TableChange;
 pub use transaction::{Level, Mode, TransactionStatement};
 pub use trigger::{Event, Timing};
@@ -243,6 +243,10 @@ fn parser(tokens: Vec<TokenWithSpan>) -> Parser<'static> {
 
 fn parse_one(text: &str, piece: &[TokenWithSpan], all: &[TokenWithSpan]) -> Result<(Body, Option<Box<ast::Expr>>)> {
     let fail = |error| syntax_error(text, all, error);
+    if let Some(parts) = schema_elements(piece) {
+        let bodies = parts.into_iter().map(|part| parse_one(text, part, all).map(|(body, _)| body));
+        return Ok((Body::Own(Box::new(OwnStatement::Schema(bodies.collect::<Result<_>>()?))), None));
+    }
     if let Some(is_index) = rescue::is_split_at(piece) {
         return Ok((parse_split(piece, is_index).map_err(fail)?, None));
     }
@@ -274,6 +278,18 @@ fn parse_one(text: &str, piece: &[TokenWithSpan], all: &[TokenWithSpan]) -> Resu
         return Err(near(text, token));
     }
     Ok((body, as_of))
+}
+
+/// Divides a CREATE SCHEMA that has statements in it. Each begins with one of two reserved words.
+fn schema_elements(piece: &[TokenWithSpan]) -> Option<Vec<&[TokenWithSpan]>> {
+    let goes_on = |before: &TokenWithSpan, token: &TokenWithSpan| {
+        !spellings::is_one_of(token, &["CREATE", "GRANT"])
+            || spellings::is_one_of(before, &["GRANT", "WITH", "AS"])
+            || before.token == Token::Comma
+    };
+    rescue::starts(piece, &["CREATE", "SCHEMA"])
+        .then(|| piece.chunk_by(goes_on).collect::<Vec<_>>())
+        .filter(|parts| parts.len() > 1)
 }
 
 fn parse_split(piece: &[TokenWithSpan], is_index: bool) -> std::result::Result<Body, ParserError> {

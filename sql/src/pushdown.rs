@@ -156,6 +156,7 @@ struct Sink {
     program: Program,
     context: EvalContext,
     row: Row,
+    projected: Vec<u8>,
     /// Slots that the filter looks at, and those that only the output does.
     filter_slots: Vec<bool>,
     output_slots: Vec<bool>,
@@ -198,7 +199,16 @@ impl Sink {
             ..EvalContext::new(Arc::new(session))
         };
         let row = program.layout.empty_row();
-        Sink { program, context, row, filter_slots, output_slots, groups: BTreeMap::new(), failure: None }
+        Sink {
+            program,
+            context,
+            row,
+            projected: Vec::new(),
+            filter_slots,
+            output_slots,
+            groups: BTreeMap::new(),
+            failure: None,
+        }
     }
 
     fn process(&mut self, key: &[u8], value: &[u8]) -> Result<Verdict> {
@@ -211,7 +221,9 @@ impl Sink {
         }
         match &self.program.output {
             Output::Rows => Ok(Verdict::Keep),
-            Output::Columns(_) => layout.project_value(value, &self.output_slots).map(Verdict::Replace),
+            Output::Columns(_) => {
+                layout.project_value(value, &self.output_slots, &mut self.projected).map(Verdict::Replace)
+            }
             Output::Aggregate { group_by, aggregates } => {
                 if self.output_slots.contains(&true) {
                     layout.decode(key, value, &mut self.row, Some(&self.output_slots))?;

@@ -1,5 +1,6 @@
 //! `cargo xtask differ`: runs scripts through psql on a live PostgreSQL and on Locus, each in a new database. All rows, command tags
-//! and SQLSTATEs must be the same. Then the database is dumped from Locus and restored into PostgreSQL and into Locus.
+//! and SQLSTATEs must be the same. Then the database is dumped and restored: from Locus into PostgreSQL, back into Locus, and
+//! into Locus once more. The first dump and the later ones from Locus must be the same.
 
 use std::{
     fs::{self, File},
@@ -60,17 +61,28 @@ fn compare(systems: [&dyn System; 2], script: &Path, name: &str, directory: &Pat
         ensure!(status.success(), "psql on {url}: {status}");
     }
     output(Command::new("diff").arg("--unified=2").args(&answers))?;
-    let dump = directory.join("dump.sql");
-    output(Command::new(program("pg_dump")?).args(["--no-owner", &urls[1], "--file"]).arg(&dump))?;
-    for system in systems {
-        let url = new_database(system, &format!("{name}_restored"))?;
+    let first = dump(&urls[1], directory.join("first.sql"))?;
+    let mut last = first.clone();
+    for (step, system) in [0, 1, 1].into_iter().enumerate() {
+        let url = new_database(systems[system], &format!("{name}_restored{step}"))?;
         output(
             Command::new(program("psql")?)
                 .args(["--no-psqlrc", "-q", "--set=ON_ERROR_STOP=1", &url, "--file"])
-                .arg(&dump),
+                .arg(&last),
         )?;
+        last = dump(&url, directory.join(format!("restored{step}.sql")))?;
+        if system == 1 {
+            // Each dump has a random key of its own.
+            output(
+                Command::new("diff").args(["--unified=1", "--ignore-matching-lines=restrict "]).args([&first, &last]),
+            )?;
+        }
     }
     Ok(())
+}
+
+fn dump(url: &str, path: PathBuf) -> Result<PathBuf> {
+    output(Command::new(program("pg_dump")?).args(["--no-owner", url, "--file"]).arg(&path)).map(|_| path)
 }
 
 /// Returns its URL.

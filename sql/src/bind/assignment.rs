@@ -1,147 +1,114 @@
 //! The SET clause of UPDATE and of ON CONFLICT DO UPDATE.
 
-use std::sync::Arc;
-
-use auth::privilege::Privileges;
 use sqlparser::ast::{self, Spanned};
 
 use super::{
-    Binder,
     build::marked,
     call::plain_args,
     change::{is_default, is_generated},
     expr::ExprBinder,
-    scope::name_parts,
+    place::Place,
+    written::Written,
 };
 use crate::{
-    catalog::{Identity, Relation},
+    catalog::Identity,
     error::{Result, SqlError, SqlState},
-    expr::{Expr, cast, functions::record},
+    expr::{Expr, functions::record},
+    parse::Event,
     plan::{ApplyKind, Plan, table_of},
     types::DataType,
 };
 
-impl Binder<'_> {
-    pub(super) fn assignments(
-        &self,
-        assignments: &[ast::Assignment],
-        relation: &Arc<Relation>,
-        expressions: &mut ExprBinder<'_>,
-    ) -> Result<Vec<(usize, Expr)>> {
-        let mut bound: Vec<(usize, Expr)> = Vec::with_capacity(assignments.len());
-        for assignment in assignments {
-            match &assignment.target {
-                ast::AssignmentTarget::ColumnName(name) => {
-                    self.assign(&mut bound, relation, name, &assignment.value, expressions)?;
-                }
-                ast::AssignmentTarget::Tuple(names) => {
-                    let mut value = &assignment.value;
-                    while let ast::Expr::Nested(inner) = value {
-                        value = inner;
-                    }
-                    let values = match value {
-                        ast::Expr::Tuple(values) => values.iter().collect(),
-                        ast::Expr::Function(call) if call.name.to_string().eq_ignore_ascii_case("row") => {
-                            plain_args(call)?
-                        }
-                        ast::Expr::Subquery(query) if names.len() > 1 => {
-                            self.assign_from_subquery(&mut bound, relation, names, query, expressions)?;
-                            continue;
-                        }
-                        other if names.len() == 1 => vec![other],
-                        _ => return Err(SqlError::unsupported("this source of a multiple-column assignment")),
-                    };
-                    must_match(names.len(), values.len())?;
-                    for (name, value) in names.iter().zip(values) {
-                        self.assign(&mut bound, relation, name, value, expressions)?;
-                    }
-                }
-            }
+/// Returns the positions of the columns that are set, and their new values.
+pub(super) fn bind(
+    expressions: &mut ExprBinder<'_>,
+    written: &Written,
+    clause: &[ast::Assignment],
+) -> Result<Vec<(usize, Expr)>> {
+    let mut assignments = Assignments { expressions, written, bound: Vec::new() };
+    for ast::Assignment { target, value } in clause {
+        match target {
+            ast::AssignmentTarget::ColumnName(name) => assignments.one(name, value)?,
+            ast::AssignmentTarget::Tuple(names) => assignments.several(names, value)?,
         }
-        Ok(bound)
+    }
+    Ok(assignments.bound.into_iter().map(|(place, value)| (place.position, value)).collect())
+}
+
+struct Assignments<'a, 'b> {
+    expressions: &'a mut ExprBinder<'b>,
+    written: &'a Written,
+    /// For each column the last place that was set in it, and its whole value.
+    bound: Vec<(Place, Expr)>,
+}
+
+impl Assignments<'_, '_> {
+    fn one(&mut self, name: &ast::ObjectName, syntax: &ast::Expr) -> Result<()> {
+        let place = self.place(name, is_default(syntax))?;
+        let value = self.expressions.value_for(&place, self.written, syntax)?;
+        self.add(place, value)
     }
 
-    fn assign(
-        &self,
-        bound: &mut Vec<(usize, Expr)>,
-        relation: &Arc<Relation>,
-        name: &ast::ObjectName,
-        value: &ast::Expr,
-        expressions: &mut ExprBinder<'_>,
-    ) -> Result<()> {
-        let field = self.assigned_field(relation, &name_parts(name)?);
-        let position = match &field {
-            Some((position, _)) => *position,
-            None => self.target_column(relation, name)?,
+    fn several(&mut self, names: &[ast::ObjectName], syntax: &ast::Expr) -> Result<()> {
+        let values = match syntax {
+            ast::Expr::Nested(inner) => return self.several(names, inner),
+            ast::Expr::Tuple(values) => values.iter().collect(),
+            ast::Expr::Function(call) if call.name.to_string().eq_ignore_ascii_case("row") => match plain_args(call) {
+                Ok(values) => values,
+                Err(_) => return self.expressions.row_fields(call).and_then(|fields| self.each(names, fields)),
+            },
+            ast::Expr::Subquery(query) => return self.subquery(query).and_then(|fields| self.each(names, fields)),
+            other if names.len() == 1 => vec![other],
+            _ => return Err(SqlError::unsupported("this source of a multiple-column assignment")),
         };
-        if field.is_none() && self.assign_part(bound, (relation, position), value, expressions)? {
-            return Ok(());
-        }
-        let column = &table_of(relation).columns[position];
-        self.need_column(relation, Privileges::UPDATE, column.id);
-        if let Some((_, field)) = &field {
-            // Several fields of one column may be set.
-            let earlier = bound.iter().position(|(assigned, _)| *assigned == position);
-            let before = match earlier {
-                Some(earlier) => bound.remove(earlier).1,
-                None => expressions.expr(&ast::Expr::Identifier(ast::Ident::with_quote('"', &column.name)))?,
-            };
-            let new = self.with_field(before, &column.name, field, expressions.expr(value)?);
-            let new = new.map_err(|error| error.at(self.position(name.span().start)))?;
-            bound.push((position, expressions.with_literals(new, value)?));
-            return Ok(());
-        }
-        self.must_be_assignable(bound, (relation, position), name, is_default(value))?;
-        let expr = if is_default(value) {
-            self.default(table_of(relation), column, expressions)?
-        } else {
-            let expr = expressions.expr(value)?;
-            let expr = cast::coerce_assignment(expr, &column.name, column.ty, column.typmod)
-                .map_err(|error| error.at(expressions.start(value)))?;
-            expressions.with_literals(expr, value)?
-        };
-        bound.push((position, expr));
-        Ok(())
+        must_match(names.len(), values.len())?;
+        names.iter().zip(values).try_for_each(|(name, value)| self.one(name, value))
     }
 
     /// `SET (a, b) = (SELECT …)`: the subquery runs once for a row and gives a record.
-    fn assign_from_subquery(
-        &self,
-        bound: &mut Vec<(usize, Expr)>,
-        relation: &Arc<Relation>,
-        names: &[ast::ObjectName],
-        query: &ast::Query,
-        expressions: &mut ExprBinder<'_>,
-    ) -> Result<()> {
-        let (plan, outputs) = expressions.subquery(query)?;
-        must_match(names.len(), outputs.len())?;
-        let fields = outputs.iter().enumerate().map(|(slot, output)| Expr::Column { slot, ty: output.ty });
-        let plan = Plan::Project { input: Box::new(plan), expressions: vec![Expr::row(fields.collect())] };
-        let marker = expressions.collected.subquery(plan, ApplyKind::Scalar { ty: DataType::RECORD });
-        for (field, (name, output)) in names.iter().zip(&outputs).enumerate() {
-            let position = self.target_column(relation, name)?;
-            let column = &table_of(relation).columns[position];
-            self.need_column(relation, Privileges::UPDATE, column.id);
-            self.must_be_assignable(bound, (relation, position), name, false)?;
-            let value = record::field(marked(marker, DataType::RECORD), field, output.ty)?;
-            bound.push((position, cast::coerce_assignment(value, &column.name, column.ty, column.typmod)?));
+    fn subquery(&mut self, query: &ast::Query) -> Result<Vec<Expr>> {
+        let (plan, outputs) = self.expressions.subquery(query)?;
+        let plan = Plan::Project { expressions: vec![Expr::row(plan.columns())], input: Box::new(plan) };
+        let marker = self.expressions.collected.subquery(plan, ApplyKind::Scalar { ty: DataType::RECORD });
+        outputs
+            .iter()
+            .enumerate()
+            .map(|(at, output)| record::field(marked(marker, DataType::RECORD), at, output.ty))
+            .collect()
+    }
+
+    fn each(&mut self, names: &[ast::ObjectName], values: Vec<Expr>) -> Result<()> {
+        must_match(names.len(), values.len())?;
+        for (name, value) in names.iter().zip(values) {
+            let place = self.place(name, false)?;
+            let value = place.coerce(value)?;
+            self.add(place, value)?;
         }
         Ok(())
     }
 
-    fn must_be_assignable(
-        &self,
-        bound: &[(usize, Expr)],
-        (relation, position): (&Arc<Relation>, usize),
-        name: &ast::ObjectName,
-        to_default: bool,
-    ) -> Result<()> {
-        let column = &table_of(relation).columns[position];
-        if bound.iter().any(|(assigned, _)| *assigned == position) {
+    fn add(&mut self, place: Place, value: Expr) -> Result<()> {
+        let slot = place.position;
+        let before = match self.bound.iter().position(|(earlier, _)| earlier.position == slot) {
+            Some(earlier) => self.bound.remove(earlier).1,
+            None => Expr::Column { slot, ty: self.written.table.columns()[slot].ty },
+        };
+        let value = place.assign(before, value)?;
+        self.bound.push((place, value));
+        Ok(())
+    }
+
+    fn place(&mut self, name: &ast::ObjectName, to_default: bool) -> Result<Place> {
+        let place = Place::bind(self.expressions, self.written, name, Event::Update)?;
+        let table = table_of(&self.written.table);
+        let column = &table.columns[place.position];
+        if self.bound.iter().any(|(earlier, _)| earlier.clashes(&place)) {
             let message = format!("multiple assignments to same column \"{}\"", column.name);
-            return Err(SqlError::new(SqlState::SYNTAX_ERROR, message).at(self.position(name.span().start)));
+            return Err(
+                SqlError::new(SqlState::SYNTAX_ERROR, message).at(self.expressions.binder.position(name.span().start))
+            );
         }
-        if !to_default && (column.identity == Some(Identity::Always) || is_generated(table_of(relation), column)) {
+        if !to_default && (column.identity == Some(Identity::Always) || is_generated(table, column)) {
             let message = format!("column \"{}\" can only be updated to DEFAULT", column.name);
             let how = if column.identity.is_some() {
                 "an identity column defined as GENERATED ALWAYS"
@@ -152,7 +119,18 @@ impl Binder<'_> {
                 SqlError::new(SqlState("428C9"), message).detail(format!("Column \"{}\" is {how}.", column.name))
             );
         }
-        Ok(())
+        Ok(place)
+    }
+}
+
+impl ExprBinder<'_> {
+    /// Binds an expression, or DEFAULT, as a value of the place's type.
+    pub(super) fn value_for(&mut self, place: &Place, written: &Written, syntax: &ast::Expr) -> Result<Expr> {
+        if is_default(syntax) {
+            return place.default(self, written);
+        }
+        let value = place.coerce(self.expr(syntax)?).map_err(|error| error.at(self.start(syntax)))?;
+        self.with_literals(value, syntax)
     }
 }
 

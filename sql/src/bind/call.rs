@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::{Expr, aggregate, cast, function},
+    expr::{Expr, aggregate, cast, function, functions::internal},
     plan::{SequenceCall, SequenceFunction, SetFunction, SortKey, WindowFunction},
     types::{DataType, convert::CastContext},
 };
@@ -67,6 +67,9 @@ impl ExprBinder<'_> {
         if let Some(expr) = self.routine_call(call, schema, &name)? {
             return Ok(expr);
         }
+        if name == "row" {
+            return self.row_fields(call)?.into_iter().map(settle).collect::<Result<_>>().map(Expr::row);
+        }
         if let Ok(args) = plain_args(call)
             && let Some(expr) = self.special_call(schema, &name, &args)?
         {
@@ -74,7 +77,13 @@ impl ExprBinder<'_> {
         }
         let (names, args) = self.named_arguments(call)?;
         let schema = schema.filter(|schema| !self.binder.catalog.holds_extension(schema));
+        if names.last().is_some_and(|name| name.as_deref() == Some(crate::parse::VARIADIC)) {
+            return internal::variadic_call(&name, schema, args);
+        }
         let expr = citext::call(&name, schema, named::by_position(&name, &names, args)?)?;
+        if name.ends_with("populate_record") {
+            return self.binder.checked(expr.ty(), expr);
+        }
         self.set_returning(expr)
     }
 
@@ -103,10 +112,7 @@ impl ExprBinder<'_> {
                 let (args, _) = self.exprs_of(args).and_then(|args| unify(&name.to_uppercase(), args))?;
                 function::call(name, None, args)?
             }
-            "row" => {
-                let args: Result<Vec<Expr>> = args.iter().map(|arg| self.known(arg)).collect();
-                Expr::row(args?)
-            }
+
             _ => return Ok(None),
         }))
     }
@@ -169,6 +175,9 @@ impl ExprBinder<'_> {
 
     /// `f(x) WITHIN GROUP (ORDER BY y)`: a function of all values in order.
     fn ordered_set_call(&mut self, call: &ast::Function, schema: Option<&str>, name: &str) -> Result<Expr> {
+        if super::derived::RANKS.contains(&name) {
+            return super::derived::hypothetical_rank(self, call, name);
+        }
         let [key] = &call.within_group[..] else {
             return Err(SqlError::unsupported("WITHIN GROUP with several keys"));
         };
@@ -186,6 +195,12 @@ impl ExprBinder<'_> {
     }
 
     fn aggregate_call(&mut self, call: &ast::Function, schema: Option<&str>, name: &str) -> Result<Expr> {
+        let bound = self.bind_aggregate(call, schema, name, Clause::Aggregate)?;
+        self.aggregated(bound)
+    }
+
+    /// Puts an aggregate aside, and returns what stands for its value.
+    pub(super) fn aggregated(&mut self, bound: aggregate::AggregateCall) -> Result<Expr> {
         if !self.clause.allows_aggregates() {
             let message = match self.clause {
                 Clause::Aggregate => "aggregate function calls cannot be nested".to_owned(),
@@ -193,7 +208,7 @@ impl ExprBinder<'_> {
             };
             return Err(SqlError::new(SqlState::GROUPING_ERROR, message));
         }
-        let bound = self.bind_aggregate(call, schema, name, Clause::Aggregate)?;
+
         if is_of_outer_query(&bound) {
             return Err(SqlError::unsupported("an aggregate of an outer query within a subquery"));
         }
@@ -292,7 +307,7 @@ fn argument_list(call: &ast::Function) -> Result<Option<&ast::FunctionArgumentLi
     }
 }
 
-fn is_star(call: &ast::Function) -> bool {
+pub(super) fn is_star(call: &ast::Function) -> bool {
     matches!(&call.args, ast::FunctionArguments::List(list)
         if matches!(&list.args[..], [ast::FunctionArg::Unnamed(ast::FunctionArgExpr::Wildcard)]))
 }

@@ -1,33 +1,31 @@
 //! INSERT, UPDATE and DELETE.
 
-use std::sync::Arc;
+use std::{cmp::Ordering, sync::Arc};
 
-use auth::privilege::Privileges;
-use sqlparser::ast::{self, SetExpr, Spanned};
+use sqlparser::{
+    ast::{self, SetExpr, Spanned},
+    tokenizer::Location,
+};
 
 use super::{
-    Binder, Output,
+    Binder, Output, assignment,
     columns::{coerce_column, values_plan},
     computed::no_arbiter,
     expr::{Clause, ExprBinder},
     from::{Ctes, Item, Surroundings},
+    place::Place,
     scope::{Names, Scope, ScopeTable, name_parts},
     target::unique_index,
+    written::Written,
 };
 use crate::{
     catalog::{Column, ColumnId, Identity, Relation, Table, routine::Event},
     error::{Result, SqlError, SqlState},
-    expr::{Expr, cast},
+    expr::Expr,
     names::fold,
-    plan::{
-        Change, ConflictAction, Delete, Insert, Join, JoinKind, Mark, OnConflict, OutputColumn, Plan, Returning,
-        Statement, Update, table_of,
-    },
+    plan::{Change, ConflictAction, Delete, Insert, Mark, OnConflict, Plan, Update, table_of},
     types::{DataType, convert::CastContext},
 };
-
-/// In place of a column's position: its default counts.
-const UNLISTED: usize = usize::MAX;
 
 /// What becomes of values that are given for identity columns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,10 +52,11 @@ impl Overriding {
         self == Overriding::User && column.identity.is_some()
     }
 
-    fn check(self, column: &Column) -> Result<()> {
+    fn check(self, table: &Table, position: usize) -> Result<()> {
+        let column = &table.columns[position];
         match (self, column.identity) {
             (Overriding::No, Some(Identity::Always)) => Err(generated_always(&column.name)),
-            _ => Ok(()),
+            _ => must_not_be_generated(table, column),
         }
     }
 }
@@ -70,176 +69,144 @@ impl Binder<'_> {
         if insert.or.is_some() || insert.replace_into {
             return Err(SqlError::unsupported("this form of INSERT"));
         }
-        let relation = self.written(&self.relation(name)?, Event::Insert, "insert into")?;
-        let (target, targets) = self.targets(&relation)?;
-        let columns = self.insert_columns(&relation, &insert.columns)?;
-        self.need_columns(&relation, Privileges::INSERT, &columns);
-        let explicit = !insert.columns.is_empty();
+        let written = Written::new(self, &self.relation(name)?, Event::Insert)?;
+        let (target, targets) = self.targets(written.target())?;
         let source = match &insert.source {
-            None => self.completed(Plan::one_row(), &relation, &[])?,
-            Some(query) => {
-                let overriding = Overriding::of(insert);
-                self.insert_source(query, &relation, (columns, explicit, overriding), &ctes)?
-            }
+            None => self.completed(Plan::one_row(), &written, &[])?,
+            Some(query) => self.insert_source(query, insert, &written, &ctes)?,
         };
         let alias = insert.table_alias.as_ref().map(|alias| fold(&alias.alias));
-        let scope = Scope::of_relation(&relation, alias.as_deref(), None);
+        let scope = written.scope(alias.as_deref(), None);
         let on_conflict = match &insert.on {
             None => None,
-            Some(ast::OnInsert::OnConflict(conflict)) => Some(self.on_conflict(conflict, &relation, &scope)?),
+            Some(ast::OnInsert::OnConflict(conflict)) => Some(self.on_conflict(conflict, &written, &scope, &ctes)?),
             Some(_) => return Err(SqlError::unsupported("ON DUPLICATE KEY")),
         };
-        let (returning, columns) = self.returning(insert.returning.as_deref(), &scope, &ctes)?;
-        let change = Change::Insert(Insert { target, targets, source, on_conflict, returning });
-        Ok(Output { statement: Statement::Change(Box::new(change)), columns })
+        let change = Change::Insert(Insert { target, targets, source, on_conflict, returning: None });
+        self.with_returning(change, &written, insert.returning.as_deref(), (&scope, &ctes))
     }
 
-    fn need_columns(&self, relation: &Arc<Relation>, privilege: Privileges, positions: &[usize]) {
-        self.need(relation, privilege);
-        for position in positions {
-            self.need_column(relation, privilege, table_of(relation).columns[*position].id);
-        }
-    }
-
-    /// Positions of the columns listed; all without a list.
-    fn insert_columns(&self, relation: &Arc<Relation>, names: &[ast::ObjectName]) -> Result<Vec<usize>> {
-        let table = table_of(relation);
-        if names.is_empty() {
-            return Ok((0..table.columns.len()).collect());
-        }
-        let mut positions = Vec::with_capacity(names.len());
-        for name in names {
-            let position = self.target_column(relation, name)?;
-            if positions.contains(&position) {
-                let message = format!("column \"{}\" specified more than once", table.columns[position].name);
-                return Err(SqlError::new(SqlState::DUPLICATE_COLUMN, message).at(self.position(name.span().start)));
-            }
-            positions.push(position);
-        }
-        Ok(positions)
-    }
-
-    pub(super) fn target_column(&self, relation: &Arc<Relation>, name: &ast::ObjectName) -> Result<usize> {
-        let column = name_parts(name)?.pop().unwrap_or_default();
-        table_of(relation).columns.iter().position(|candidate| candidate.name == column).ok_or_else(|| {
-            let message = format!("column \"{column}\" of relation \"{}\" does not exist", relation.name);
-            SqlError::new(SqlState::UNDEFINED_COLUMN, message).at(self.position(name.span().start))
-        })
-    }
-
-    fn insert_source(
+    /// Returns the places of `count` values: those that are listed, or else the first columns. `None`: the value is ignored.
+    fn insert_places(
         &self,
-        query: &ast::Query,
-        relation: &Arc<Relation>,
-        (mut columns, explicit, overriding): (Vec<usize>, bool, Overriding),
-        ctes: &Ctes,
-    ) -> Result<Plan> {
-        let plain = query.with.is_none() && query.order_by.is_none() && query.limit_clause.is_none();
-        if let (SetExpr::Values(values), true) = (&*query.body, plain) {
-            return self.insert_values(values, relation, (columns, explicit, overriding), ctes);
-        }
-        let (mut plan, outputs) = self.query(query, None, ctes)?;
-        self.check_count(outputs.len(), &mut columns, explicit, query.span().start)?;
-        let table = table_of(relation);
-        for (index, (output, position)) in outputs.iter().zip(&mut columns).enumerate() {
-            let column = &table.columns[*position];
-            if overriding.ignores(column) {
-                *position = UNLISTED;
-                continue;
-            }
-            overriding.check(column)?;
-            must_not_be_generated(table, column)?;
-            if output.ty == column.ty && column.typmod == -1 {
-                continue;
-            }
-            if output.ty != DataType::UNKNOWN && !cast::can_cast(output.ty, column.ty, CastContext::Assignment) {
-                // For the message.
-                cast::coerce_assignment(Expr::null(output.ty), &column.name, column.ty, column.typmod)?;
-            }
-            plan = coerce_column(plan, index, column.ty, column.typmod, CastContext::Assignment)?;
-        }
-        self.completed(plan, relation, &columns)
-    }
-
-    fn check_count(
-        &self,
+        insert: &ast::Insert,
+        written: &Written,
         count: usize,
-        columns: &mut Vec<usize>,
-        explicit: bool,
-        at: sqlparser::tokenizer::Location,
-    ) -> Result<()> {
-        let message = if count > columns.len() {
-            "INSERT has more expressions than target columns"
-        } else if count < columns.len() && explicit {
-            "INSERT has more target columns than expressions"
-        } else {
-            columns.truncate(count);
-            return Ok(());
+        at: Location,
+    ) -> Result<Vec<Option<Place>>> {
+        let (mut expressions, mut places) = (self.detached(), Vec::<Place>::new());
+        let unlisted = if insert.columns.is_empty() { count.min(written.named().columns().len()) } else { 0 };
+        for position in 0..unlisted.max(insert.columns.len()) {
+            let name = insert.columns.get(position);
+            let place = match name {
+                Some(name) => Place::bind(&mut expressions, written, name, Event::Insert)?,
+                None => Place::column(&expressions, written, position, Event::Insert)?,
+            };
+            if places.iter().any(|earlier| earlier.clashes(&place)) {
+                let message =
+                    format!("column \"{}\" specified more than once", written.table.columns()[place.position].name);
+                return Err(SqlError::new(SqlState::DUPLICATE_COLUMN, message)
+                    .at(name.and_then(|name| self.position(name.span().start))));
+            }
+            places.push(place);
+        }
+        if !expressions.collected.is_empty() {
+            return Err(SqlError::unsupported("a subquery in the list of columns"));
+        }
+        let counts = |place: &Place| !Overriding::of(insert).ignores(&written.table.columns()[place.position]);
+        let message = match count.cmp(&places.len()) {
+            Ordering::Equal => return Ok(places.into_iter().map(|place| Some(place).filter(counts)).collect()),
+            Ordering::Greater => "INSERT has more expressions than target columns",
+            Ordering::Less => "INSERT has more target columns than expressions",
         };
         Err(SqlError::new(SqlState::SYNTAX_ERROR, message).at(self.position(at)))
+    }
+
+    fn insert_source(&self, query: &ast::Query, insert: &ast::Insert, written: &Written, ctes: &Ctes) -> Result<Plan> {
+        let plain = query.with.is_none() && query.order_by.is_none() && query.limit_clause.is_none();
+        if let (SetExpr::Values(values), true) = (&*query.body, plain)
+            && !values.rows.iter().flat_map(|row| &row.content).any(super::field::is_star)
+        {
+            return self.insert_values(values, insert, written, ctes);
+        }
+        let (mut plan, outputs) = self.query(query, None, ctes)?;
+        let places = self.insert_places(insert, written, outputs.len(), query.span().start)?;
+        for (index, (output, place)) in outputs.iter().zip(&places).enumerate() {
+            let Some(place) = place else { continue };
+            Overriding::of(insert).check(table_of(&written.table), place.position)?;
+            if output.ty != place.ty || place.typmod != -1 {
+                // For the message.
+                place.coerce(Expr::null(output.ty))?;
+                plan = coerce_column(plan, index, place.ty, place.typmod, CastContext::Assignment)?;
+            }
+        }
+        self.completed(plan, written, &places)
     }
 
     fn insert_values(
         &self,
         values: &ast::Values,
-        relation: &Arc<Relation>,
-        (mut columns, explicit, overriding): (Vec<usize>, bool, Overriding),
+        insert: &ast::Insert,
+        written: &Written,
         ctes: &Ctes,
     ) -> Result<Plan> {
-        let table = table_of(relation);
         let width = values.rows.first().map_or(0, |row| row.content.len());
         if values.rows.iter().any(|row| row.content.len() != width) {
             return Err(SqlError::new(SqlState::SYNTAX_ERROR, "VALUES lists must all be the same length"));
         }
         let last = values.rows.first().and_then(|row| row.content.last());
-        let start = last.map_or(sqlparser::tokenizer::Location::empty(), |expr| expr.span().start);
-        self.check_count(width, &mut columns, explicit, start)?;
+        let places =
+            self.insert_places(insert, written, width, last.map_or(Location::empty(), |expr| expr.span().start))?;
         // A column that is DEFAULT in every row is as good as not listed.
-        let has_value = |index: usize| !values.rows.iter().all(|row| is_default(&row.content[index]));
-        let listed: Vec<usize> = (0..width)
-            .filter(|&index| has_value(index) && !overriding.ignores(&table.columns[columns[index]]))
+        let has_value = |(index, place): &(usize, Place)| {
+            !place.is_whole() || !values.rows.iter().all(|row| is_default(&row.content[*index]))
+        };
+        let listed: Vec<(usize, Place)> = places
+            .into_iter()
+            .enumerate()
+            .filter_map(|(index, place)| Some((index, place?)))
+            .filter(has_value)
             .collect();
-        let scope = Scope::default();
-        let mut expressions = ExprBinder::new(self, Names { scope: &scope, up: None }, ctes.clone(), Clause::Values);
+        listed
+            .iter()
+            .try_for_each(|(_, place)| Overriding::of(insert).check(table_of(&written.table), place.position))?;
+        let mut expressions = self.detached();
+        expressions.ctes = ctes.clone();
+        if values.rows.len() == 1 {
+            expressions.clause = Clause::SingleRow;
+        }
         let mut rows = Vec::with_capacity(values.rows.len());
         for row in &values.rows {
-            let mut exprs = Vec::with_capacity(listed.len());
-            for &index in &listed {
-                let column = &table.columns[columns[index]];
-                let syntax = &row.content[index];
-                if is_default(syntax) {
-                    exprs.push(self.default(table, column, &mut expressions)?);
-                    continue;
-                }
-                overriding.check(column)?;
-                must_not_be_generated(table, column)?;
-                let expr = expressions.expr(syntax)?;
-                let expr = cast::coerce_assignment(expr, &column.name, column.ty, column.typmod)
-                    .map_err(|error| error.at(expressions.start(syntax)))?;
-                exprs.push(expressions.with_literals(expr, syntax)?);
-            }
-            rows.push(exprs);
+            rows.push(
+                listed
+                    .iter()
+                    .map(|(index, place)| expressions.value_for(place, written, &row.content[*index]))
+                    .collect::<Result<_>>()?,
+            );
         }
-        let columns: Vec<usize> = listed.into_iter().map(|index| columns[index]).collect();
-        let types = columns.iter().map(|&position| table.columns[position].ty).collect();
-        let plan = values_plan(&mut expressions, rows, types)?;
-        self.completed(plan, relation, &columns)
+        let (types, places): (_, Vec<_>) = listed.into_iter().map(|(_, place)| (place.ty, Some(place))).unzip();
+        self.completed(values_plan(&mut expressions, rows, types)?, written, &places)
     }
 
-    /// Rows of `columns` become rows of the whole table: the others get their defaults.
-    fn completed(&self, plan: Plan, relation: &Arc<Relation>, columns: &[usize]) -> Result<Plan> {
-        let table = table_of(relation);
-        if columns.iter().copied().eq(0..table.columns.len()) {
+    /// Rows of values for `places` become rows of the whole table: the other columns get their defaults.
+    fn completed(&self, plan: Plan, written: &Written, places: &[Option<Place>]) -> Result<Plan> {
+        let table = table_of(&written.table);
+        let whole = |place: &Option<Place>| place.as_ref().filter(|place| place.is_whole()).map(|place| place.position);
+        if places.iter().map(whole).eq((0..table.columns.len()).map(Some)) {
             return Ok(plan);
         }
-        let mut expressions = self.detached();
-        let mut row = Vec::with_capacity(table.columns.len());
-        for (position, column) in table.columns.iter().enumerate() {
-            row.push(match columns.iter().position(|listed| *listed == position) {
-                Some(slot) => Expr::Column { slot, ty: column.ty },
-                None => self.default(table, column, &mut expressions)?,
-            });
+        let mut given = vec![None; table.columns.len()];
+        for (slot, place) in places.iter().enumerate() {
+            let Some(place) = place else { continue };
+            let before = given[place.position].take().unwrap_or(Expr::null(table.columns[place.position].ty));
+            given[place.position] = Some(place.assign(before, Expr::Column { slot, ty: place.ty })?);
         }
+        let mut expressions = self.detached();
+        let row = given
+            .into_iter()
+            .zip(&table.columns)
+            .map(|(given, column)| given.map_or_else(|| self.default(table, column, &mut expressions), Ok));
+        let mut row = row.collect::<Result<Vec<Expr>>>()?;
         // Constant rows stay constant rows.
         if let (Plan::Values { rows, .. }, true) = (&plan, expressions.collected.is_empty())
             && !rows.is_empty()
@@ -254,25 +221,37 @@ impl Binder<'_> {
 
     pub(super) fn fed_insert(&self, relation: &Arc<Relation>, columns: &[usize]) -> Result<Insert> {
         self.writable(relation, "copy to")?;
-        let (target, targets) = self.targets(relation)?;
-        let table = table_of(relation);
-        let all: Vec<usize> = (0..table.columns.len()).collect();
+        let (written, (target, targets)) = (Written::new(self, relation, Event::Insert)?, self.targets(relation)?);
+        let all: Vec<usize> = (0..relation.columns().len()).collect();
         let columns = if columns.is_empty() { &all } else { columns };
-        self.need_columns(relation, Privileges::INSERT, columns);
-        let types = columns.iter().map(|&position| table.columns[position].ty).collect();
-        let source = self.completed(Plan::Values { rows: Vec::new(), types }, relation, columns)?;
+        let places = columns
+            .iter()
+            .map(|position| Place::column(&self.detached(), &written, *position, Event::Insert).map(Some));
+        let places = places.collect::<Result<Vec<_>>>()?;
+        let types = places.iter().flatten().map(|place| place.ty).collect();
+        let source = self.completed(Plan::Values { rows: Vec::new(), types }, &written, &places)?;
         Ok(Insert { target, targets, source, on_conflict: None, returning: None })
     }
 
-    fn on_conflict(&self, conflict: &ast::OnConflict, relation: &Arc<Relation>, scope: &Scope) -> Result<OnConflict> {
+    fn on_conflict(
+        &self,
+        conflict: &ast::OnConflict,
+        written: &Written,
+        scope: &Scope,
+        ctes: &Ctes,
+    ) -> Result<OnConflict> {
+        let relation = &written.table;
         let table = table_of(relation);
         let index = match &conflict.conflict_target {
             None => None,
             Some(ast::ConflictTarget::Columns(names)) => {
                 let mut ids: Vec<ColumnId> = Vec::new();
                 for name in names {
-                    let position = self.target_column(relation, &ast::ObjectName::from(name.clone()))?;
-                    let id = table.columns[position].id;
+                    let mut names = ExprBinder::new(self, Names { scope, up: None }, None, Clause::Check);
+                    let id = match self.without_needs(|| names.identifier(name))? {
+                        Expr::Column { slot, .. } if slot < table.columns.len() => table.columns[slot].id,
+                        _ => return Err(no_arbiter(relation, &[])),
+                    };
                     if !ids.contains(&id) {
                         ids.push(id);
                     }
@@ -285,10 +264,7 @@ impl Binder<'_> {
         };
         if let Some(index) = index {
             // Whoever learns what conflicts has read it.
-            self.need(relation, Privileges::SELECT);
-            for column in table.indexes[index].columns.iter().filter(|key| key.column != ColumnId::EXPRESSION) {
-                self.need_column(relation, Privileges::SELECT, column.column);
-            }
+            table.indexes[index].columns.iter().for_each(|key| written.reads(self, table.slot(key.column)));
         }
         let ast::OnConflictAction::DoUpdate(update) = &conflict.action else {
             return Ok(OnConflict { index, action: ConflictAction::Nothing });
@@ -299,25 +275,26 @@ impl Binder<'_> {
         }
         // The existing row, then the one proposed under the name `excluded`.
         let mut both = scope.clone();
-        let mut excluded = Scope::of_relation(relation, Some("excluded"), None);
+        let mut excluded = written.scope(Some("excluded"), None);
         excluded.tables = vec![ScopeTable { relation: None, ..excluded.tables.remove(0) }];
         both.append(excluded, table.columns.len());
         // Unqualified names mean the existing row.
-        for column in both.columns.iter_mut().skip(table.columns.len()) {
+        for column in both.columns.iter_mut().skip(scope.columns.len()) {
             column.hidden = true;
             // The proposed row is the client's own.
             column.origin = None;
         }
-        let mut expressions = ExprBinder::new(self, Names { scope: &both, up: None }, None, Clause::Set);
-        let assignments = self.assignments(&update.assignments, relation, &mut expressions)?;
-        let filter = match &update.selection {
+        let mut expressions = ExprBinder::new(self, Names { scope: &both, up: None }, ctes.clone(), Clause::Set);
+        let mut assignments = assignment::bind(&mut expressions, written, &update.assignments)?;
+        let mut filter = match &update.selection {
             Some(selection) => Some(expressions.within(Clause::Where, |this| this.condition(selection))?),
             None => None,
         };
-        if !expressions.collected.is_empty() {
-            return Err(SqlError::unsupported("a subquery or sequence in ON CONFLICT DO UPDATE"));
-        }
-        Ok(OnConflict { index, action: ConflictAction::Update { assignments, filter } })
+        let mut exprs: Vec<&mut Expr> = assignments.iter_mut().map(|(_, value)| value).chain(&mut filter).collect();
+        let row = Plan::outer_row(table.columns.iter().chain(&table.columns).map(|column| column.ty).collect());
+        let subplan =
+            Some(expressions.collected.attach(row, &mut exprs)?).filter(|_| !expressions.collected.is_empty());
+        Ok(OnConflict { index, action: ConflictAction::Update { assignments, filter, subplan } })
     }
 
     pub(super) fn update(&self, update: &ast::Update, ctes: Ctes) -> Result<Output> {
@@ -328,19 +305,19 @@ impl Binder<'_> {
             None => &[],
             Some(ast::UpdateTableFromKind::AfterSet(from) | ast::UpdateTableFromKind::BeforeSet(from)) => from,
         };
-        let (relation, item) = self.changed(&update.table.relation, from, "update", &ctes)?;
-        let (target, targets) = self.targets(&relation)?;
+        let (written, item) = self.changed(&update.table.relation, from, Event::Update, &ctes)?;
+        let (target, targets) = self.targets(written.target())?;
         let Item { mut plan, scope } = item;
         let mark = changed_mark(&scope)?;
         let mut expressions = ExprBinder::new(self, Names { scope: &scope, up: None }, ctes.clone(), Clause::Where);
         plan = self.restricted(plan, update.selection.as_ref(), &mut expressions)?;
         let mut assignments =
-            expressions.within(Clause::Set, |this| self.assignments(&update.assignments, &relation, this))?;
+            expressions.within(Clause::Set, |this| assignment::bind(this, &written, &update.assignments))?;
         let mut values: Vec<&mut Expr> = assignments.iter_mut().map(|(_, expr)| expr).collect();
         plan = expressions.collected.attach(plan, &mut values)?;
-        let (returning, columns) = self.returning(update.returning.as_deref(), &scope, &ctes)?;
-        let update = Update { target, targets, source: plan, mark, locked: false, assignments, returning };
-        Ok(Output { statement: Statement::Change(Box::new(Change::Update(update))), columns })
+        let change =
+            Change::Update(Update { target, targets, source: plan, mark, locked: false, assignments, returning: None });
+        self.with_returning(change, &written, update.returning.as_deref(), (&scope, &ctes))
     }
 
     pub(super) fn delete(&self, delete: &ast::Delete, ctes: Ctes) -> Result<Output> {
@@ -351,15 +328,14 @@ impl Binder<'_> {
             return Err(SqlError::unsupported("this form of DELETE"));
         }
         let using = delete.using.as_deref().unwrap_or(&[]);
-        let (relation, item) = self.changed(&table.relation, using, "delete from", &ctes)?;
-        let (target, targets) = self.targets(&relation)?;
+        let (written, item) = self.changed(&table.relation, using, Event::Delete, &ctes)?;
+        let (target, targets) = self.targets(written.target())?;
         let Item { plan, scope } = item;
         let mark = changed_mark(&scope)?;
         let mut expressions = ExprBinder::new(self, Names { scope: &scope, up: None }, ctes.clone(), Clause::Where);
         let source = self.restricted(plan, delete.selection.as_ref(), &mut expressions)?;
-        let (returning, columns) = self.returning(delete.returning.as_deref(), &scope, &ctes)?;
-        let delete = Delete { target, targets, source, mark, locked: false, returning };
-        Ok(Output { statement: Statement::Change(Box::new(Change::Delete(delete))), columns })
+        let change = Change::Delete(Delete { target, targets, source, mark, locked: false, returning: None });
+        self.with_returning(change, &written, delete.returning.as_deref(), (&scope, &ctes))
     }
 
     /// The table that UPDATE or DELETE changes, with its keys, joined with the other tables.
@@ -367,69 +343,39 @@ impl Binder<'_> {
         &self,
         table: &ast::TableFactor,
         others: &[ast::TableWithJoins],
-        verb: &str,
+        event: Event,
         ctes: &Ctes,
-    ) -> Result<(Arc<Relation>, Item)> {
+    ) -> Result<(Written, Item)> {
         let ast::TableFactor::Table { name, alias, args: None, .. } = table else {
             return Err(SqlError::unsupported("this target"));
         };
-        let named = self.relation(name)?;
-        let relation = self.written(&named, if verb == "update" { Event::Update } else { Event::Delete }, verb)?;
-        self.need(&relation, if verb == "update" { Privileges::UPDATE } else { Privileges::DELETE });
+        let written = Written::new(self, &self.relation(name)?, event)?;
         let alias = alias.as_ref().map(|alias| fold(&alias.name));
-        let mut item = self.relation_item(&named, alias.as_deref(), true)?;
-        if let Some(view) = named.view() {
+        let Item { mut plan, scope } = self.relation_item(&written.base, alias.as_deref(), true)?;
+        let mut key = scope.tables[0].key;
+        if let Some(view) = written.base.view() {
             // Its rows have no keys, but the place of one.
-            let columns = view.columns.iter().enumerate().map(|(slot, column)| Expr::Column { slot, ty: column.ty });
-            let expressions = columns.chain([Expr::null(DataType::BYTEA)]).collect();
-            item.plan = Plan::Project { input: Box::new(item.plan), expressions };
-            item.scope = Scope::of_relation(&named, alias.as_deref(), Some((view.columns.len(), self.new_mark())));
+            let expressions =
+                plan.columns().into_iter().take(view.columns.len()).chain([Expr::null(DataType::BYTEA)]).collect();
+            (plan, key) =
+                (Plan::Project { input: Box::new(plan), expressions }, Some((view.columns.len(), self.new_mark())));
         }
+        let mut item = Item { plan: written.restrict(self, plan)?, scope: written.scope(alias.as_deref(), key) };
         if !others.is_empty() {
-            let right = self.from(others, Surroundings { up: None, ctes, locks: &[] })?;
-            item.scope.check_aliases(&right.scope)?;
-            let shift = item.plan.width();
-            item.scope.append(right.scope, shift);
-            let join = Join {
-                kind: JoinKind::Inner,
-                left: item.plan,
-                right: right.plan,
-                on: None,
-                keys: Vec::new(),
-                holds_left: false,
-            };
-            item.plan = Plan::Join(Box::new(join));
+            item = super::from::cross(
+                item,
+                self.from(others, Surroundings { up: None, ctes, locks: &[], identifies: false })?,
+            )?;
         }
-        Ok((relation, item))
+        Ok((written, item))
     }
 
     fn restricted(&self, plan: Plan, selection: Option<&ast::Expr>, expressions: &mut ExprBinder<'_>) -> Result<Plan> {
         let Some(selection) = selection else { return Ok(plan) };
-        let mut predicate = expressions.condition(selection)?;
+        let mut predicate =
+            super::current::condition(expressions, selection).unwrap_or_else(|| expressions.condition(selection))?;
         let input = expressions.collected.attach(plan, &mut [&mut predicate])?;
         Ok(Plan::Filter { input: Box::new(input), predicate })
-    }
-
-    fn returning(
-        &self,
-        items: Option<&[ast::SelectItem]>,
-        scope: &Scope,
-        ctes: &Ctes,
-    ) -> Result<(Option<Returning>, Option<Vec<OutputColumn>>)> {
-        let Some(items) = items else { return Ok((None, None)) };
-        let names = Names { scope, up: None };
-        let mut expressions = ExprBinder::new(self, names, ctes.clone(), Clause::Returning);
-        let mut items = expressions.select_items(items)?;
-        if !expressions.collected.is_empty() {
-            return Err(SqlError::unsupported("a subquery or sequence in RETURNING"));
-        }
-        for item in &mut items {
-            let taken = std::mem::replace(&mut item.expr, Expr::boolean(false));
-            item.expr = super::build::settle(taken)?;
-            item.column.ty = item.expr.ty();
-        }
-        let (expressions, columns) = items.into_iter().map(|item| (item.expr, item.column)).unzip();
-        Ok((Some(Returning { expressions }), Some(columns)))
     }
 }
 

@@ -56,6 +56,12 @@ pub(super) fn is_beyond_rows(slot: usize) -> bool {
     slot >= MARKERS
 }
 
+/// Gives up on what was put aside for an expression. A statement that evaluates it is refused.
+pub(super) fn never_attached(mut expr: Expr) -> Expr {
+    renumber(&mut expr, &mut |slot| Marker::of(slot).map(|_| 8 << 32));
+    expr
+}
+
 /// A subquery to be applied.
 pub(super) struct Pending {
     pub plan: Plan,

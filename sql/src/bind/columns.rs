@@ -22,7 +22,11 @@ pub(super) fn values_plan(
         .into_iter()
         .map(|mut row| {
             let mut exprs: Vec<&mut Expr> = row.iter_mut().collect();
-            let input = Box::new(expressions.collected.attach(Plan::one_row(), &mut exprs)?);
+            let (input, slots) = expressions.collected.expand(Plan::one_row(), &mut exprs)?;
+            if !slots.is_empty() {
+                expressions.collected.for_each_pending(&mut |expr| super::collect::resolve(expr, &slots));
+            }
+            let input = Box::new(expressions.collected.attach(input, &mut exprs)?);
             Ok(Plan::Project { input, expressions: row })
         })
         .collect();

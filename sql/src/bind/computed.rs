@@ -72,7 +72,7 @@ impl Binder<'_> {
     }
 
     /// The position of the index that ON CONFLICT means by the name of a constraint, or by what stands for one.
-    pub(super) fn named_arbiter(&self, relation: &Relation, name: &str, scope: &Scope) -> Result<usize> {
+    pub(super) fn named_arbiter(&self, relation: &Arc<Relation>, name: &str, scope: &Scope) -> Result<usize> {
         if let Some(target) = ConflictTarget::of_name(name) {
             return self.arbiter(relation, &target, scope);
         }
@@ -88,14 +88,14 @@ impl Binder<'_> {
     }
 
     /// The position of the unique index with these keys, whose predicate (if it has one) follows from the one that is given.
-    pub(super) fn arbiter(&self, relation: &Relation, target: &ConflictTarget, scope: &Scope) -> Result<usize> {
+    pub(super) fn arbiter(&self, relation: &Arc<Relation>, target: &ConflictTarget, scope: &Scope) -> Result<usize> {
         let table = table_of(relation);
         let keys = target.keys.iter().map(|key| self.computed_expression(key, None, scope));
         let keys = keys.collect::<Result<Vec<Expr>>>()?;
         let given =
             target.predicate.iter().map(|predicate| self.computed_expression(predicate, Some(DataType::BOOL), scope));
         let given = given.collect::<Result<Vec<Expr>>>()?;
-        let computed = self.computed(table, scope)?;
+        let computed = self.computed(table, &Scope::of_relation(relation, None, None))?;
         let fits = |position: usize| {
             let index = &table.indexes[position];
             let parts = table.computed();

@@ -1,60 +1,101 @@
-//! Domains: values of their base types that were checked.
+//! Domains: values of their base types that were checked. Arrays and composite values are checked for the domains within them.
 
 use super::{Binder, expr::ExprBinder, scope::Scope};
 use crate::{
+    catalog::{CatalogView, Routine, types::base_type},
     error::{Result, SqlError},
     expr::{DomainChecks, Expr, cast},
     plan::OutputColumn,
-    types::{DataType, convert::CastContext, user::Domain},
+    types::{
+        DataType,
+        convert::CastContext,
+        user::{Kind, UserType, UserTypes},
+    },
 };
 
+/// Returns what domains ask of a value of a type; `None` if it has none in it.
+pub fn domain_checks(ty: DataType, catalog: &dyn CatalogView) -> Result<Option<DomainChecks>> {
+    if ty.user_kind().is_none() {
+        return Ok(None);
+    }
+    Binder::new(catalog, "", Vec::new()).domain_checks(ty)
+}
+
+/// Returns the same for the result of a routine.
+pub fn result_checks(routine: &Routine, catalog: &dyn CatalogView) -> Result<Option<DomainChecks>> {
+    match routine.returns {
+        DataType::RECORD => Binder::new(catalog, "", Vec::new())
+            .checks_of_parts(DataType::RECORD, routine.outputs().map(|output| output.ty).collect()),
+        ty => domain_checks(ty, catalog),
+    }
+}
+
 impl Binder<'_> {
-    /// What a domain is made of and what it asks of its values; `None`: the type is no domain.
-    pub(super) fn domain(&self, ty: DataType) -> Result<Option<(Domain, DomainChecks)>> {
-        if !ty.is_domain() {
+    pub(super) fn domain_checks(&self, ty: DataType) -> Result<Option<DomainChecks>> {
+        if !matches!(ty.user_kind(), Some(Kind::Domain | Kind::Composite)) {
             return Ok(None);
         }
-        let types = self.catalog.user_types();
-        let lost = || SqlError::internal(format!("domain {ty} has lost its definition"));
-        let types = types.ok_or_else(lost)?;
-        let made = types.user_type(ty).ok_or_else(lost)?;
-        let definition = made.domain().ok_or_else(lost)?;
-        let value =
-            OutputColumn { name: "value".to_owned(), ty: definition.base, typmod: definition.typmod, origin: None };
-        let scope = Scope::of_columns("", &[value]);
-        let mut checks = DomainChecks {
-            domain: ty,
-            schema: made.schema.clone(),
-            name: made.name.clone(),
-            not_null: false,
-            checks: Vec::new(),
-        };
-        let mut next = Some(ty);
-        while let Some(domain) = next {
-            self.note_type(domain);
-            let definition = types.user_type(domain).and_then(|found| found.domain()).ok_or_else(lost)?;
-            checks.not_null |= definition.not_null;
-            let bound = definition.checks.iter().map(|check| {
+        if let Some(element) = ty.element() {
+            return self.checks_of_parts(ty, vec![element]);
+        }
+        self.note_type(ty);
+        let types = self.catalog.user_types().ok_or_else(|| lost(ty))?;
+        let made = types.user_type(ty).ok_or_else(|| lost(ty))?;
+        match made.attributes() {
+            Some(fields) => self.checks_of_parts(ty, fields.iter().map(|field| field.ty).collect()),
+            None => self.checks_of_domain(made, &*types).map(Some),
+        }
+    }
+
+    fn checks_of_parts(&self, ty: DataType, types: Vec<DataType>) -> Result<Option<DomainChecks>> {
+        let mut checks = DomainChecks::none(ty);
+        for (position, part) in types.into_iter().enumerate().filter(|(_, part)| part.user_kind().is_some()) {
+            checks.parts.extend(self.expansions.expand(|| self.domain_checks(part))?.map(|checks| (position, checks)));
+        }
+        Ok(Some(checks).filter(|checks| !checks.parts.is_empty()))
+    }
+
+    fn checks_of_domain(&self, made: &UserType, types: &dyn UserTypes) -> Result<DomainChecks> {
+        let mut checks =
+            DomainChecks { schema: made.schema.clone(), name: made.name.clone(), ..DomainChecks::none(made.oid) };
+        let mut ty = made.oid;
+        while ty.is_domain() {
+            self.note_type(ty);
+            let domain = types.user_type(ty).and_then(UserType::domain).ok_or_else(|| lost(ty))?;
+            let scope = Scope::of_columns(
+                "",
+                &[OutputColumn { name: "value".to_owned(), ty: domain.base, typmod: domain.typmod, origin: None }],
+            );
+            checks.not_null |= domain.not_null;
+            let bound = domain.checks.iter().map(|check| {
                 let condition = self.expansions.expand(|| self.check(&check.expression, &scope))?;
                 Ok((check.name.clone(), condition.fold()))
             });
             // Those of the domain beneath come first.
             checks.checks.splice(0..0, bound.collect::<Result<Vec<_>>>()?);
-            next = definition.over;
+            ty = domain.over.unwrap_or(domain.base);
         }
-        Ok(Some((definition.clone(), checks)))
+        checks.parts = self.domain_checks(ty)?.map_or(Vec::new(), |within| within.parts);
+        Ok(checks)
+    }
+
+    /// Makes `expr`, which has the base type of `ty`, fail unless its value is one of `ty`.
+    pub(super) fn checked(&self, ty: DataType, expr: Expr) -> Result<Expr> {
+        Ok(match self.domain_checks(ty)? {
+            Some(checks) => Expr::Domain { expr: Box::new(expr), checks: Box::new(checks) },
+            None => expr,
+        })
     }
 }
 
 impl ExprBinder<'_> {
     /// An explicit cast.
-    pub(super) fn cast_to(&self, expr: Expr, (ty, typmod): (DataType, i32)) -> Result<Expr> {
-        match self.binder.domain(ty)? {
-            None => cast::coerce(expr, ty, typmod, CastContext::Explicit),
-            Some((domain, checks)) => {
-                let expr = cast::coerce(expr, domain.base, domain.typmod, CastContext::Explicit)?;
-                Ok(Expr::Domain { expr: Box::new(expr), checks: Box::new(checks) })
-            }
-        }
+    pub(super) fn cast_to(&self, expr: Expr, written: (DataType, i32)) -> Result<Expr> {
+        let (ty, typmod) = base_type(written, self.binder.catalog);
+        self.binder.checked(written.0, cast::coerce(expr, ty, typmod, CastContext::Explicit)?)
     }
+}
+
+fn lost(ty: DataType) -> SqlError {
+    SqlError::internal(format!("type {ty} has lost its definition"))
 }

@@ -13,6 +13,7 @@ use super::{
     scope::Names,
 };
 use crate::{
+    catalog::types::base_type,
     error::{Result, SqlError, SqlState},
     expr::{Expr, cast, function, functions::record, predicates::conjunction},
     plan::ApplyKind,
@@ -30,6 +31,8 @@ pub(super) enum Clause {
     OrderBy,
     Limit,
     Values,
+    /// The VALUES of an INSERT, where they are one row.
+    SingleRow,
     Set,
     Returning,
     From,
@@ -52,7 +55,7 @@ impl Clause {
             Clause::Having => "HAVING",
             Clause::OrderBy => "ORDER BY",
             Clause::Limit => "LIMIT",
-            Clause::Values => "VALUES",
+            Clause::Values | Clause::SingleRow => "VALUES",
             Clause::Set => "UPDATE",
             Clause::Returning => "RETURNING",
             Clause::From => "functions in FROM",
@@ -73,7 +76,7 @@ impl Clause {
     }
 
     pub fn allows_sets(self) -> bool {
-        matches!(self, Clause::Select | Clause::GroupBy | Clause::OrderBy | Clause::From)
+        matches!(self, Clause::Select | Clause::GroupBy | Clause::OrderBy | Clause::From | Clause::SingleRow)
     }
 }
 
@@ -196,8 +199,10 @@ impl<'b> ExprBinder<'b> {
                 let pattern = function::call("similar_to_escape", None, args)?;
                 function::operator(if *negated { "!~" } else { "~" }, Some(left), pattern)
             }
-            Syntax::AnyOp { left, compare_op, right, .. } => self.any_all(left, compare_op, right, false),
-            Syntax::AllOp { left, compare_op, right } => self.any_all(left, compare_op, right, true),
+            Syntax::AnyOp { left, compare_op, right, .. } => {
+                self.any_all(left, &operator_name(compare_op), right, false)
+            }
+            Syntax::AllOp { left, compare_op, right } => self.any_all(left, &operator_name(compare_op), right, true),
             Syntax::Exists { subquery, negated } => {
                 let (plan, _) = self.subquery(subquery)?;
                 let marker = self.collected.subquery(plan, ApplyKind::Exists);
@@ -270,15 +275,27 @@ impl<'b> ExprBinder<'b> {
             return Err(SqlError::unsupported("this form of cast").at(at));
         }
         let (to, typmod) = self.binder.data_type(ty).map_err(|error| error.at(at))?;
-        // ARRAY[]::int[] takes its type from the cast.
-        let expr = match inner {
-            Syntax::Array(array) if array.elem.is_empty() => match to.element() {
-                Some(element) => Expr::Array { elements: Vec::new(), element },
-                None => self.array(&array.elem)?,
-            },
+        let expr = match (inner, base_type((to, typmod), self.binder.catalog).0.element()) {
+            (Syntax::Array(array), Some(element)) => self.array_of(&array.elem, element)?,
             _ => self.expr(inner)?,
         };
         self.cast_to(expr, (to, typmod)).map_err(|error| error.at(at))
+    }
+
+    /// `ARRAY[…]` under a cast, which tells the type of its elements.
+    fn array_of(&mut self, items: &[Syntax], element: DataType) -> Result<Expr> {
+        let mut elements = Vec::with_capacity(items.len());
+        for item in items {
+            let expr =
+                if let Syntax::Array(inner) = item { self.array_of(&inner.elem, element)? } else { self.expr(item)? };
+            let ty = element.array().filter(|_| expr.ty().is_array() && !element.is_array()).unwrap_or(element);
+            elements
+                .push(cast::coerce(expr, ty, -1, CastContext::Explicit).map_err(|error| error.at(self.start(item)))?);
+        }
+        if elements.windows(2).any(|pair| pair[0].ty() != pair[1].ty()) {
+            return self.array(items);
+        }
+        Ok(Expr::Array { elements, element })
     }
 
     fn binary(&mut self, left: &Syntax, op: &BinaryOperator, right: &Syntax) -> Result<Expr> {
@@ -454,30 +471,35 @@ impl<'b> ExprBinder<'b> {
         escape: Option<&Syntax>,
     ) -> Result<Expr> {
         let name = names[usize::from(negated)];
+        if let Syntax::Function(call) = pattern
+            && call.name.to_string().eq_ignore_ascii_case("all")
+            && let [patterns] = super::call::plain_args(call)?[..]
+        {
+            return self.any_all(left, name, patterns, true);
+        }
+        if any {
+            return self.any_all(left, name, pattern, false);
+        }
         let operand = self.expr(left)?;
         let mut right = self.expr(pattern)?;
-        if any {
-            let compared = function::array_compare(name, operand, right, negated);
-            return compared.map_err(|error| error.at(self.operator_position(left)));
-        }
+
         if let Some(escape) = escape {
             right = function::call("like_escape", None, vec![right, self.expr(escape)?])?;
         }
         function::operator(name, Some(operand), right).map_err(|error| error.at(self.operator_position(left)))
     }
 
-    fn any_all(&mut self, left: &Syntax, op: &BinaryOperator, right: &Syntax, all: bool) -> Result<Expr> {
-        let name = operator_name(op);
+    fn any_all(&mut self, left: &Syntax, name: &str, right: &Syntax, all: bool) -> Result<Expr> {
         let mut inner = right;
         while let Syntax::Nested(nested) = inner {
             inner = nested;
         }
         if let Syntax::Subquery(query) = inner {
-            return self.quantified(left, &name, query, all);
+            return self.quantified(left, name, query, all);
         }
         let operand = self.expr(left)?;
         let array = self.expr(right)?;
-        let compared = function::array_compare(&name, operand, array, all);
+        let compared = function::array_compare(name, operand, array, all);
         compared.map_err(|error| error.at(self.operator_position(left)))
     }
 
@@ -499,7 +521,7 @@ impl<'b> ExprBinder<'b> {
 }
 
 /// The SQL text of a binary operator.
-fn operator_name(op: &BinaryOperator) -> String {
+pub(super) fn operator_name(op: &BinaryOperator) -> String {
     match op {
         BinaryOperator::PGCustomBinaryOperator(parts) => parts.last().cloned().unwrap_or_default(),
         other => other.to_string(),

@@ -1,45 +1,25 @@
-//! Fields of composite values: `(home).street`, `(home).*`, `SET home.street = …`.
-
-use std::sync::Arc;
+//! Fields of composite values: `(home).street`, `(home).*`.
 
 use sqlparser::ast::{self, Expr as Syntax};
 
-use super::{Binder, build::check_copies, expr::ExprBinder, scope::column_and_rest};
+use super::{
+    Binder,
+    build::check_copies,
+    collect::Marker,
+    expr::ExprBinder,
+    scope::{column_and_rest, missing_table, name_parts, qualified},
+};
 use crate::{
-    catalog::Relation,
     error::{Result, SqlError, SqlState},
-    expr::{Expr, cast, functions::record},
+    expr::{Expr, functions::record},
     names::fold,
-    plan::table_of,
-    types::{DataType, user::Attribute},
+    types::{DataType, Value, user::Attribute},
 };
 
 impl Binder<'_> {
     /// The fields of a composite type.
     pub(super) fn attributes(&self, ty: DataType) -> Option<Vec<Attribute>> {
         self.catalog.user_types()?.attributes(ty)
-    }
-
-    /// The column and the field that `SET column.field = …` is about; `None`: it is about a column.
-    pub(super) fn assigned_field(&self, relation: &Arc<Relation>, names: &[String]) -> Option<(usize, String)> {
-        let [column, field] = names else { return None };
-        let found = table_of(relation).columns.iter().position(|known| known.name == *column)?;
-        table_of(relation).columns[found].ty.is_composite().then(|| (found, field.clone()))
-    }
-
-    /// The composite value with another value in a field.
-    pub(super) fn with_field(&self, record: Expr, column: &str, field: &str, value: Expr) -> Result<Expr> {
-        let ty = record.ty();
-        let attributes = self.attributes(ty).unwrap_or_default();
-        let Some(position) = attributes.iter().position(|attribute| attribute.name == field) else {
-            let message = format!(
-                "cannot assign to field \"{field}\" of column \"{column}\" because there is no such column in data type {ty}"
-            );
-            return Err(SqlError::new(SqlState::UNDEFINED_COLUMN, message));
-        };
-        let Attribute { ty, typmod, .. } = attributes[position];
-        let value = cast::coerce_assignment(value, field, ty, typmod)?;
-        record::with_field(record, position, attributes.len(), value)
     }
 }
 
@@ -51,18 +31,14 @@ impl ExprBinder<'_> {
             Syntax::Nested(inner) if self.is_table(inner) => inner,
             other => other,
         };
-        let (qualified, mut chain) = column_and_rest(root, chain);
+        let (qualified, chain) = column_and_rest(root, chain);
         let mut expr = self.expr(qualified.as_ref().unwrap_or(root))?;
-        while let Some((first, rest)) = chain.split_first() {
-            if let ast::AccessExpr::Dot(Syntax::Identifier(field)) = first {
-                expr = self.field(expr, field).map_err(|error| error.at(at))?;
-                chain = rest;
-                continue;
-            }
-            let is_subscript = |access: &&ast::AccessExpr| matches!(access, ast::AccessExpr::Subscript(_));
-            let (subscripts, rest) = chain.split_at(chain.iter().take_while(is_subscript).count().max(1));
-            expr = self.element(expr, subscripts, at)?;
-            chain = rest;
+        for step in super::subscript::steps(chain) {
+            let next = match step {
+                [ast::AccessExpr::Dot(Syntax::Identifier(field))] => self.field(expr, field),
+                _ => self.subscripts(expr.ty(), step).and_then(|subscripts| subscripts.read(expr)),
+            };
+            expr = next.map_err(|error| error.at(at))?;
         }
         Ok(expr)
     }
@@ -77,7 +53,7 @@ impl ExprBinder<'_> {
     /// `(expr).name`
     pub(super) fn field(&self, expr: Expr, name: &ast::Ident) -> Result<Expr> {
         let (ty, field) = (expr.ty(), fold(name));
-        let found = self.known_attributes(ty, &field)?;
+        let found = self.known_attributes(&expr, &field)?;
         let found = found.into_iter().enumerate().find(|(_, attribute)| attribute.name == field);
         let (position, attribute) = found.ok_or_else(|| {
             SqlError::new(SqlState::UNDEFINED_COLUMN, format!("column \"{field}\" not found in data type {ty}"))
@@ -85,13 +61,53 @@ impl ExprBinder<'_> {
         record::field(expr, position, attribute.ty)
     }
 
-    /// Whether it is `(expr).*`, as `parse::rescue` writes it.
-    pub(super) fn is_all_fields(&self, syntax: &Syntax) -> bool {
-        let Syntax::CompoundFieldAccess { access_chain, .. } = syntax else { return false };
-        matches!(access_chain.last(), Some(ast::AccessExpr::Dot(Syntax::Identifier(name))) if name.value == "*")
+    /// Returns the record that `name.*` is about: the row of a table, or a variable.
+    pub(super) fn starred(&self, name: &ast::ObjectName) -> Result<Expr> {
+        let (_, table) = qualified(name)?;
+        match self.whole_row(&table) {
+            Some(row) => Ok(row),
+            None => self.variable(&name_parts(name)?, false)?.ok_or_else(|| missing_table(&table)),
+        }
     }
 
-    /// The record whose fields those are.
+    /// Binds a list in which `record.*` stands for all fields.
+    pub(super) fn expanded(&mut self, list: &[Syntax]) -> Result<Vec<Expr>> {
+        let mut exprs = Vec::with_capacity(list.len());
+        for syntax in list {
+            match is_star(syntax) {
+                true => exprs.extend(
+                    self.record_of(syntax)
+                        .and_then(|record| self.all_fields(record))?
+                        .into_iter()
+                        .map(|(_, field)| field),
+                ),
+                false => exprs.push(self.expr(syntax)?),
+            }
+        }
+        Ok(exprs)
+    }
+
+    /// Binds the fields of `ROW(…)`.
+    pub(super) fn row_fields(&mut self, call: &ast::Function) -> Result<Vec<Expr>> {
+        let mut fields = Vec::new();
+        let ast::FunctionArguments::List(list) = &call.args else { return Ok(fields) };
+        for arg in &list.args {
+            match arg {
+                ast::FunctionArg::Unnamed(ast::FunctionArgExpr::QualifiedWildcard(name)) => {
+                    match self.starred(name)? {
+                        record if record.ty().is_record() => {
+                            fields.extend(self.all_fields(record)?.into_iter().map(|(_, field)| field))
+                        }
+                        value => fields.push(value),
+                    }
+                }
+                _ => fields.extend(self.expanded(std::slice::from_ref(super::call::plain_arg(arg)?))?),
+            }
+        }
+        Ok(fields)
+    }
+
+    /// Returns the record of an expression that [`is_star`].
     pub(super) fn record_of(&mut self, syntax: &Syntax) -> Result<Expr> {
         match syntax {
             Syntax::CompoundFieldAccess { root, access_chain } => match access_chain.split_last() {
@@ -105,7 +121,7 @@ impl ExprBinder<'_> {
 
     /// `(expr).*`: names, values and modifiers.
     pub(super) fn all_fields(&self, expr: Expr) -> Result<Vec<(Attribute, Expr)>> {
-        let attributes = self.known_attributes(expr.ty(), "*")?;
+        let attributes = self.known_attributes(&expr, "*")?;
         check_copies(&expr, attributes.len())?;
         let field = |(position, attribute): (usize, Attribute)| {
             let value = record::field(expr.clone(), position, attribute.ty)?;
@@ -114,8 +130,32 @@ impl ExprBinder<'_> {
         attributes.into_iter().enumerate().map(field).collect()
     }
 
-    fn known_attributes(&self, ty: DataType, field: &str) -> Result<Vec<Attribute>> {
-        if let Some(attributes) = self.binder.attributes(ty) {
+    /// Returns the fields of a record, where they are known before it is evaluated.
+    pub(super) fn fields_of(&self, record: &Expr) -> Option<Vec<Attribute>> {
+        let (depth, slot) = match record {
+            _ if record.ty() != DataType::RECORD => return self.binder.attributes(record.ty()),
+            Expr::Column { slot, .. } => (0, *slot),
+            Expr::Outer { depth, slot, .. } => (*depth, *slot),
+            // The row of an outer join.
+            Expr::Case { branches, otherwise, .. }
+                if matches!(branches[..], [(_, Expr::Const { value: Value::Null, .. })]) =>
+            {
+                return self.fields_of(otherwise.as_ref()?);
+            }
+            call => return self.binder.fields_of(call, ""),
+        };
+        if let Some(Marker::Set(index)) = Marker::of(slot) {
+            return self.fields_of(&self.collected.sets.get(index)?.call);
+        }
+        let names = std::iter::successors(Some(&self.names), |names| names.up).nth(depth)?;
+        let column =
+            names.scope.columns.iter().find(|column| column.expr == Expr::Column { slot, ty: DataType::RECORD })?;
+        self.binder.records.borrow().get(usize::try_from(column.typmod).ok()?).cloned()
+    }
+
+    fn known_attributes(&self, record: &Expr, field: &str) -> Result<Vec<Attribute>> {
+        let ty = record.ty();
+        if let Some(attributes) = self.fields_of(record) {
             return Ok(attributes);
         }
         if ty == DataType::RECORD {
@@ -124,5 +164,15 @@ impl ExprBinder<'_> {
         }
         let message = format!("column notation .{field} applied to type {ty}, which is not a composite type");
         Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message))
+    }
+}
+
+/// Returns true for `name.*`, and for `(expr).*` as `parse::rescue` writes it.
+pub(super) fn is_star(syntax: &Syntax) -> bool {
+    match syntax {
+        Syntax::CompoundFieldAccess { access_chain, .. } => {
+            matches!(access_chain.last(), Some(ast::AccessExpr::Dot(Syntax::Identifier(name))) if name.value == "*")
+        }
+        other => matches!(other, Syntax::QualifiedWildcard(..)),
     }
 }

@@ -47,6 +47,8 @@ pub(super) struct Surroundings<'n> {
     pub ctes: &'n Ctes,
     /// How rows will be locked. If they will, scans give their keys.
     pub locks: &'n [ast::LockClause],
+    /// Rows must be told apart (`current`).
+    pub identifies: bool,
 }
 
 impl Binder<'_> {
@@ -113,14 +115,7 @@ impl Binder<'_> {
                 self.table_function(&calls_of(call)?, alias.as_ref(), *with_ordinality, left, around)
             }
             TableFactor::UNNEST { alias, array_exprs, with_ordinality, .. } => {
-                let name = ast::ObjectName::from(ast::Ident::new("unnest"));
-                let calls: Vec<ast::Function> = array_exprs
-                    .iter()
-                    .map(|expr| {
-                        let arg = ast::FunctionArg::Unnamed(ast::FunctionArgExpr::Expr(expr.clone()));
-                        function_syntax(&name, &[arg])
-                    })
-                    .collect();
+                let calls: Vec<ast::Function> = array_exprs.iter().map(super::table_function::unnest).collect();
                 self.table_function(&calls, alias.as_ref(), *with_ordinality, left, around)
             }
             TableFactor::Derived { lateral, subquery, alias, sample: None } => {
@@ -174,7 +169,12 @@ impl Binder<'_> {
             // Locking rows is a step to changing them.
             self.need(&relation, Privileges::UPDATE);
         }
-        let mut item = self.relation_item(&relation, alias_name.as_deref(), !around.locks.is_empty())?;
+        let has_only_key = relation.table().is_some_and(|table| table.primary().hidden_row_id);
+        let with_key = !around.locks.is_empty() || around.identifies && has_only_key;
+        let mut item = match relation.view() {
+            Some(view) => self.view_item(&relation, view, alias_name.as_deref(), around.locks)?,
+            None => self.relation_item(&relation, alias_name.as_deref(), with_key)?,
+        };
         self.name_as_meant(&mut item.scope, schema.as_deref(), &table, alias.is_some());
         item.scope = aliased(item.scope, alias)?;
         Ok(item)
@@ -202,7 +202,7 @@ impl Binder<'_> {
                 let plan = Plan::System { relation: relation.clone(), types };
                 Ok(Item { plan, scope: Scope::of_relation(relation, alias, None) })
             }
-            RelationKind::View(view) => self.view_item(relation, view, alias),
+            RelationKind::View(view) => self.view_item(relation, view, alias, &[]),
             // As if it were a table of one row.
             RelationKind::Sequence(_) => self.relation_item(&system::sequence_relation(relation), alias, false),
         }
@@ -362,7 +362,7 @@ impl Binder<'_> {
 }
 
 /// A subquery of FROM with the locking clauses that reach it: they lock its tables.
-fn locked_inside(query: &ast::Query, alias: &str, locks: &[ast::LockClause]) -> Option<ast::Query> {
+pub(super) fn locked_inside(query: &ast::Query, alias: &str, locks: &[ast::LockClause]) -> Option<ast::Query> {
     let mut locked: Option<ast::Query> = None;
     for lock in locks {
         let (weak, of) = parse::strength(lock.of.as_ref());
@@ -375,7 +375,7 @@ fn locked_inside(query: &ast::Query, alias: &str, locks: &[ast::LockClause]) -> 
     locked
 }
 
-fn cross(left: Item, right: Item) -> Result<Item> {
+pub(super) fn cross(left: Item, right: Item) -> Result<Item> {
     left.scope.check_aliases(&right.scope)?;
     let shift = left.plan.width();
     let mut scope = left.scope;
@@ -401,7 +401,7 @@ fn is_lateral(factor: &TableFactor) -> bool {
     }
 }
 
-fn join_kind(operator: &ast::JoinOperator) -> Result<(JoinKind, &ast::JoinConstraint)> {
+pub(super) fn join_kind(operator: &ast::JoinOperator) -> Result<(JoinKind, &ast::JoinConstraint)> {
     use ast::JoinOperator as J;
     Ok(match operator {
         J::Join(constraint) | J::Inner(constraint) => {
@@ -418,7 +418,7 @@ fn join_kind(operator: &ast::JoinOperator) -> Result<(JoinKind, &ast::JoinConstr
     })
 }
 
-fn function_syntax(name: &ast::ObjectName, args: &[ast::FunctionArg]) -> ast::Function {
+pub(super) fn function_syntax(name: &ast::ObjectName, args: &[ast::FunctionArg]) -> ast::Function {
     ast::Function {
         name: name.clone(),
         uses_odbc_syntax: false,

@@ -3,7 +3,7 @@
 //!
 //! Reading order: `scope` (what names mean), `expr` (expressions), `call` (functions, aggregates, windows), `collect`
 //! (what expressions need of the plan below them: subqueries, aggregates), `literal`, `from` (tables and joins), `select`, `grouping`,
-//! `view` (what names mean in a view), `change` (INSERT, UPDATE, DELETE), `target` (constraints).
+//! `view` (what names mean in a view), `change` (INSERT, UPDATE, DELETE), `written` (changes through views), `target` (constraints).
 
 mod assignment;
 mod build;
@@ -16,6 +16,8 @@ mod columns;
 mod comparable;
 mod computed;
 mod condition;
+mod current;
+mod derived;
 mod domain;
 mod expansions;
 mod expr;
@@ -26,16 +28,21 @@ mod literal;
 mod named;
 mod names;
 mod output;
+mod place;
+mod returning;
 mod routine;
 mod scope;
 mod select;
 mod sets;
+mod show;
+mod signature;
 mod special;
 mod subscript;
 mod table_function;
 mod target;
 mod view;
 mod window;
+mod written;
 
 use std::{
     cell::{Cell, RefCell},
@@ -60,7 +67,7 @@ use crate::{
     expr::Expr,
     parse::{self, depth::LEVELS_MAX},
     plan::{self, ExplainOptions, Mark, OutputColumn, Plan, Statement},
-    types::{DataType, convert::CastContext},
+    types::{DataType, convert::CastContext, user::Attribute},
 };
 
 pub use self::{
@@ -68,8 +75,14 @@ pub use self::{
     view::Mention,
 };
 pub use self::{
+    current::identify_rows,
+    domain::{domain_checks, result_checks},
     names::Variables,
     routine::{Arguments, bind_argument, bind_call, body_text, result_columns},
+    show::{Subject, show_expression, show_view},
+    signature::instantiate,
+    subscript::Subscripts,
+    written::updatable_columns,
 };
 pub(crate) use self::{
     scope::shift_columns,
@@ -274,6 +287,12 @@ fn bind_with(
                 return Err(SqlError::new(SqlState::INDETERMINATE_DATATYPE, message));
             }
         }
+        output
+            .columns
+            .iter_mut()
+            .flatten()
+            .filter(|column| column.ty == DataType::RECORD)
+            .for_each(|column| column.typmod = -1);
         return Ok(Bound {
             statement: output.statement,
             parameters: found,
@@ -340,6 +359,8 @@ pub(crate) struct Binder<'a> {
     routines: RefCell<BTreeSet<u32>>,
     /// Functions that are being replaced by their expressions, within each other.
     inlining: Cell<u32>,
+    /// The fields of columns of type `record`. As in PostgreSQL, the modifier of such a column is its position here.
+    records: RefCell<Vec<Vec<Attribute>>>,
 }
 
 const QUERY_DEPTH_MAX: usize = 1000;
@@ -367,6 +388,7 @@ impl<'a> Binder<'a> {
             variables: None,
             routines: RefCell::default(),
             inlining: Cell::new(0),
+            records: RefCell::default(),
         }
     }
 
@@ -499,9 +521,7 @@ impl<'a> Binder<'a> {
     /// A type as it is written in the statement.
     fn data_type(&self, ty: &ast::DataType) -> Result<(DataType, i32)> {
         let (ty, typmod) = data_type(ty, self.catalog)?;
-        if ty.element().is_some_and(DataType::is_domain) {
-            return Err(SqlError::unsupported("an array of a domain"));
-        }
+
         self.note_type(ty);
         Ok((ty, typmod))
     }

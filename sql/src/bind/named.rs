@@ -10,6 +10,7 @@ use crate::{
 fn parameters(function: &str) -> &'static str {
     match function {
         "make_interval" => "years=0 months=0 weeks=0 days=0 hours=0 mins=0 secs=0",
+        "parse_ident" => "str strict",
         "make_date" => "year month day",
         "make_time" => "hour min sec",
         "make_timestamp" | "make_timestamptz" => "year month mday hour min sec timezone",

@@ -70,6 +70,13 @@ impl ExprBinder<'_> {
         if let Some(expr) = self.variable(&names, found.is_ok()).map_err(|error| error.at(at))? {
             return Ok(Found { expr, typmod: -1, origin: None, table: None });
         }
+        for known in (1..names.len()).rev().take_while(|_| found.is_err()) {
+            if let Some(record) = self.variable(&names[..known], false)?.filter(|variable| variable.ty().is_composite())
+            {
+                let expr = parts[known..].iter().try_fold(record, |record, field| self.field(record, field))?;
+                return Ok(Found { expr, typmod: -1, origin: None, table: None });
+            }
+        }
         let found = found.map_err(|error| error.at(at))?;
         let name = names.last().cloned().unwrap_or_default();
         self.binder.uses(found.origin);
@@ -77,7 +84,7 @@ impl ExprBinder<'_> {
         Ok(found)
     }
 
-    fn variable(&self, names: &[String], is_column: bool) -> Result<Option<Expr>> {
+    pub(super) fn variable(&self, names: &[String], is_column: bool) -> Result<Option<Expr>> {
         let Some(variables) = self.binder.variables() else { return Ok(None) };
         let found = match variables.find(names) {
             Err(_) if is_column => return Ok(None),

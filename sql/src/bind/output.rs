@@ -12,7 +12,7 @@ use crate::{
     expr::Expr,
     names::fold,
     plan::{OutputColumn, Plan},
-    types::{name::split_qualified, parse_type_name, registry, user::Attribute},
+    types::{DataType, name::split_qualified, parse_type_name, registry, user::Attribute},
 };
 
 /// An item of a select list or RETURNING.
@@ -28,12 +28,9 @@ impl ExprBinder<'_> {
         let mut items = Vec::with_capacity(projection.len());
         for (written, item) in projection.iter().enumerate() {
             match item {
-                ast::SelectItem::UnnamedExpr(syntax) if self.is_all_fields(syntax) => {
-                    let expr = self.record_of(syntax)?;
-                    for (Attribute { name, ty, typmod }, expr) in self.all_fields(expr)? {
-                        let column = OutputColumn { name, ty, typmod, origin: None };
-                        items.push(SelectItem { expr, column, written: None });
-                    }
+                ast::SelectItem::UnnamedExpr(syntax) if super::field::is_star(syntax) => {
+                    let record = self.record_of(syntax)?;
+                    items.extend(self.all_fields(record)?.into_iter().map(SelectItem::of_field));
                 }
                 ast::SelectItem::UnnamedExpr(syntax) => items.push(self.select_item(syntax, None, written)?),
                 ast::SelectItem::ExprWithAlias { expr, alias } => {
@@ -52,10 +49,18 @@ impl ExprBinder<'_> {
                 }
                 ast::SelectItem::QualifiedWildcard(ast::SelectItemQualifiedWildcardKind::ObjectName(name), _) => {
                     let (schema, table) = qualified(name)?;
-                    let index = self.names.scope.find_table(schema.as_deref(), &table).ok_or_else(|| {
-                        super::scope::missing_table(&table).at(self.binder.position(name.span().start))
-                    })?;
-                    let columns = self.names.scope.columns.iter().filter(|column| column.table == Some(index));
+                    let Some(index) = self.names.scope.find_table(schema.as_deref(), &table) else {
+                        let record =
+                            self.starred(name).map_err(|error| error.at(self.binder.position(name.span().start)))?;
+                        items.extend(self.all_fields(record)?.into_iter().map(SelectItem::of_field));
+                        continue;
+                    };
+                    let columns = self
+                        .names
+                        .scope
+                        .columns
+                        .iter()
+                        .filter(|column| column.table == Some(index) && !column.name.is_empty());
                     columns.clone().for_each(|column| self.binder.uses(column.origin));
                     items.extend(columns.map(SelectItem::of_column));
                 }
@@ -75,7 +80,18 @@ impl ExprBinder<'_> {
             _ => (-1, None),
         };
         let expr = self.expr(syntax)?;
-        let typmod = if typmod == -1 { expr.typmod() } else { typmod };
+        let mut typmod = if typmod == -1 { expr.typmod() } else { typmod };
+        if expr.ty() == DataType::RECORD
+            && let Some(fields) = self.fields_of(&expr)
+        {
+            let mut records = self.binder.records.borrow_mut();
+            typmod = records.len() as i32;
+            records.push(fields);
+        }
+        // A cast of a literal has become a constant.
+        if let (-1, ast::Expr::Cast { data_type, .. }) = (typmod, syntax) {
+            typmod = self.binder.data_type(data_type)?.1;
+        }
         let name = alias.unwrap_or_else(|| figure_name(syntax).unwrap_or_else(|| "?column?".to_owned()));
         let column = OutputColumn { name, ty: expr.ty(), typmod, origin };
         Ok(SelectItem { expr, column, written: Some(written) })
@@ -121,6 +137,10 @@ impl ExprBinder<'_> {
 }
 
 impl SelectItem {
+    fn of_field((Attribute { name, ty, typmod }, expr): (Attribute, Expr)) -> SelectItem {
+        SelectItem { expr, column: OutputColumn { name, ty, typmod, origin: None }, written: None }
+    }
+
     fn of_column(column: &super::scope::ScopeColumn) -> SelectItem {
         SelectItem {
             expr: column.expr.clone(),
@@ -210,7 +230,7 @@ fn has_weak_name(syntax: &ast::Expr) -> bool {
 }
 
 fn type_name(ty: &ast::DataType) -> Option<String> {
-    match parse_type_name(&ty.to_string()) {
+    match parse_type_name(ty.to_string().trim_end_matches("[]")) {
         Ok((ty, _)) => registry::get(ty).map(|info| info.name.to_owned()),
         // One that a user has made, or none.
         Err(_) => split_qualified(ty.to_string().trim_end_matches("[]")).pop(),

@@ -15,6 +15,7 @@ use crate::{
     catalog::{
         CatalogView, Routine,
         routine::{Language, Mode, Parameter},
+        types::base_type,
     },
     error::{Result, SqlError, SqlState},
     expr::{
@@ -25,7 +26,7 @@ use crate::{
     parse,
     plan::OutputColumn,
     plpgsql::syntax::Precedence,
-    types::{DataType, convert::CastContext},
+    types::{DataType, convert::CastContext, user::Kind},
 };
 
 /// Functions that are replaced by their expressions within each other.
@@ -87,16 +88,24 @@ impl ExprBinder<'_> {
         {
             return self.set_returning(built_in).map(Some);
         }
-        let mut candidates = Vec::new();
+        let mut candidates: Vec<Candidate> = Vec::new();
         if names.iter().all(Option::is_none) && matches!(schema, None | Some("pg_catalog")) {
             let built_in = function::candidates(name, false).iter();
             let declared = built_in.filter_map(|id| resolve::declared(*id, args.len()));
             candidates.extend(declared.map(|declared| Candidate { routine: None, declared }));
         }
         for routine in routines.iter().filter(|routine| !routine.is_procedure) {
-            let Some(declared) = declared(routine, &names) else { continue };
-            // What comes first on the search path hides its like.
-            if candidates.iter().all(|other: &Candidate| other.declared != declared) {
+            let Some(declared) = declared(routine, &names, self.binder.catalog) else { continue };
+            // What comes first on the search path hides its like. Within a schema, what takes no array of the arguments does.
+            let is_sibling =
+                |other: &Candidate| other.routine.as_ref().is_some_and(|other| other.schema_oid == routine.schema_oid);
+            let is_variadic = |other: &Candidate| other.routine.as_ref().is_some_and(|other| other.is_variadic());
+            candidates.retain(|other| {
+                other.declared != declared || !is_sibling(other) || is_variadic(other) <= routine.is_variadic()
+            });
+            if candidates.iter().all(|other| {
+                other.declared != declared || is_sibling(other) && is_variadic(other) == routine.is_variadic()
+            }) {
                 candidates.push(Candidate { routine: Some(Arc::clone(routine)), declared });
             }
         }
@@ -124,11 +133,8 @@ impl ExprBinder<'_> {
                 if schema.is_some() && !self.binder.unchecked.get() {
                     self.binder.needs.borrow_mut().schema(routine.schema_oid);
                 }
-                let Some((declared, returns)) = resolve::concrete(&chosen.declared, &types, routine.returns) else {
-                    return Err(resolve::function_error(name, schema, &types, Selection::None));
-                };
-                let args = self.binder.complete(&routine, names, args, &declared)?;
-                self.binder.routine_expr(&routine, args, returns)?
+                let args = self.binder.complete(&routine, names, args, &chosen.declared)?;
+                self.binder.routine_expr(&routine, args)?
             }
         };
         self.set_returning(expr).map(Some)
@@ -148,14 +154,6 @@ impl ExprBinder<'_> {
         let ast::FunctionArguments::List(list) = &call.args else { return Ok((Vec::new(), Vec::new())) };
         let (mut names, mut args) = (Vec::new(), Vec::new());
         for arg in &list.args {
-            // `name := value`, the older spelling
-            if let ast::FunctionArg::Unnamed(ast::FunctionArgExpr::Expr(ast::Expr::BinaryOp { left, op, right })) = arg
-                && let (ast::BinaryOperator::Assignment, ast::Expr::Identifier(name)) = (op, &**left)
-            {
-                args.push(self.expr(right)?);
-                names.push(Some(fold(name)));
-                continue;
-            }
             let (name, arg) = match arg {
                 ast::FunctionArg::Named { name, arg, .. } => (Some(fold(name)), arg),
                 ast::FunctionArg::ExprNamed { name: ast::Expr::Identifier(name), arg, .. } => (Some(fold(name)), arg),
@@ -168,10 +166,7 @@ impl ExprBinder<'_> {
             };
             args.push(match arg {
                 ast::FunctionArgExpr::Expr(expr) => self.expr(expr)?,
-                ast::FunctionArgExpr::QualifiedWildcard(table) => {
-                    let (_, table) = super::scope::qualified(table)?;
-                    self.whole_row(&table).ok_or_else(|| super::scope::missing_table(&table))?
-                }
+                ast::FunctionArgExpr::QualifiedWildcard(name) => self.starred(name)?,
                 _ => return Err(SqlError::new(SqlState::SYNTAX_ERROR, "syntax error at or near \"*\"")),
             });
             names.push(name);
@@ -190,7 +185,7 @@ fn given(names: &[Option<String>], types: &[DataType]) -> Vec<String> {
 }
 
 /// What a routine declares for these arguments; `None` where it does not take them.
-fn declared(routine: &Routine, names: &[Option<String>]) -> Option<Vec<DataType>> {
+fn declared(routine: &Routine, names: &[Option<String>], catalog: &dyn CatalogView) -> Option<Vec<DataType>> {
     let inputs: Vec<&Parameter> = routine.inputs().collect();
     let mut given = vec![false; inputs.len()];
     let mut declared = Vec::with_capacity(names.len());
@@ -206,7 +201,12 @@ fn declared(routine: &Routine, names: &[Option<String>]) -> Option<Vec<DataType>
         if std::mem::replace(&mut given[place], true) && !repeats {
             return None;
         }
-        declared.push(if repeats { input.ty.element()? } else { input.ty });
+        declared.push(match base_type((input.ty, -1), catalog).0 {
+            ty if !repeats => ty,
+            DataType::ANYARRAY => DataType::ANYELEMENT,
+            DataType::ANYCOMPATIBLEARRAY => DataType::ANYCOMPATIBLE,
+            ty => ty.element()?,
+        });
     }
     let complete = inputs.iter().zip(&given).all(|(input, given)| *given || input.default.is_some());
     complete.then_some(declared)
@@ -218,46 +218,59 @@ impl Binder<'_> {
         &self,
         routine: &Routine,
         names: Vec<Option<String>>,
-        args: Vec<Expr>,
+        mut args: Vec<Expr>,
         declared: &[DataType],
     ) -> Result<Vec<Expr>> {
         let inputs: Vec<&Parameter> = routine.inputs().collect();
-        let mut complete: Vec<Option<Expr>> = vec![None; inputs.len()];
-        let mut repeated = Vec::new();
-        for (position, ((name, arg), ty)) in names.into_iter().zip(args).zip(declared).enumerate() {
-            let arg = cast::coerce(arg, *ty, -1, CastContext::Implicit)?;
-            let place = match &name {
-                Some(name) => inputs.iter().position(|input| input.name == *name).unwrap_or(position),
-                None => position.min(inputs.len() - 1),
-            };
-            if inputs[place].mode == Mode::Variadic && name.is_none() {
-                repeated.push(arg);
-            } else {
-                complete[place] = Some(arg);
+        let place = |(position, name): (usize, &Option<String>)| {
+            let named = name.as_ref().and_then(|name| inputs.iter().position(|input| input.name == *name));
+            named.unwrap_or(position.min(inputs.len() - 1))
+        };
+        let (mut places, mut declared): (Vec<usize>, _) =
+            (names.iter().enumerate().map(place).collect(), declared.to_vec());
+        for (place, ty) in routine.argument_types(self.catalog).into_iter().enumerate() {
+            if !places.contains(&place) {
+                places.push(place);
+                declared.push(ty);
+                args.push(self.default_argument(inputs[place])?);
             }
         }
-        let mut expressions = self.detached();
-        let filled = inputs.iter().zip(complete).map(|(input, arg)| match (arg, &input.default) {
-            (Some(arg), _) => Ok(arg),
-            (None, _) if input.mode == Mode::Variadic && !repeated.is_empty() => {
-                let element = repeated[0].ty();
-                Ok(Expr::Array { elements: std::mem::take(&mut repeated), element })
-            }
-            (None, Some(default)) => {
-                let syntax = parse::parse_expression(default)?;
-                let default = self.expansions.expand(|| self.without_needs(|| expressions.expr(&syntax)))?;
-                if !expressions.collected.is_empty() {
-                    return Err(SqlError::unsupported("a subquery or a sequence in the default of a parameter"));
-                }
-                cast::coerce(default, input.ty, -1, CastContext::Assignment)
-            }
-            (None, None) => Err(SqlError::internal("a call without an argument")),
+        let actual: Vec<DataType> = args.iter().map(Expr::ty).collect();
+        let (concrete, _) = resolve::concrete(&declared, &actual, DataType::VOID)
+            .ok_or_else(|| SqlError::new(SqlState::DATATYPE_MISMATCH, resolve::UNDETERMINED))?;
+        let mut given: Vec<Vec<Expr>> = vec![Vec::new(); inputs.len()];
+        for ((place, arg), ty) in places.into_iter().zip(args).zip(concrete) {
+            given[place].push(cast::coerce(
+                arg,
+                ty,
+                base_type((inputs[place].ty, -1), self.catalog).1,
+                CastContext::Assignment,
+            )?);
+        }
+        let complete = given.into_iter().enumerate().map(|(place, mut elements)| {
+            let repeats = inputs[place].mode == Mode::Variadic && names.get(place) == Some(&None);
+            self.checked(
+                inputs[place].ty,
+                if repeats { Expr::Array { element: elements[0].ty(), elements } } else { elements.remove(0) },
+            )
         });
-        filled.collect()
+        complete.collect()
+    }
+
+    fn default_argument(&self, input: &Parameter) -> Result<Expr> {
+        let text = input.default.as_ref().ok_or_else(|| SqlError::internal("a call without an argument"))?;
+        let (syntax, mut expressions) = (parse::parse_expression(text)?, self.detached());
+        let default = self.expansions.expand(|| self.without_needs(|| expressions.expr(&syntax)))?;
+        if !expressions.collected.is_empty() {
+            return Err(SqlError::unsupported("a subquery or a sequence in the default of a parameter"));
+        }
+        Ok(default)
     }
 
     /// A call with an argument for each input, or what it stands for.
-    fn routine_expr(&self, routine: &Arc<Routine>, args: Vec<Expr>, ty: DataType) -> Result<Expr> {
+    fn routine_expr(&self, routine: &Arc<Routine>, args: Vec<Expr>) -> Result<Expr> {
+        let types: Vec<DataType> = args.iter().map(Expr::ty).collect();
+        let ty = super::instantiate(routine, &types, self.catalog).returns;
         self.routines.borrow_mut().insert(routine.oid);
         self.needs.borrow_mut().routine(routine.oid);
         if let Some(expr) = self.inlined(routine, &args, ty) {
@@ -269,7 +282,7 @@ impl Binder<'_> {
             strict: routine.strict,
             volatility: routine.volatility,
             returns_set: routine.returns_set,
-            types: args.iter().map(Expr::ty).collect(),
+            types,
         };
         Ok(Expr::Routine { call: Box::new(call), args, ty })
     }
@@ -282,6 +295,7 @@ impl Binder<'_> {
             && !routine.security_definer
             && routine.settings.is_empty()
             && !ty.is_record()
+            && routine.returns.user_kind() != Some(Kind::Domain)
             && ty != DataType::VOID;
         let depth = self.inlining.get();
         if !plain || depth >= INLINED_MAX {
@@ -327,7 +341,10 @@ impl Binder<'_> {
 
 /// The columns of what a routine returns; `None` for a record that only the call can tell.
 pub fn result_columns(routine: &Routine, ty: DataType, catalog: &dyn CatalogView) -> Result<Option<Vec<OutputColumn>>> {
-    let column = |name: &str, ty, typmod| OutputColumn { name: name.to_owned(), ty, typmod, origin: None };
+    let column = |name: &str, ty, typmod| {
+        let (ty, typmod) = base_type((ty, typmod), catalog);
+        OutputColumn { name: name.to_owned(), ty, typmod, origin: None }
+    };
     let outputs: Vec<&Parameter> = routine.outputs().collect();
     let named = |parameter: &&Parameter, position: usize| match parameter.name.is_empty() {
         true => format!("column{}", position + 1),
@@ -425,7 +442,7 @@ pub fn bind_call(
     let types: Vec<DataType> = args.iter().map(Expr::ty).collect();
     let routines = catalog.routines(schema.as_deref(), &name);
     let fitting: Vec<(&Arc<Routine>, Vec<DataType>)> =
-        routines.iter().filter_map(|routine| Some((routine, declared(routine, names)?))).collect();
+        routines.iter().filter_map(|routine| Some((routine, declared(routine, names, catalog)?))).collect();
     let signatures: Vec<Vec<DataType>> = fitting.iter().map(|(_, declared)| declared.clone()).collect();
     let missing = |found| {
         let error = resolve::function_error(&name, schema.as_deref(), &types, found);
@@ -442,8 +459,9 @@ pub fn bind_call(
         let message = format!("{} is not a procedure", routine.signature());
         return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message).hint("To call a function, use SELECT."));
     }
-    let (declared, _) = resolve::concrete(declared, &types, DataType::VOID).ok_or_else(|| missing(Selection::None))?;
+
     let binder = Binder::new(catalog, "", Vec::new());
-    let args = binder.complete(routine, names.to_vec(), args, &declared)?;
-    Ok((Arc::clone(routine), args))
+    let args = binder.complete(routine, names.to_vec(), args, declared)?;
+    let types: Vec<DataType> = args.iter().map(Expr::ty).collect();
+    Ok((super::instantiate(routine, &types, catalog), args))
 }

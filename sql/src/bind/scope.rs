@@ -135,6 +135,14 @@ impl Scope {
         scope
     }
 
+    /// The scope of a trigger's condition: the old row, then the new one. Each column must be named with its row.
+    pub fn of_trigger(relation: &Arc<Relation>) -> Scope {
+        let mut both = Scope::of_relation(relation, Some("old"), None);
+        both.append(Scope::of_relation(relation, Some("new"), None), relation.columns().len());
+        both.columns.iter_mut().for_each(|column| column.hidden = true);
+        both
+    }
+
     /// Appends the scope of a plan whose row stands `shift` slots further right.
     pub fn append(&mut self, mut other: Scope, shift: usize) {
         let tables = self.tables.len();

@@ -10,6 +10,7 @@ use super::{
     call::sort_key,
     clauses::ordinal,
     columns::{coerce_column, coerce_in_place, flat_union, set_operation, values_plan},
+    current,
     expr::{Clause, ExprBinder},
     from::{CteEnv, Ctes, Item, Surroundings},
     scope::{Names, Scope},
@@ -35,6 +36,8 @@ struct Selected {
     /// DISTINCT ON, over the plan's row.
     distinct_on: Option<Vec<Expr>>,
     locks: Vec<RowLock>,
+    /// So many of the last columns identify the rows of a cursor (`current`).
+    hidden: usize,
 }
 
 impl Binder<'_> {
@@ -96,7 +99,13 @@ impl Binder<'_> {
         Ok((ctes, definitions))
     }
 
-    fn cte(&self, cte: &ast::Cte, recursive: bool, up: Option<&Names<'_>>, ctes: &Ctes) -> Result<(CteEnv, Plan)> {
+    pub(super) fn cte(
+        &self,
+        cte: &ast::Cte,
+        recursive: bool,
+        up: Option<&Names<'_>>,
+        ctes: &Ctes,
+    ) -> Result<(CteEnv, Plan)> {
         let name = fold(&cte.alias.name);
         let id = self.new_cte();
         let rename = |mut columns: Vec<OutputColumn>| -> Result<Vec<OutputColumn>> {
@@ -212,8 +221,12 @@ impl Binder<'_> {
             Some(ast::OrderBy { kind: ast::OrderByKind::Expressions(keys), .. }) => keys,
             Some(_) => return Err(SqlError::unsupported("ORDER BY ALL")),
         };
-        let Selected { mut plan, columns, keys, distinct_on, locks } = match &*query.body {
-            SetExpr::Select(select) => self.select(select, order, &query.locks, up, ctes)?,
+        let Selected { mut plan, columns, keys, distinct_on, locks, hidden } = match &*query.body {
+            SetExpr::Select(select) => self.select(
+                select,
+                order,
+                Surroundings { up, ctes, locks: &query.locks, identifies: current::identifies_rows(query) },
+            )?,
             body => {
                 if !query.locks.is_empty() {
                     let message = "FOR UPDATE is not allowed with UNION/INTERSECT/EXCEPT";
@@ -221,7 +234,7 @@ impl Binder<'_> {
                 }
                 let (plan, columns) = self.set_expr(body, up, ctes)?;
                 let keys = self.output_order(order, &columns)?;
-                Selected { plan, columns, keys, distinct_on: None, locks: Vec::new() }
+                Selected { plan, columns, keys, distinct_on: None, locks: Vec::new(), hidden: 0 }
             }
         };
         if !keys.is_empty() {
@@ -234,14 +247,7 @@ impl Binder<'_> {
             plan = Plan::Lock { input: Box::new(plan), rows: locks, limit: None };
         }
         plan = self.limited(plan, query, up, ctes)?;
-        // The extra columns go again.
-        let types = plan.types();
-        if types.len() > columns.len() {
-            let kept = types.into_iter().take(columns.len()).enumerate();
-            let expressions = kept.map(|(slot, ty)| Expr::Column { slot, ty }).collect();
-            plan = Plan::Project { input: Box::new(plan), expressions };
-        }
-        Ok((plan, columns))
+        Ok((without_extras(plan, columns.len(), hidden), columns))
     }
 
     fn limited(&self, plan: Plan, query: &ast::Query, up: Option<&Names<'_>>, ctes: &Ctes) -> Result<Plan> {
@@ -339,18 +345,12 @@ impl Binder<'_> {
     fn set_expr(&self, body: &SetExpr, up: Option<&Names<'_>>, ctes: &Ctes) -> Result<Bound> {
         match body {
             SetExpr::Select(select) => {
-                let selected = self.select(select, &[], &[], up, ctes)?;
+                let selected = self.select(select, &[], Surroundings { up, ctes, locks: &[], identifies: false })?;
                 let mut plan = selected.plan;
                 if selected.distinct_on.is_some() {
                     plan = Plan::Distinct { input: Box::new(plan), on: selected.distinct_on };
                 }
-                let types = plan.types();
-                if types.len() > selected.columns.len() {
-                    let kept = types.into_iter().take(selected.columns.len()).enumerate();
-                    let expressions = kept.map(|(slot, ty)| Expr::Column { slot, ty }).collect();
-                    plan = Plan::Project { input: Box::new(plan), expressions };
-                }
-                Ok((plan, selected.columns))
+                Ok((without_extras(plan, selected.columns.len(), 0), selected.columns))
             }
             SetExpr::Query(query) => self.query(query, up, ctes),
             SetExpr::Values(values) => self.values(values, up, ctes),
@@ -391,7 +391,7 @@ impl Binder<'_> {
         let mut expressions = ExprBinder::new(self, Names { scope: &scope, up }, ctes.clone(), Clause::Values);
         let mut rows: Vec<Vec<Expr>> = Vec::with_capacity(values.rows.len());
         for row in &values.rows {
-            rows.push(expressions.exprs(&row.content)?);
+            rows.push(expressions.expanded(&row.content)?);
         }
         let width = rows.first().map_or(0, Vec::len);
         if rows.iter().any(|row| row.len() != width) {
@@ -414,16 +414,9 @@ impl Binder<'_> {
     }
 
     /// One SELECT. `order` is bound here because it may look at input columns and aggregates.
-    fn select(
-        &self,
-        select: &ast::Select,
-        order: &[ast::OrderByExpr],
-        locks: &[ast::LockClause],
-        up: Option<&Names<'_>>,
-        ctes: &Ctes,
-    ) -> Result<Selected> {
+    fn select(&self, select: &ast::Select, order: &[ast::OrderByExpr], around: Surroundings<'_>) -> Result<Selected> {
         reject_select_syntax(select)?;
-        let around = Surroundings { up, ctes, locks };
+        let Surroundings { up, ctes, locks, identifies } = around;
         let Item { mut plan, scope } = self.from(&select.from, around)?;
         let names = Names { scope: &scope, up };
         let mut expressions = ExprBinder::new(self, names, ctes.clone(), Clause::Where);
@@ -506,16 +499,27 @@ impl Binder<'_> {
             }
         }
         let types: Vec<DataType> = items.iter().map(|item| item.expr.ty()).collect();
-        let (expressions, mut columns): (Vec<Expr>, Vec<OutputColumn>) =
+        let (mut expressions, mut columns): (Vec<Expr>, Vec<OutputColumn>) =
             items.into_iter().map(|item| (item.expr, item.column)).unzip();
         columns.truncate(visible);
+        let hidden = if identifies && obstacle.is_none() { current::hidden_columns(&scope)? } else { Vec::new() };
+        expressions.extend_from_slice(&hidden);
         plan = Plan::Project { input: Box::new(plan), expressions };
         if distinct {
             plan = Plan::Distinct { input: Box::new(plan), on: None };
         }
         let distinct_on =
             distinct_on.map(|slots| slots.into_iter().map(|slot| Expr::Column { slot, ty: types[slot] }).collect());
-        Ok(Selected { plan, columns, keys, distinct_on, locks })
+        Ok(Selected { plan, columns, keys, distinct_on, locks, hidden: hidden.len() })
+    }
+}
+
+/// Removes the columns that sorting and locking have needed: those between the `visible` first and the `hidden` last ones.
+fn without_extras(plan: Plan, visible: usize, hidden: usize) -> Plan {
+    let mut expressions = plan.columns();
+    match expressions.drain(visible..expressions.len() - hidden).count() {
+        0 => plan,
+        _ => Plan::Project { input: Box::new(plan), expressions },
     }
 }
 
@@ -550,7 +554,7 @@ pub(crate) fn is_change(query: &ast::Query) -> bool {
 }
 
 /// A plan that reads what was defined before it.
-fn defined(mut plan: Plan, definitions: Vec<(u32, String, Plan)>) -> Plan {
+pub(super) fn defined(mut plan: Plan, definitions: Vec<(u32, String, Plan)>) -> Plan {
     for (id, name, definition) in definitions.into_iter().rev() {
         plan = Plan::Cte { id, name, definition: Box::new(definition), input: Box::new(plan) };
     }

@@ -28,24 +28,40 @@ pub(super) fn is_of_sets(item: &ast::Expr) -> bool {
 /// The lists of which an item of GROUP BY stands for each in turn.
 pub(super) fn alternatives(item: &ast::Expr) -> Result<Vec<Vec<&ast::Expr>>> {
     Ok(match item {
-        ast::Expr::GroupingSets(sets) => sets.iter().map(|set| set.iter().collect()).collect(),
-        ast::Expr::Rollup(parts) => {
-            (0..=parts.len()).rev().map(|count| parts[..count].iter().flatten().collect()).collect()
-        }
-        ast::Expr::Cube(parts) if parts.len() > CUBE_MAX => {
-            let message = format!("CUBE is limited to {CUBE_MAX} elements");
-            return Err(SqlError::new(SqlState("54011"), message));
-        }
-        ast::Expr::Cube(parts) => {
-            let chosen = |mask: usize| {
-                let parts = parts.iter().enumerate().filter(|(place, _)| mask & (1 << place) != 0);
-                parts.flat_map(|(_, part)| part).collect()
-            };
-            (0..1usize << parts.len()).rev().map(chosen).collect()
-        }
+        ast::Expr::GroupingSets(sets) => sets.iter().map(|set| of_set(set)).collect::<Result<Vec<_>>>()?.concat(),
+        ast::Expr::Rollup(parts) => rollup(&Vec::from_iter(parts.iter().map(Vec::as_slice))),
+        ast::Expr::Cube(parts) => cube(&Vec::from_iter(parts.iter().map(Vec::as_slice)))?,
         ast::Expr::Tuple(parts) if parts.is_empty() => vec![Vec::new()],
         plain => vec![vec![plain]],
     })
+}
+
+/// Within GROUPING SETS the parser takes ROLLUP and CUBE for calls.
+fn of_set(set: &[ast::Expr]) -> Result<Vec<Vec<&ast::Expr>>> {
+    let parts =
+        |call| super::call::plain_args(call).map(|args| Vec::from_iter(args.into_iter().map(std::slice::from_ref)));
+    match set {
+        [ast::Expr::Function(call)] if call.name.to_string().eq_ignore_ascii_case("rollup") => {
+            Ok(rollup(&parts(call)?))
+        }
+        [ast::Expr::Function(call)] if call.name.to_string().eq_ignore_ascii_case("cube") => cube(&parts(call)?),
+        _ => Ok(vec![set.iter().collect()]),
+    }
+}
+
+fn rollup<'e>(parts: &[&'e [ast::Expr]]) -> Vec<Vec<&'e ast::Expr>> {
+    (0..=parts.len()).rev().map(|count| parts[..count].iter().copied().flatten().collect()).collect()
+}
+
+fn cube<'e>(parts: &[&'e [ast::Expr]]) -> Result<Vec<Vec<&'e ast::Expr>>> {
+    if parts.len() > CUBE_MAX {
+        return Err(SqlError::new(SqlState("54011"), format!("CUBE is limited to {CUBE_MAX} elements")));
+    }
+    let chosen = |mask: usize| {
+        let parts = parts.iter().enumerate().filter(|(place, _)| mask & (1 << place) != 0);
+        parts.flat_map(|(_, part)| *part).collect()
+    };
+    Ok((0..1usize << parts.len()).rev().map(chosen).collect())
 }
 
 /// Each of these sets with each of those.
@@ -66,6 +82,9 @@ pub(super) fn product(sets: &[Vec<usize>], more: &[Vec<usize>]) -> Result<Vec<Ve
 pub(super) fn asked(call: &AggregateCall, keys: &[Expr]) -> Result<Option<Vec<usize>>> {
     if function::get(call.function).name != "grouping" {
         return Ok(None);
+    }
+    if call.args.len() > 31 {
+        return Err(SqlError::new(SqlState("54023"), "GROUPING must have fewer than 32 arguments"));
     }
     let place = |arg: &Expr| {
         keys.iter().position(|key| key == arg).ok_or_else(|| {

@@ -50,6 +50,15 @@ impl ExprBinder<'_> {
                 if let Some(length) = substring_for {
                     args.push(self.expr(length)?);
                 }
+                if let [_, pattern, escape] = &args[..]
+                    && pattern.ty() == DataType::UNKNOWN
+                    && escape.ty() == DataType::UNKNOWN
+                    && matches!(pattern, Expr::Const { .. })
+                    && matches!(syntax, Syntax::Substring { shorthand: false, .. })
+                {
+                    let pattern = self.call_at("similar_to_escape", args.split_off(1), at)?;
+                    args.push(pattern);
+                }
                 ("substring", args)
             }
             Syntax::Trim { trim_where, trim_what, expr, trim_characters } => {
@@ -74,7 +83,8 @@ impl ExprBinder<'_> {
                 }
                 ("overlay", args)
             }
-            Syntax::Wildcard(_) | Syntax::QualifiedWildcard(..) => {
+            Syntax::QualifiedWildcard(name, _) => return self.starred(name),
+            Syntax::Wildcard(_) => {
                 return Err(SqlError::new(SqlState::SYNTAX_ERROR, "syntax error at or near \"*\"").at(at));
             }
             _ => return Err(SqlError::unsupported("this expression").at(at)),
@@ -108,7 +118,8 @@ impl ExprBinder<'_> {
     pub(super) fn array_subquery(&mut self, query: &ast::Query) -> Result<Expr> {
         let (plan, columns) = self.subquery(query)?;
         let [column] = &columns[..] else { return Err(self.one_column(query)) };
-        let ty = column.ty.array().ok_or_else(|| SqlError::unsupported(format!("an array of {}", column.ty)))?;
+        let ty = column.ty.array().or(column.ty.is_array().then_some(column.ty));
+        let ty = ty.ok_or_else(|| SqlError::unsupported(format!("an array of {}", column.ty)))?;
         let marker = self.collected.subquery(plan, ApplyKind::Array { element: column.ty });
         Ok(Expr::Column { slot: marker.slot(), ty })
     }

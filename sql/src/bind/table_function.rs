@@ -29,7 +29,7 @@ pub(super) fn defined_columns(binder: &Binder<'_>, alias: Option<&ast::TableAlia
     }
     let field = |column: &ast::TableAliasColumnDef| {
         let ty = column.data_type.as_ref().ok_or_else(|| definition_error("required for"))?;
-        let (ty, typmod) = binder.data_type(ty)?;
+        let (ty, typmod) = crate::catalog::types::base_type(binder.data_type(ty)?, binder.catalog);
         Ok(Attribute { name: fold(&column.name), ty, typmod })
     };
     columns.iter().map(field).collect::<Result<_>>().map(|fields| Some(RowType(fields)))
@@ -37,14 +37,21 @@ pub(super) fn defined_columns(binder: &Binder<'_>, alias: Option<&ast::TableAlia
 
 /// Returns the calls of `ROWS FROM (…)`, or the one that stands alone.
 pub(super) fn calls_of(call: ast::Function) -> Result<Vec<ast::Function>> {
-    if qualified(&call.name)?.1 != crate::parse::ROWS_FROM {
-        return Ok(vec![call]);
+    match qualified(&call.name)?.1.as_str() {
+        "unnest" if plain_args(&call)?.len() > 1 => return Ok(plain_args(&call)?.into_iter().map(unnest).collect()),
+        crate::parse::ROWS_FROM => {}
+        _ => return Ok(vec![call]),
     }
     let inner = plain_args(&call)?.into_iter().map(|arg| match arg {
-        ast::Expr::Function(call) => Ok(call.clone()),
+        ast::Expr::Function(call) => calls_of(call.clone()),
         other => Err(SqlError::new(SqlState::SYNTAX_ERROR, format!("syntax error at or near \"{other}\""))),
     });
-    inner.collect()
+    Ok(inner.collect::<Result<Vec<_>>>()?.concat())
+}
+
+pub(super) fn unnest(array: &ast::Expr) -> ast::Function {
+    let arg = ast::FunctionArg::Unnamed(ast::FunctionArgExpr::Expr(array.clone()));
+    super::from::function_syntax(&ast::Ident::new("unnest").into(), &[arg])
 }
 
 fn definition_error(relation: &str) -> SqlError {
@@ -116,14 +123,7 @@ impl Binder<'_> {
             typmod: field.typmod,
             origin: None,
         };
-        let known = match &function.call {
-            Expr::Routine { call, .. } => {
-                let routine = self.catalog.routine_by_oid(call.oid);
-                let routine = routine.ok_or_else(|| SqlError::internal("a function without a descriptor"))?;
-                result_columns(&routine, ty, self.catalog)?
-            }
-            call => self.fields_of(call, name).map(|fields| fields.iter().map(column).collect()),
-        };
+        let known = self.fields_of(&function.call, name).map(|fields| fields.iter().map(column).collect::<Vec<_>>());
         let is_told = matches!(&function.call, Expr::Call { function, .. }
             if DEFINED.iter().any(|(_, like)| *like == function::get(*function).name));
         let mut columns = match (known, defined) {
@@ -147,16 +147,23 @@ impl Binder<'_> {
         Ok(columns)
     }
 
-    /// What a function of the registry gives; one value goes by the function's name. `None`: any record.
-    fn fields_of(&self, call: &Expr, name: &str) -> Option<Vec<Attribute>> {
+    /// What a function gives; one value goes by the function's name. `None`: any record.
+    pub(super) fn fields_of(&self, call: &Expr, name: &str) -> Option<Vec<Attribute>> {
         let function = match call {
+            Expr::Routine { call, ty, .. } => {
+                let routine = super::instantiate(&self.catalog.routine_by_oid(call.oid)?, &call.types, self.catalog);
+                let field = |OutputColumn { name, ty, typmod, .. }| Attribute { name, ty, typmod };
+                return Some(result_columns(&routine, *ty, self.catalog).ok()??.into_iter().map(field).collect());
+            }
             Expr::Call { function, .. } => Some(function::get(*function)),
             _ => None,
         };
         let named = function.map_or(&[][..], |function| &function.columns);
         // Functions that make records like a given one have that in front.
         let like = match call {
-            Expr::Call { args, .. } => args.first().and_then(Expr::row_type),
+            Expr::Call { args, .. } if function.is_some_and(|function| function.name.contains("populate")) => {
+                args.first().and_then(Expr::row_type)
+            }
             call => call.row_type(),
         };
         match (named, call.ty()) {

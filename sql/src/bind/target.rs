@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use base::{IndexId, TableId};
+use base::TableId;
 
 use super::{
     Binder,
@@ -10,10 +10,7 @@ use super::{
     scope::{Names, Scope},
 };
 use crate::{
-    catalog::{
-        Column, ColumnId, ForeignKey, ForeignKeyAction, Index, Relation, RelationKind, Table,
-        routine::{Event, Timing},
-    },
+    catalog::{Column, ColumnId, ForeignKey, ForeignKeyAction, Relation, RelationKind, Table},
     error::{Result, SqlError, SqlState},
     expr::{Expr, cast},
     parse,
@@ -22,25 +19,6 @@ use crate::{
 };
 
 impl Binder<'_> {
-    /// Returns what a statement writes to: the table itself, or for a view with triggers INSTEAD OF the event a table like it.
-    pub(super) fn written(&self, relation: &Arc<Relation>, event: Event, verb: &str) -> Result<Arc<Relation>> {
-        let triggers = self.catalog.triggers(relation.id);
-        if !triggers.iter().any(|trigger| trigger.timing == Timing::InsteadOf && trigger.events.contains(&event)) {
-            return self.writable(relation, verb).map(|()| Arc::clone(relation));
-        }
-        let table = Table {
-            columns: relation.columns().to_vec(),
-            next_column_id: 0,
-            indexes: vec![Index::hidden(IndexId(0))],
-            next_index_id: 0,
-            checks: Vec::new(),
-            foreign_keys: Vec::new(),
-            domains: BTreeMap::new(),
-            details: Default::default(),
-        };
-        Ok(Arc::new(Relation { kind: RelationKind::Table(table), ..Relation::clone(relation) }))
-    }
-
     /// The table as a target of INSERT, UPDATE or DELETE (`verb`).
     pub(super) fn writable(&self, relation: &Arc<Relation>, verb: &str) -> Result<()> {
         let (what, state) = match &relation.kind {
@@ -86,9 +64,7 @@ impl Binder<'_> {
         }
         let mut domains = Vec::new();
         for (slot, column) in table.columns.iter().enumerate() {
-            if let Some(domain) = table.domains.get(&column.id)
-                && let Some((_, checks)) = self.domain(*domain)?
-            {
+            if let Some(checks) = self.domain_checks(table.domains.get(&column.id).copied().unwrap_or(column.ty))? {
                 domains.push((slot, checks));
             }
         }
@@ -142,10 +118,7 @@ impl Binder<'_> {
 
     /// The condition of a trigger, over the old row and the new one.
     pub(super) fn trigger_condition(&self, text: &str, relation: &Arc<Relation>) -> Result<Expr> {
-        let mut both = Scope::of_relation(relation, Some("old"), None);
-        both.append(Scope::of_relation(relation, Some("new"), None), relation.columns().len());
-        // Each must be named with its row.
-        both.columns.iter_mut().for_each(|column| column.hidden = true);
+        let both = Scope::of_trigger(relation);
         let syntax = parse::parse_expression(text)?;
         let mut expressions = ExprBinder::new(self, Names { scope: &both, up: None }, None, Clause::When);
         let expr = self.without_needs(|| expressions.expr(&syntax))?;
@@ -193,8 +166,8 @@ impl Binder<'_> {
     /// The default of a column or of its domain, converted to its type; NULL without one. Sequences are collected in `expressions`.
     pub(super) fn default(&self, table: &Table, column: &Column, expressions: &mut ExprBinder<'_>) -> Result<Expr> {
         let domain = table.domains.get(&column.id).filter(|_| column.default.is_none() && column.identity.is_none());
-        let domain = domain.map(|domain| self.domain(*domain)).transpose()?.flatten();
-        let default = column.default.as_ref().or_else(|| domain.as_ref()?.0.default.as_ref());
+        let domain = domain.and_then(|domain| self.catalog.user_types()?.user_type(*domain)?.domain().cloned());
+        let default = column.default.as_ref().or_else(|| domain.as_ref()?.default.as_ref());
         let expr = match (default, column.identity, column.owned_sequence) {
             (Some(text), _, _) => {
                 let syntax = parse::parse_expression(text)?;

@@ -12,7 +12,7 @@ use super::{Binder, from::Item, scope::Scope};
 use crate::{
     catalog::{
         Relation, View,
-        descriptor::{Meanings, NamedObject, NamedRelation},
+        descriptor::{Meanings, NamedRelation},
     },
     error::{Result, SqlError, SqlState},
     expr::Expr,
@@ -30,33 +30,35 @@ pub struct Mention {
 }
 
 impl Binder<'_> {
-    /// All rows of a view.
-    pub(super) fn view_item(&self, relation: &Arc<Relation>, view: &View, alias: Option<&str>) -> Result<Item> {
+    /// All rows of a view. `locks` are those of the query that reads it.
+    pub(super) fn view_item(
+        &self,
+        relation: &Arc<Relation>,
+        view: &View,
+        alias: Option<&str>,
+        locks: &[ast::LockClause],
+    ) -> Result<Item> {
         if self.is_definition.get() {
             let types = view.columns.iter().map(|column| column.ty).collect();
             let plan = Plan::Values { rows: Vec::new(), types };
             return Ok(Item { plan, scope: Scope::of_relation(relation, alias, None) });
         }
-        let parsed = parse::parse(&view.query)?;
-        let [parse::Parsed { body: parse::Body::Sql(statement), .. }] = &parsed[..] else {
-            return Err(SqlError::internal(format!("view {} has no query", relation.name)));
-        };
-        let ast::Statement::Query(query) = &**statement else {
-            return Err(SqlError::internal(format!("view {} is not a query", relation.name)));
-        };
-        let before = self.view.replace(Some(Arc::clone(relation)));
-        let bound = self.expansions.expand(|| self.settled_query(query, None, &None));
-        self.view.replace(before);
-        let (mut plan, columns) = bound?;
+        let query = query_of(relation)?;
+        let query = super::from::locked_inside(&query, alias.unwrap_or(&relation.name), locks).unwrap_or(query);
+        let (mut plan, columns) = self.in_view(relation, || self.settled_query(&query, None, &None))?;
         if columns.len() < view.columns.len() {
             return Err(SqlError::internal(format!("view {} has lost columns", relation.name)));
         }
-        settle_objects(&mut plan, &view.meanings.objects);
-        if view.is_on(View::SECURITY_BARRIER) {
-            // No condition moves below a LIMIT, so none of the reader's sees a row that the view hides.
-            plan = Plan::Limit { input: Box::new(plan), limit: None, offset: None };
-        }
-        Ok(Item { plan, scope: Scope::of_relation(relation, alias, None) })
+        settle_objects(&mut plan, relation);
+        Ok(Item { plan: behind_barrier(plan, relation), scope: Scope::of_relation(relation, alias, None) })
+    }
+
+    /// Binds a part of a view's text.
+    pub(super) fn in_view<T>(&self, view: &Arc<Relation>, bind: impl FnOnce() -> Result<T>) -> Result<T> {
+        let before = self.view.replace(Some(Arc::clone(view)));
+        let bound = self.expansions.expand(bind);
+        self.view.replace(before);
+        bound
     }
 
     /// What the view that is being bound means by this name.
@@ -111,21 +113,37 @@ pub fn unread_literals(statement: &mut Statement) -> Vec<(DataType, String)> {
     found
 }
 
-fn settle_objects(plan: &mut Plan, objects: &[NamedObject]) {
-    if objects.is_empty() {
-        return;
+pub(super) fn query_of(view: &Relation) -> Result<ast::Query> {
+    if let Some(parsed) = parse::parse(view.view().map_or("", |view| &view.query))?.pop()
+        && let parse::Body::Sql(statement) = parsed.body
+        && let ast::Statement::Query(query) = *statement
+    {
+        return Ok(*query);
     }
-    let settle = |expr: Expr| {
-        let known = expr
+    Err(SqlError::internal(format!("view {} has no query", view.name)))
+}
+
+/// No condition moves below a LIMIT, so none of the reader's sees a row that a view with a security barrier hides.
+pub(super) fn behind_barrier(plan: Plan, view: &Relation) -> Plan {
+    match view.view().is_some_and(|view| view.is_on(View::SECURITY_BARRIER)) {
+        true => Plan::Limit { input: Box::new(plan), limit: None, offset: None },
+        false => plan,
+    }
+}
+
+pub(super) fn settle_objects(plan: &mut Plan, view: &Relation) {
+    plan.for_each_expr_mut(0, &mut |expr, _| *expr = with_objects(std::mem::replace(expr, Expr::boolean(false)), view));
+}
+
+/// Replaces the literals that name objects by what they meant to the view.
+pub(super) fn with_objects(expr: Expr, view: &Relation) -> Expr {
+    let Some(objects) = view.view().map(|view| &view.meanings.objects).filter(|objects| !objects.is_empty()) else {
+        return expr;
+    };
+    expr.transform(&mut |part| {
+        let known = part
             .unread_literal()
             .and_then(|(ty, text)| objects.iter().find(|object| object.ty == ty && object.name == text));
-        match known {
-            Some(object) => Expr::constant(Value::Oid(object.oid), object.ty),
-            None => expr,
-        }
-    };
-    plan.for_each_expr_mut(0, &mut |expr, _| {
-        let taken = std::mem::replace(expr, Expr::boolean(false));
-        *expr = taken.transform(&mut |part| settle(part));
-    });
+        known.map_or(part, |object| Expr::constant(Value::Oid(object.oid), object.ty))
+    })
 }

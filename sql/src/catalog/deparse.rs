@@ -5,7 +5,7 @@ use sqlparser::ast::{self, BinaryOperator, Expr, UnaryOperator, Value};
 
 use crate::{
     names::quote_identifier,
-    types::{DataType, format_type},
+    types::{DataType, format_type, name::exact_type_name},
 };
 
 /// A DEFAULT; `None` for `DEFAULT NULL`, which is none.
@@ -14,9 +14,9 @@ pub fn default_text(expr: &Expr, ty: DataType) -> Option<String> {
         Expr::Value(value) => match &value.value {
             Value::Null => None,
             Value::SingleQuotedString(text) | Value::EscapedStringLiteral(text) => {
-                Some(format!("{}::{}", quote(text), format_type(ty, -1)))
+                Some(format!("{}::{}", quote(text), exact_type_name(ty)))
             }
-            Value::DollarQuotedString(text) => Some(format!("{}::{}", quote(&text.value), format_type(ty, -1))),
+            Value::DollarQuotedString(text) => Some(format!("{}::{}", quote(&text.value), exact_type_name(ty))),
             _ => Some(expression(expr)),
         },
         Expr::UnaryOp { op: UnaryOperator::Minus, expr: inner } => match strip(inner) {
@@ -77,7 +77,8 @@ pub fn expression(expr: &Expr) -> String {
         },
         Expr::Cast { expr, data_type, kind: ast::CastKind::Cast | ast::CastKind::DoubleColon, .. } => {
             let name = data_type.to_string();
-            let name = crate::types::parse_type_name(&name).map_or(name, |(ty, typmod)| format_type(ty, typmod));
+            let name = crate::types::parse_type_name(&name)
+                .map_or(name, |(ty, typmod)| if typmod < 0 { exact_type_name(ty) } else { format_type(ty, typmod) });
             match strip(expr) {
                 value @ Expr::Value(_) => format!("{}::{name}", expression(value)),
                 other => format!("({})::{name}", expression(other)),

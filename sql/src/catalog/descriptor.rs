@@ -199,7 +199,7 @@ pub struct View {
     /// What the names in it stand for.
     #[serde(deserialize_with = "or_default")]
     pub meanings: Meanings,
-    /// The options of `WITH (…)`, each "true" or "false".
+    /// The options of `WITH (…)`.
     #[serde(deserialize_with = "or_default")]
     pub options: BTreeMap<String, String>,
 }
@@ -209,6 +209,9 @@ impl View {
     pub const SECURITY_BARRIER: &str = "security_barrier";
     /// The option that has the view read with its reader's privileges instead of its owner's.
     pub const SECURITY_INVOKER: &str = "security_invoker";
+
+    /// The option that refuses written rows which the view does not show: "local" or "cascaded".
+    pub const CHECK_OPTION: &str = "check_option";
 
     pub fn is_on(&self, option: &str) -> bool {
         self.options.get(option).is_some_and(|value| value == "true")

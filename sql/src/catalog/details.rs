@@ -136,7 +136,7 @@ impl IndexExpression {
     /// As a definition shows it: in parentheses unless it is a call.
     pub fn shown(&self) -> String {
         let is_call = self.text.ends_with(')') && !self.text.starts_with('(') && self.name != "expr";
-        if is_call || self.text.starts_with('(') { self.text.clone() } else { format!("({})", self.text) }
+        if is_call { self.text.clone() } else { format!("({})", self.text) }
     }
 }
 

@@ -30,7 +30,7 @@ pub struct Available {
     pub comment: &'static str,
 }
 
-pub const AVAILABLE: [Available; 10] = [
+pub const AVAILABLE: [Available; 11] = [
     Available { name: LOCUS, version: "1.0", comment: "views of the cluster" },
     Available { name: "plpgsql", version: "1.0", comment: "PL/pgSQL procedural language" },
     Available { name: "pgcrypto", version: "1.3", comment: "cryptographic functions" },
@@ -45,6 +45,11 @@ pub const AVAILABLE: [Available; 10] = [
     Available { name: "btree_gin", version: "1.3", comment: "support for indexing common datatypes in GIN" },
     Available { name: "btree_gist", version: "1.7", comment: "support for indexing common datatypes in GiST" },
     Available { name: "unaccent", version: "1.1", comment: "text search dictionary that removes accents" },
+    Available {
+        name: "pg_stat_statements",
+        version: "1.10",
+        comment: "track planning and execution statistics of all SQL statements executed",
+    },
 ];
 
 impl Available {

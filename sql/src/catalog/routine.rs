@@ -106,11 +106,7 @@ pub fn declared_type(text: &str, catalog: &dyn CatalogView) -> Result<(DataType,
     }
     // The name of a cursor is a text like others.
     let name = if name.eq_ignore_ascii_case("refcursor") { "text" } else { name };
-    let (ty, typmod) = data_type(name, catalog)?;
-    if ty.element().unwrap_or(ty).is_domain() {
-        return Err(SqlError::unsupported("a domain as the type of a parameter or a variable"));
-    }
-    Ok((ty, typmod))
+    data_type(name, catalog)
 }
 
 /// `table.column`
@@ -146,6 +142,15 @@ impl Routine {
 
     pub fn input_types(&self) -> Vec<DataType> {
         self.inputs().map(|parameter| parameter.ty).collect()
+    }
+
+    /// Returns the types of the arguments: those of the inputs, with base types for domains.
+    pub fn argument_types(&self, catalog: &dyn CatalogView) -> Vec<DataType> {
+        self.inputs().map(|input| super::types::base_type((input.ty, -1), catalog).0).collect()
+    }
+
+    pub fn is_polymorphic(&self) -> bool {
+        self.inputs().any(|input| input.ty.is_polymorphic())
     }
 
     pub fn is_variadic(&self) -> bool {
@@ -255,6 +260,10 @@ impl Routines {
 }
 
 impl Trigger {
+    pub fn is_instead_of(&self, event: Event) -> bool {
+        self.timing == Timing::InsteadOf && self.events.contains(&event)
+    }
+
     /// Whether it is enabled for this session.
     pub fn fires_in(&self, session: &SessionView) -> bool {
         self.enabled == 'A' || self.enabled == if session.is_replica() { 'R' } else { 'O' }

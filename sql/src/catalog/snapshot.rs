@@ -421,6 +421,13 @@ impl CatalogView for SessionCatalog {
             if system::is_system_schema(schema) {
                 return system::relation(schema, name);
             }
+            // The view of an extension has the extension's name.
+            if self.snapshot.created_extensions.contains_key(name)
+                && self.holds_extension(schema)
+                && let Some(view) = system::relation(system::PG_CATALOG, name)
+            {
+                return Some(view);
+            }
             match self.snapshot.named(schema, name)? {
                 Named::Relation(id) => self.snapshot.get(id).cloned(),
                 Named::Index { .. } => None,

@@ -2,7 +2,7 @@
 
 use super::{CatalogView, Column, Relation, SessionCatalog, snapshot::Named};
 use crate::{
-    error::Result,
+    error::{Result, SqlError},
     names::quote_identifier,
     types::{
         DataType, UserType, UserTypes,
@@ -18,7 +18,22 @@ pub fn data_type(name: &str, catalog: &dyn CatalogView) -> Result<(DataType, i32
         Some(registry::by_name(name)?.oid)
             .filter(|ty| registry::extension(*ty).is_some() && catalog.holds_extension(schema))
     };
-    find_type(name, &|schema, name| catalog.type_named(schema, name).or_else(|| of_extension(schema?, name)))
+    let found =
+        find_type(name, &|schema, name| catalog.type_named(schema, name).or_else(|| of_extension(schema?, name)))?;
+    if base_type(found, catalog).0.user_kind() == Some(Kind::Domain) {
+        return Err(SqlError::unsupported("an array of a domain over an array"));
+    }
+    Ok(found)
+}
+
+/// Returns the type and modifier that values have: of a domain its base type, of an array of one an array of that.
+pub fn base_type((ty, typmod): (DataType, i32), catalog: &dyn CatalogView) -> (DataType, i32) {
+    let base = || {
+        let types = catalog.user_types()?;
+        let domain = types.user_type(ty.element().unwrap_or(ty))?.domain()?;
+        Some((if ty.is_domain() { domain.base } else { domain.base.array()? }, domain.typmod))
+    };
+    (ty.user_kind() == Some(Kind::Domain)).then(base).flatten().unwrap_or((ty, typmod))
 }
 
 impl SessionCatalog {
@@ -61,7 +76,13 @@ impl UserTypes for SessionCatalog {
     }
 
     fn attributes(&self, ty: DataType) -> Option<Vec<Attribute>> {
-        let Some(id) = ty.relation() else { return self.user_type(ty)?.attributes().map(<[Attribute]>::to_vec) };
+        let Some(id) = ty.relation() else {
+            let mut fields = self.user_type(ty)?.attributes()?.to_vec();
+            for field in &mut fields {
+                (field.ty, field.typmod) = base_type((field.ty, field.typmod), self);
+            }
+            return Some(fields);
+        };
         let column = |column: &Column| Attribute { name: column.name.clone(), ty: column.ty, typmod: column.typmod };
         Some(self.snapshot.get(id)?.columns().iter().map(column).collect())
     }

@@ -58,6 +58,7 @@ impl Change<'_> {
         match operation {
             Op::RenameTable { table_name } => return self.rename_relation(relation, &new_table_name(table_name)?),
             Op::OwnerTo { .. } => return self.change_owner(relation, operation),
+            _ if relation.view().is_some() => return self.alter_view(relation, operation),
             _ => {}
         }
         if relation.table().is_none() {

@@ -9,7 +9,7 @@ use sqlparser::ast;
 
 use super::Change;
 use crate::{
-    catalog::{Relation, types::data_type},
+    catalog::{Column, Relation, types::data_type},
     error::{Result, SqlError, SqlState},
     expr::functions::record::FIELDS_MAX,
     parse::types::{AttributeChange, NewAttribute},
@@ -37,9 +37,7 @@ impl Change<'_> {
 
     fn attribute(&self, name: &str, written: &ast::DataType) -> Result<Attribute> {
         let (ty, typmod) = data_type(&written.to_string(), &self.catalog)?;
-        if ty.is_domain() {
-            return Err(SqlError::unsupported("a domain within a composite type"));
-        }
+
         if ty.relation().is_some() {
             return Err(SqlError::unsupported("the type of a table's rows within a composite type"));
         }
@@ -76,14 +74,20 @@ impl Change<'_> {
             let message = format!("column \"{name}\" of relation \"{type_name}\" already exists");
             Err(SqlError::new(SqlState::DUPLICATE_COLUMN, message))
         };
+        let holders = self.types_holding(oid);
+        let must_not_contain = |attribute: &Attribute| {
+            let message = format!("composite type {type_name} cannot be made a member of itself");
+            if is_among(attribute.ty, &holders) {
+                Err(SqlError::new(SqlState::INVALID_TABLE_DEFINITION, message))
+            } else {
+                Ok(())
+            }
+        };
         match change {
             AttributeChange::Add((name, written)) => {
                 check_free(attributes, name)?;
                 let attribute = self.attribute(name, written)?;
-                if self.holds(attribute.ty, oid) {
-                    let message = format!("composite type {type_name} cannot be made a member of itself");
-                    return Err(SqlError::new(SqlState::INVALID_TABLE_DEFINITION, message));
-                }
+                must_not_contain(&attribute)?;
                 if attributes.len() >= FIELDS_MAX {
                     return Err(too_many());
                 }
@@ -91,7 +95,7 @@ impl Change<'_> {
             }
             AttributeChange::Drop { name, if_exists } => match find(attributes, name) {
                 Ok(position) => {
-                    self.check_unused(oid, &type_name)?;
+                    self.check_unused(oid, &type_name, &[])?;
                     attributes.remove(position);
                 }
                 Err(error) if *if_exists => {
@@ -101,8 +105,9 @@ impl Change<'_> {
             },
             AttributeChange::Type((name, written)) => {
                 let position = find(attributes, name)?;
-                self.check_unused(oid, &type_name)?;
+                self.check_unused(oid, &type_name, &[])?;
                 attributes[position] = self.attribute(name, written)?;
+                must_not_contain(&attributes[position])?;
             }
             AttributeChange::Rename { from, to } => {
                 let position = find(attributes, from)?;
@@ -113,18 +118,34 @@ impl Change<'_> {
         Ok(())
     }
 
-    /// Whether values of `outer` have values of the type `inner` in them.
-    fn holds(&self, outer: DataType, inner: DataType) -> bool {
-        let outer = outer.element().unwrap_or(outer);
-        let attributes = self.catalog.snapshot.user_type(outer).and_then(|found| found.attributes());
-        outer == inner || attributes.unwrap_or_default().iter().any(|attribute| self.holds(attribute.ty, inner))
+    /// Returns `inner` and all types whose values have one of it in them.
+    fn types_holding(&self, inner: DataType) -> Vec<DataType> {
+        let mut holders = vec![inner];
+        let holds = |ty: &UserType, known: &[DataType]| {
+            let fields = ty.attributes().into_iter().flatten().map(|field| field.ty);
+            !known.contains(&ty.oid)
+                && fields
+                    .chain(ty.domain().map(|domain| domain.over.unwrap_or(domain.base)))
+                    .any(|part| is_among(part, known))
+        };
+        while let Some(next) = self.catalog.snapshot.types().find(|ty| holds(ty, &holders)) {
+            holders.push(next.oid);
+        }
+        holders
     }
 
-    /// Fails when a table stores values of the type.
-    fn check_unused(&self, ty: DataType, name: &str) -> Result<()> {
+    /// Fails when a table stores values of the type, other than in the columns that are `excused`.
+    pub(super) fn check_unused(&self, ty: DataType, name: &str, excused: &[(Arc<Relation>, Column)]) -> Result<()> {
+        let holders = self.types_holding(ty);
         let tables = self.catalog.snapshot.relations().filter(|relation| relation.table().is_some());
         let uses = |relation: &Arc<Relation>| {
-            let column = relation.columns().iter().find(|column| self.holds(column.ty, ty))?;
+            let (table, id) = (relation.table()?, relation.id);
+            let mut columns = table
+                .columns
+                .iter()
+                .filter(|column| !excused.iter().any(|(of, other)| (of.id, other.id) == (id, column.id)));
+            let column = columns
+                .find(|column| is_among(table.domains.get(&column.id).copied().unwrap_or(column.ty), &holders))?;
             Some(format!("column \"{}.{}\" uses it", relation.name, column.name))
         };
         match tables.filter_map(uses).next() {
@@ -135,6 +156,10 @@ impl Change<'_> {
             }
         }
     }
+}
+
+fn is_among(ty: DataType, types: &[DataType]) -> bool {
+    types.contains(&ty.element().unwrap_or(ty))
 }
 
 fn too_many() -> SqlError {

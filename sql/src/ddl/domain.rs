@@ -9,7 +9,10 @@ use txn::SpanMode;
 use super::{Change, names::free_among, qualified, rename::renamed};
 use crate::{
     bind,
-    catalog::{Column, Relation, deparse, types::data_type},
+    catalog::{
+        Column, Relation, deparse,
+        types::{base_type, data_type},
+    },
     error::{Result, SqlError, SqlState},
     names::quote_identifier,
     parse::types::{DomainChange, DomainCheckSpec, NewDomain},
@@ -44,20 +47,13 @@ impl Change<'_> {
         self.create_type(name, Kind::Domain, Definition::Domain(domain)).await
     }
 
-    /// Of a domain: itself, and what it is made of in the end.
+    /// Of a domain or an array of one: itself, and what it is made of in the end.
     pub(super) fn base_of(&self, (ty, typmod): (DataType, i32)) -> Result<(Option<DataType>, DataType, i32)> {
         if ty.relation().is_some() {
             return Err(SqlError::unsupported("a column of the type of a table's rows"));
         }
-        if !ty.is_domain() {
-            if ty.element().is_some_and(DataType::is_domain) {
-                return Err(SqlError::unsupported("an array of a domain"));
-            }
-            return Ok((None, ty, typmod));
-        }
-        let found = self.catalog.snapshot.user_type(ty).and_then(|found| found.domain());
-        let domain = found.ok_or_else(|| SqlError::internal(format!("domain {ty} has lost its definition")))?;
-        Ok((Some(ty), domain.base, domain.typmod))
+        let (base, typmod) = base_type((ty, typmod), &self.catalog);
+        Ok(((base != ty).then_some(ty), base, typmod))
     }
 
     fn default_of_domain(&self, default: &ast::Expr, base: DataType) -> Option<String> {
@@ -140,7 +136,9 @@ impl Change<'_> {
 
     /// Fails when a stored value violates a check of the domain; without one: when one is NULL.
     async fn verify_domain(&mut self, domain: DataType, check: Option<&DomainCheck>) -> Result<()> {
-        for (relation, column) in self.columns_of_domain(domain) {
+        let columns = self.columns_of_domain(domain);
+        self.check_unused(domain, &domain.to_string(), &columns)?;
+        for (relation, column) in columns {
             let test = match check {
                 Some(check) => format!("NOT ({})", renamed(&check.expression, "value", &column.name)?),
                 None => format!("{} IS NULL", quote_identifier(&column.name)),
@@ -186,7 +184,12 @@ impl Change<'_> {
         let relation = self.stored(id)?;
         let Some(table) = relation.table() else { return Ok(()) };
         let column = table.columns.iter().find(|column| column.name == name);
-        let Some(domain) = column.and_then(|column| table.domains.get(&column.id)) else { return Ok(()) };
+        let Some(domain) = column.map(|column| table.domains.get(&column.id).copied().unwrap_or(column.ty)) else {
+            return Ok(());
+        };
+        if bind::domain_checks(domain, &self.catalog)?.is_none() {
+            return Ok(());
+        }
         let name = quote_identifier(name);
         // The cast checks.
         self.hold(relation.id, SpanMode::Redefinition).await?;

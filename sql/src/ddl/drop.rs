@@ -340,7 +340,7 @@ impl Change<'_> {
         users
     }
 
-    async fn drop_schema(&mut self, name: &str, if_exists: bool, cascade: bool) -> Result<()> {
+    pub(super) async fn drop_schema(&mut self, name: &str, if_exists: bool, cascade: bool) -> Result<()> {
         if system::is_system_schema(name) {
             let message = format!("cannot drop schema {name} because it is required by the database system");
             return Err(SqlError::new(SqlState::DEPENDENT_OBJECTS_STILL_EXIST, message));

@@ -5,6 +5,7 @@ use sqlparser::ast;
 use super::Change;
 use crate::{
     catalog::{
+        comment::{Comment, Subject},
         extension::{AVAILABLE, Available, Extension},
         store::Stored,
     },
@@ -38,8 +39,10 @@ impl Change<'_> {
         let schema = self.target_schema(create.schema.as_ref().map(fold).as_deref(), &name)?;
         let owner = self.environment.eval.session.role;
         let extension = Extension { oid: self.oid().await?, name, schema_oid: schema.oid, owner };
+        let subject = Subject::whole(crate::catalog::extension::CLASS, extension.oid);
         self.store(Stored::Extension(extension))?;
-        Ok(())
+        let comment = Comment { oid: self.oid().await?, subject, text: available.comment.to_owned() };
+        self.store(Stored::Comment(comment))
     }
 
     pub(super) fn drop_extensions(&mut self, drop: &ast::DropExtension) -> Result<()> {

@@ -14,6 +14,10 @@ use crate::{
 impl Change<'_> {
     pub(super) async fn alter_identity(&mut self, alter: &AlterIdentity) -> Result<()> {
         let Some(id) = self.find_to_alter(&alter.table, alter.if_exists)? else { return Ok(()) };
+        if let Some(other) = self.catalog.snapshot.get(id).filter(|relation| alter.is_view && relation.view().is_none())
+        {
+            return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("\"{}\" is not a view", other.name)));
+        }
         for operation in &alter.operations {
             match operation {
                 TableOperation::Other(operation) => self.alter(id, operation).await?,

@@ -36,7 +36,7 @@ impl Change<'_> {
                 }
                 name
             }
-            None => self.free_name(&relation.schema, &relation.name, Some(&key.names.join("_")), "idx", &[]),
+            None => self.free_name(&relation.schema, &relation.name, Some(&numbered(&key.names).join("_")), "idx", &[]),
         };
         let id = self.key_space().await?;
         let later = self.is_for_job(&relation).await?;
@@ -88,4 +88,13 @@ impl Change<'_> {
         }
         self.put(relation).map(|_| ())
     }
+}
+
+/// Returns the names with a number behind each that has come before.
+fn numbered(names: &[String]) -> Vec<String> {
+    let numbered = |(at, name): (usize, &String)| match names[..at].iter().filter(|earlier| *earlier == name).count() {
+        0 => name.clone(),
+        count => format!("{name}{count}"),
+    };
+    names.iter().enumerate().map(numbered).collect()
 }

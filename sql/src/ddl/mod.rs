@@ -224,6 +224,7 @@ pub fn changes_catalog(body: &Body) -> bool {
                 OwnStatement::AlterSequence(_)
                     | OwnStatement::AlterIdentity(_)
                     | OwnStatement::Comment(_)
+                    | OwnStatement::Schema(_)
                     | OwnStatement::Role(_)
                     | OwnStatement::Type(_)
                     | OwnStatement::Database(_)
@@ -339,6 +340,7 @@ impl Change<'_> {
                     OwnStatement::AlterSequence(alter) => self.alter_sequence(alter).await?,
                     OwnStatement::AlterIdentity(alter) => self.alter_identity(alter).await?,
                     OwnStatement::TransferLeader { range, node } => self.transfer_leader(*range, *node).await?,
+                    OwnStatement::Schema(statements) => self.create_filled_schema(statements).await?,
                     OwnStatement::Comment(comment) => self.comment_on(comment).await?,
                     OwnStatement::Transaction(_) | OwnStatement::Move { .. } => {
                         return Err(SqlError::internal("not a schema change"));

@@ -9,7 +9,8 @@ use super::{Change, grant::denied, no_schema, role::DENIED};
 use crate::{
     access,
     catalog::{
-        DatabaseInfo, Relation, RelationKind, Role, Routine, Schema, Snapshot, store::Stored, system::kind_word,
+        DatabaseInfo, Relation, RelationKind, Role, Routine, Schema, Snapshot, role::BOOTSTRAP_OID, store::Stored,
+        system::kind_word,
     },
     error::{Result, SqlError, SqlState},
     parse::roles::RoleName,
@@ -256,18 +257,51 @@ impl Change<'_> {
     }
 
     /// DROP OWNED: takes back what was granted to the roles. What they own must be given away or dropped first.
-    pub(super) async fn drop_owned(&mut self, roles: &[RoleName]) -> Result<()> {
+    pub(super) async fn drop_owned(&mut self, roles: &[RoleName], cascade: bool) -> Result<()> {
         for name in roles {
             let role = self.role(name)?;
             if !self.acts_as(&role.name) {
                 return Err(SqlError::new(DENIED, "permission denied to drop objects"));
             }
-            if let Some(first) = self.owned(&role).first() {
-                return Err(SqlError::unsupported(format!("DROP OWNED of a role that is {first}"))
-                    .hint("Use REASSIGN OWNED, or drop what it owns."));
+            if role.oid == BOOTSTRAP_OID {
+                let message = format!(
+                    "cannot drop objects owned by role {} because they are required by the database system",
+                    role.name
+                );
+                return Err(SqlError::new(SqlState::DEPENDENT_OBJECTS_STILL_EXIST, message));
             }
+            self.drop_objects_of(&role.name, cascade).await?;
             self.withdraw(&role)?;
             self.audit("privilege", &role.name, "everything granted to it was revoked");
+        }
+        Ok(())
+    }
+
+    /// Drops what a role owns in this database; of each kind the youngest first, which may rest on older ones.
+    async fn drop_objects_of(&mut self, owner: &str, cascade: bool) -> Result<()> {
+        let before = Arc::clone(&self.catalog.snapshot);
+        let stands_alone = |relation: &Relation| !matches!(&relation.kind, RelationKind::Sequence(sequence) if sequence.owned_by.is_some());
+        let relations =
+            before.relations().filter(|relation| relation.owner == owner && stands_alone(relation)).cloned().collect();
+        self.drop_all(relations, cascade).await?;
+        while let Some(routine) =
+            { self.catalog.snapshot.routines.all().filter(|routine| routine.owner == owner).last().cloned() }
+        {
+            self.remove_routine(&routine, cascade).await?;
+        }
+        while let Some(ty) = {
+            self.catalog
+                .snapshot
+                .types()
+                .filter(|ty| ty.owner == owner)
+                .max_by_key(|ty| ty.oid.serial_number())
+                .cloned()
+        } {
+            self.drop_type(&ty, cascade).await?;
+        }
+        let schemas: Vec<_> = before.schemas().filter(|schema| schema.owner == owner).collect();
+        for schema in schemas {
+            self.drop_schema(&schema.name, false, cascade).await?;
         }
         Ok(())
     }

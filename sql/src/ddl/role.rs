@@ -52,7 +52,7 @@ impl Change<'_> {
             }
             RoleStatement::Owner { .. } => return Err(SqlError::unsupported("this change of owner")),
             RoleStatement::ReassignOwned { from, to } => self.reassign_owned(from, to).await?,
-            RoleStatement::DropOwned { roles } => self.drop_owned(roles).await?,
+            RoleStatement::DropOwned { roles, cascade } => Box::pin(self.drop_owned(roles, *cascade)).await?,
             RoleStatement::CreateTicket => rows = self.create_ticket().await?,
             RoleStatement::DropTicket(id) => self.drop_ticket(id).await?,
             RoleStatement::Rules(text) => self.change_rules(text.as_deref()).await?,

@@ -11,6 +11,7 @@ use crate::{
         CatalogView, Routine, deparse,
         routine::{Language, Mode, Parameter, TRIGGER, declared_type},
         store::Stored,
+        types::base_type,
     },
     error::{Result, SqlError, SqlState},
     expr::{cast, function::Volatility},
@@ -84,6 +85,7 @@ impl Change<'_> {
             is_standard_body: false,
         };
         self.set_routine_options(&mut routine, &create.options)?;
+        check_result_types(&routine)?;
         let types = routine.input_types();
         let same = |other: &&Arc<Routine>| other.input_types() == types;
         let existing = self.catalog.snapshot.routines.named(&schema.name, &name).find(same).cloned();
@@ -138,7 +140,10 @@ impl Change<'_> {
             if !given.name.is_empty() && parameters.iter().any(clashes) {
                 return Err(invalid(format!("parameter name \"{}\" used more than once", given.name)));
             }
-            if given.mode == Mode::Variadic && !ty.is_array() && ty != DataType::ANYARRAY {
+            if given.mode == Mode::Variadic
+                && !ty.is_array()
+                && !matches!(ty, DataType::ANYARRAY | DataType::ANYCOMPATIBLEARRAY)
+            {
                 return Err(invalid("VARIADIC parameter must be an array"));
             }
             let after_variadic = parameters.iter().any(|known| known.mode == Mode::Variadic);
@@ -149,7 +154,12 @@ impl Change<'_> {
                 if !given.mode.is_input() {
                     return Err(invalid("only input parameters can have default values"));
                 }
-                bind::bind_expression(default, None, Some((ty, -1)), &self.catalog)?;
+                bind::bind_expression(
+                    default,
+                    None,
+                    Some(base_type((if ty.is_polymorphic() { DataType::ANY } else { ty }, -1), &self.catalog)),
+                    &self.catalog,
+                )?;
             } else if given.mode.is_input() && parameters.iter().any(|known| known.default.is_some()) {
                 return Err(invalid("input parameters after one with a default value must also have defaults"));
             }
@@ -245,9 +255,14 @@ impl Change<'_> {
             return Err(invalid("SQL functions cannot return type trigger"));
         }
         let text = bind::body_text(routine);
-        let types = routine.input_types();
+        let (statements, types) = (parse::parse(&text)?, routine.argument_types(&self.catalog));
+        if routine.is_polymorphic() {
+            // Only a call tells the types.
+            let message = "SQL function with unquoted function body cannot have polymorphic arguments";
+            return if routine.is_standard_body { Err(invalid(message)) } else { Ok(()) };
+        }
         let mut columns = None;
-        for parsed in parse::parse(&text)? {
+        for parsed in statements {
             columns = None;
             if let Body::Sql(syntax) = &parsed.body
                 && bind::is_plannable(syntax)
@@ -268,8 +283,14 @@ impl Change<'_> {
             let detail = "Function's final statement must be SELECT or INSERT/UPDATE/DELETE RETURNING.";
             return mismatch(detail.to_owned());
         };
-        let Some(expected) = bind::result_columns(routine, routine.returns, &self.catalog)? else { return Ok(()) };
-        if expected.len() != columns.len() && !(columns.len() == 1 && columns[0].ty == DataType::RECORD) {
+        let returns = base_type((routine.returns, -1), &self.catalog).0;
+        if returns.is_record()
+            && matches!(&columns[..], [row] if row.ty.is_record() && cast::can_cast(row.ty, returns, CastContext::Assignment))
+        {
+            return Ok(());
+        }
+        let Some(expected) = bind::result_columns(routine, returns, &self.catalog)? else { return Ok(()) };
+        if expected.len() != columns.len() {
             return mismatch(match expected.len() {
                 1 => "Final statement must return exactly one column.".to_owned(),
                 wanted if columns.len() < wanted => "Final statement returns too few columns.".to_owned(),
@@ -448,6 +469,23 @@ impl Change<'_> {
             self.remove_trigger(trigger)?;
         }
         self.remove(routine.oid)
+    }
+}
+
+/// Fails if a call cannot tell what a polymorphic result stands for.
+fn check_result_types(routine: &Routine) -> Result<()> {
+    let is_range = |ty: DataType| ty.to_string().ends_with("range");
+    let tells = |input: DataType, result: DataType| {
+        input.is_polymorphic()
+            && input.is_compatible_family() == result.is_compatible_family()
+            && is_range(input) >= is_range(result)
+    };
+    let mut results =
+        routine.outputs().map(|output| output.ty).chain([routine.returns]).filter(|ty| ty.is_polymorphic());
+    match results.find(|result| !routine.inputs().any(|input| tells(input.ty, *result))) {
+        Some(ty) => Err(invalid("cannot determine result data type")
+            .detail(format!("A result of type {ty} requires at least one input that tells it."))),
+        None => Ok(()),
     }
 }
 

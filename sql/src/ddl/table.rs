@@ -5,7 +5,7 @@ use sqlparser::ast;
 
 use super::{Change, no_column, table_mut, table_of};
 use crate::{
-    catalog::{Relation, details::ColumnDetails},
+    catalog::{Relation, RelationKind, details::ColumnDetails},
     error::{Result, SqlError, SqlState},
     names::fold,
     parse::TableChange,
@@ -33,10 +33,35 @@ impl Change<'_> {
             TableChange::Storage { column, storage } => {
                 self.describe_column(relation, column, |details| details.storage = Some(*storage))
             }
+            TableChange::Options(options) if relation.view().is_some() => self.set_view_options(relation, options),
+            TableChange::DropExpression { column, if_exists } => {
+                self.drop_expression(relation, &fold(column), *if_exists)
+            }
             TableChange::Options(options) => self.set_options(relation, options),
             TableChange::Schema(name) => self.move_to_schema(relation, name),
             TableChange::Cluster(index) => self.note_cluster(relation, index.as_deref()),
         }
+    }
+
+    /// Makes a generated column an ordinary one that keeps its values.
+    fn drop_expression(&mut self, mut relation: Relation, name: &str, if_exists: bool) -> Result<()> {
+        let id = relation
+            .columns()
+            .iter()
+            .find(|column| column.name == name)
+            .ok_or_else(|| super::no_column(&relation, name))?
+            .id;
+        if let RelationKind::Table(table) = &mut relation.kind
+            && table.details.generated.remove(&id).is_some()
+        {
+            return self.put(relation).map(drop);
+        }
+        let message = format!("column \"{name}\" of relation \"{}\" is not a stored generated column", relation.name);
+        if !if_exists {
+            return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message));
+        }
+        self.notice(SqlState("00000"), format!("{message}, skipping"));
+        Ok(())
     }
 
     fn describe_column(

@@ -286,7 +286,7 @@ impl Change<'_> {
         let on = format!("type {}", ty.name);
         let over = |other: &&Arc<UserType>| {
             let attributes = other.attributes().unwrap_or_default();
-            other.domain().is_some_and(|domain| domain.over == Some(ty.oid) || uses(domain.base))
+            other.domain().is_some_and(|domain| domain.over.is_some_and(uses) || uses(domain.base))
                 || attributes.iter().any(|attribute| uses(attribute.ty))
         };
         let mut dependents: Vec<Dependent> = self
@@ -312,7 +312,8 @@ impl Change<'_> {
             let mut gone = BTreeSet::new();
             for column in &table.columns {
                 let (table, name, on) = (Arc::clone(relation), column.name.clone(), on.clone());
-                let of_domain = relation.table().is_some_and(|table| table.domains.get(&column.id) == Some(&ty.oid));
+                let of_domain =
+                    relation.table().is_some_and(|table| table.domains.get(&column.id).copied().is_some_and(uses));
                 if of_domain || uses(column.ty) {
                     gone.insert(column.id);
                     dependents.push(Dependent::Column { table, column: name, on });

@@ -1,4 +1,4 @@
-//! CREATE VIEW.
+//! CREATE and ALTER VIEW.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -13,13 +13,13 @@ use crate::{
     access::Needs,
     bind::{self, BindOptions},
     catalog::{
-        Column, ColumnId, Relation, RelationKind, View,
+        Column, ColumnId, Relation, RelationKind, View, deparse,
         descriptor::{Meanings, NamedObject},
         snapshot::Named,
     },
     error::{Result, SqlError, SqlState},
     names::{fold, is_temporary, object_name},
-    parse::Body,
+    parse::{Body, Event},
     types::{DataType, FormatOptions, Value, decode_text, registry, user::Kind},
 };
 
@@ -30,7 +30,7 @@ impl Change<'_> {
         }
         let (schema, name) = object_name(&create.name)?;
         let names: Vec<String> = create.columns.iter().map(|column| fold(&column.name)).collect();
-        let view = View { options: view_options(&create.options)?, ..self.bind_view(&create.query, &names)? };
+        let mut view = View { options: view_options(&create.options)?, ..self.bind_view(&create.query, &names)? };
         let rests_on_temporary = schema.is_none() && self.reads_temporary(&view);
         if rests_on_temporary && !create.temporary {
             self.notice(SqlState("00000"), format!("view \"{name}\" will be a temporary view"));
@@ -56,12 +56,79 @@ impl Change<'_> {
                     return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message));
                 };
                 check_replacement(old, &view)?;
+                view.columns.iter_mut().zip(&old.columns).for_each(|(new, old)| new.default.clone_from(&old.default));
                 self.must_own_relation(&relation)?;
                 relation.kind = RelationKind::View(view);
                 relation
             }
         };
-        self.put(relation).map(|_| ())
+        self.put_view(relation)
+    }
+
+    fn put_view(&mut self, relation: Relation) -> Result<()> {
+        let relation = self.put(relation)?;
+        if relation.view().is_some_and(|view| view.options.contains_key(View::CHECK_OPTION))
+            && let Err(error) = bind::updatable_columns(&relation, Event::Insert, &self.catalog)
+            && error.fields().message.ends_with(&format!("\"{}\"", relation.name))
+        {
+            let message = "WITH CHECK OPTION is supported only on automatically updatable views";
+            return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message)
+                .hint(error.fields().detail.clone().unwrap_or_default()));
+        }
+        Ok(())
+    }
+
+    /// `SET (name = value)`, and `RESET (name)` where there is no value.
+    pub(super) fn set_view_options(
+        &mut self,
+        mut relation: Relation,
+        options: &[(String, Option<String>)],
+    ) -> Result<()> {
+        if let RelationKind::View(view) = &mut relation.kind {
+            for (name, value) in options {
+                match value {
+                    Some(value) => view.options.insert(name.clone(), option_value(name, value)?),
+                    None => view.options.remove(name),
+                };
+            }
+        }
+        self.put_view(relation)
+    }
+
+    pub(super) fn alter_view(&mut self, mut relation: Relation, operation: &ast::AlterTableOperation) -> Result<()> {
+        use ast::{AlterColumnOperation as Change, AlterTableOperation as Op};
+        let mut columns = relation.columns().to_vec();
+        let position = |name: &ast::Ident| {
+            relation
+                .columns()
+                .iter()
+                .position(|column| column.name == fold(name))
+                .ok_or_else(|| super::no_column(&relation, &fold(name)))
+        };
+        match operation {
+            Op::AlterColumn { column_name, op: Change::DropDefault } => columns[position(column_name)?].default = None,
+            Op::AlterColumn { column_name, op: Change::SetDefault { value } } => {
+                let (column, mut value) = (&mut columns[position(column_name)?], value.clone());
+                self.settle_types(&mut value);
+                self.qualify_routines(&mut value);
+                column.default = deparse::default_text(&value, column.ty);
+            }
+            Op::RenameColumn { new_column_name: new, .. } if position(new).is_ok() => {
+                let message = format!("column \"{}\" of relation \"{}\" already exists", fold(new), relation.name);
+                return Err(SqlError::new(SqlState::DUPLICATE_COLUMN, message));
+            }
+            Op::RenameColumn { old_column_name: old, new_column_name: new } => columns[position(old)?].name = fold(new),
+            _ => {
+                return Err(SqlError::new(
+                    SqlState::WRONG_OBJECT_TYPE,
+                    format!("\"{}\" is not a table", relation.name),
+                ));
+            }
+        }
+        if let RelationKind::View(view) = &mut relation.kind {
+            view.columns = columns;
+        }
+        self.put(relation).map(drop)
     }
 
     fn reads_temporary(&self, view: &View) -> bool {
@@ -179,18 +246,25 @@ fn view_options(written: &ast::CreateTableOptions) -> Result<BTreeMap<String, St
             ast::SqlOption::KeyValue { key, value } => (fold(key), value.to_string()),
             other => (other.to_string(), "true".to_owned()),
         };
-        let invalid = |message| SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message);
-        match name.as_str() {
-            View::SECURITY_BARRIER | View::SECURITY_INVOKER => {}
-            "check_option" => return Err(SqlError::unsupported("WITH CHECK OPTION")),
-            _ => return Err(invalid(format!("unrecognized parameter \"{name}\""))),
-        }
-        match decode_text(value.trim_matches('\''), DataType::BOOL, -1, &FormatOptions::default()) {
-            Ok(Value::Bool(on)) => Ok((name, on.to_string())),
-            _ => Err(invalid(format!("invalid value for boolean option \"{name}\": {value}"))),
-        }
+        option_value(&name, value.trim_matches('\'')).map(|value| (name, value))
     };
     options.iter().map(read).collect()
+}
+
+/// Checks an option of a view, and returns its value as it is kept.
+fn option_value(name: &str, value: &str) -> Result<String> {
+    let invalid = |message| Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message));
+    match (name, value.to_ascii_lowercase().as_str()) {
+        (View::CHECK_OPTION, level @ ("local" | "cascaded")) => Ok(level.to_owned()),
+        (View::CHECK_OPTION, _) => invalid(format!("invalid value for enum option \"{name}\": {value}")),
+        (View::SECURITY_BARRIER | View::SECURITY_INVOKER, _) => {
+            match decode_text(value, DataType::BOOL, -1, &FormatOptions::default()) {
+                Ok(Value::Bool(on)) => Ok(on.to_string()),
+                _ => invalid(format!("invalid value for boolean option \"{name}\": {value}")),
+            }
+        }
+        _ => invalid(format!("unrecognized parameter \"{name}\"")),
+    }
 }
 
 fn changes_rows(query: &ast::Query) -> bool {
@@ -209,7 +283,7 @@ fn check_replacement(old: &View, new: &View) -> Result<()> {
             return Err(SqlError::new(SqlState::INVALID_TABLE_DEFINITION, message)
                 .hint("Use ALTER VIEW ... RENAME COLUMN ... to change name of view column instead."));
         }
-        if old.ty != new.ty {
+        if old.ty != new.ty || old.typmod != new.typmod && old.typmod.min(new.typmod) >= 0 {
             let message = format!(
                 "cannot change data type of view column \"{}\" from {} to {}",
                 old.name,

@@ -11,8 +11,9 @@ use super::{
 };
 use crate::{
     error::{Result, SqlError, SqlState},
+    expr::aggregate,
     plan::{ApplyKind, Plan},
-    types::{Array, DataType, Row, Value},
+    types::{DataType, Row, Value},
 };
 
 pub(crate) struct Apply {
@@ -56,6 +57,13 @@ impl Subrows {
             }
         }
     }
+}
+
+/// Runs a plan that makes one row of its outer row. Without a plan the row stays as it is.
+pub(super) async fn map_row(subplan: Option<&Plan>, row: Row, run: &mut Run<'_>) -> Result<Row> {
+    let Some(subplan) = subplan else { return Ok(row) };
+    let rows = Subrows::Running(run.build(subplan), row.into()).next(subplan, run).await?;
+    rows.and_then(|batch| batch.rows.first().cloned()).ok_or_else(mismatch)
 }
 
 impl Apply {
@@ -204,5 +212,5 @@ async fn array(element: DataType, mut subrows: Subrows, subplan: &Plan, run: &mu
             values.push(value);
         }
     }
-    Ok(Value::Array(Box::new(Array { element, values })))
+    Ok(Value::Array(Box::new(aggregate::accumulated(element, values)?)))
 }

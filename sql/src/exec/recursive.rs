@@ -43,9 +43,7 @@ impl Operator for Cte {
 
 /// Whether a plan writes or locks rows.
 fn acts(plan: &Plan) -> bool {
-    let mut found = matches!(plan, Plan::Change(_) | Plan::Lock { .. });
-    plan.for_each_child(&mut |child, _| found = found || acts(child));
-    found
+    plan.any(&|node| matches!(node, Plan::Change(_) | Plan::Lock { .. }))
 }
 
 #[derive(Default)]

@@ -7,6 +7,7 @@ use super::{
     EvalContext, Expr, FunctionId, cast,
     function::{self, Body, Registry, Resolved},
     functions::{JsonState, common, gathered},
+    regression::{self, Sums},
     spread::{add_float, finish_floats, numeric_spread},
 };
 use crate::{
@@ -40,8 +41,8 @@ pub struct SortKey {
     pub nulls_first: bool,
 }
 
-/// What an aggregate does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// What an aggregate does. Its position travels with partial states.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Kind {
     CountRows,
     Count,
@@ -75,6 +76,8 @@ pub enum Kind {
         binary: bool,
         object: bool,
     },
+    /// By its position in `regression::NAMES`.
+    Regression(u8),
     /// Variances and standard deviations.
     Spread {
         root: bool,
@@ -152,7 +155,7 @@ impl AggregateCall {
 /// The running state of one aggregate in one group. Serialisable: it is what a range leader answers.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct State {
-    kind: KindCode,
+    kind: Kind,
     element: DataType,
     data: Data,
 }
@@ -184,52 +187,8 @@ enum Data {
     Bytes(Option<Vec<u8>>),
     List(Vec<Value>),
     Json(JsonState),
+    Pairs(Box<Sums>),
 }
-
-/// [`Kind`] as it travels.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(transparent)]
-struct KindCode(u8);
-
-const KINDS: &[Kind] = &[
-    Kind::CountRows,
-    Kind::Count,
-    Kind::SumInteger,
-    Kind::SumBigint,
-    Kind::SumNumeric,
-    Kind::SumFloat4,
-    Kind::SumFloat8,
-    Kind::SumInterval,
-    Kind::AverageInteger,
-    Kind::AverageNumeric,
-    Kind::AverageFloat,
-    Kind::AverageInterval,
-    Kind::Min,
-    Kind::Max,
-    Kind::BoolAnd,
-    Kind::BoolOr,
-    Kind::BitAnd,
-    Kind::BitOr,
-    Kind::BitXor,
-    Kind::StringAgg,
-    Kind::BytesAgg,
-    Kind::ArrayAgg,
-    Kind::Spread { root: false, population: false, float: false },
-    Kind::Spread { root: false, population: true, float: false },
-    Kind::Spread { root: true, population: false, float: false },
-    Kind::Spread { root: true, population: true, float: false },
-    Kind::Spread { root: false, population: false, float: true },
-    Kind::Spread { root: false, population: true, float: true },
-    Kind::Spread { root: true, population: false, float: true },
-    Kind::Spread { root: true, population: true, float: true },
-    Kind::Json { binary: false, object: false },
-    Kind::Json { binary: false, object: true },
-    Kind::Json { binary: true, object: false },
-    Kind::Json { binary: true, object: true },
-    Kind::SumMoney,
-    Kind::RangeAgg,
-    Kind::RangeIntersect,
-];
 
 impl State {
     /// `element` is the type of the last argument.
@@ -249,30 +208,28 @@ impl State {
             }
             Kind::SumMoney | Kind::RangeIntersect => Data::One(None),
             Kind::StringAgg => Data::Text(None),
+            Kind::Regression(_) => Data::Pairs(Box::default()),
             Kind::BytesAgg => Data::Bytes(None),
             Kind::ArrayAgg | Kind::RangeAgg => Data::List(Vec::new()),
             Kind::Json { binary, object } => Data::Json(JsonState::new(binary, object)),
         };
-        let code = KINDS.iter().position(|known| *known == kind).unwrap_or(0);
-        State { kind: KindCode(code as u8), element, data }
-    }
-
-    fn kind(&self) -> Result<Kind> {
-        KINDS
-            .get(usize::from(self.kind.0))
-            .copied()
-            .ok_or_else(|| SqlError::internal("unknown kind of partial aggregate"))
+        State { kind, element, data }
     }
 
     /// Takes in one row's arguments.
     pub fn update(&mut self, args: &[Value], context: &EvalContext) -> Result<()> {
-        let kind = self.kind()?;
+        let kind = self.kind;
         let first = args.first().unwrap_or(&Value::Null);
         if first.is_null() && !matches!(kind, Kind::CountRows | Kind::ArrayAgg | Kind::Json { .. }) {
             return Ok(());
         }
         match &mut self.data {
             Data::Count(count) => *count += 1,
+            Data::Pairs(sums) => {
+                if let [Value::Float8(y), Value::Float8(x)] = args {
+                    sums.add(*x, *y);
+                }
+            }
             Data::Integers { count, sum } => {
                 *count += 1;
                 *sum += i128::from(integer(first)?);
@@ -339,7 +296,7 @@ impl State {
 
     /// Takes in the partial state of other rows of the same group (later ones, where order matters).
     pub fn merge(&mut self, other: State) -> Result<()> {
-        let kind = self.kind()?;
+        let kind = self.kind;
         if self.kind != other.kind {
             return Err(SqlError::internal("partial aggregates of different kinds"));
         }
@@ -370,6 +327,7 @@ impl State {
             }
             (Data::One(best), Data::One(Some(value))) => combine_one(kind, best, &value)?,
             (Data::One(_), Data::One(None)) => {}
+            (Data::Pairs(sums), Data::Pairs(more)) => sums.merge(*more),
             (Data::List(values), Data::List(more)) => values.extend(more),
             _ => return Err(SqlError::internal("this aggregate has no partial states")),
         }
@@ -378,9 +336,13 @@ impl State {
 
     /// The aggregate's value.
     pub fn finish(self) -> Result<Value> {
-        let kind = self.kind()?;
+        let kind = self.kind;
         Ok(match self.data {
             Data::Count(count) => Value::Int8(count),
+            Data::Pairs(sums) => match kind {
+                Kind::Regression(at) => sums.finish(regression::NAMES.get(usize::from(at)).ok_or_else(mismatch)?),
+                _ => return Err(mismatch()),
+            },
             Data::Integers { count: 0, .. } | Data::Numerics { count: 0, .. } | Data::Intervals { count: 0, .. } => {
                 Value::Null
             }
@@ -405,10 +367,7 @@ impl State {
             Data::Json(state) => state.finish()?,
             Data::List(values) if kind == Kind::RangeAgg => gathered(&values),
             Data::List(values) if values.is_empty() => Value::Null,
-            Data::List(values) => Value::Array(Box::new(match self.element.element() {
-                Some(element) if self.element.array().is_none() => accumulated(element, values)?,
-                _ => Array { element: self.element, values },
-            })),
+            Data::List(values) => Value::Array(Box::new(accumulated(self.element, values)?)),
         })
     }
 }
@@ -483,8 +442,12 @@ fn combine_one(kind: Kind, best: &mut Option<Value>, value: &Value) -> Result<()
     Ok(())
 }
 
-/// Arrays of one shape, gathered into one with a dimension more.
-fn accumulated(element: DataType, values: Vec<Value>) -> Result<Array> {
+/// Gathers values of type `ty` into an array. Arrays of one shape give one with a dimension more.
+pub(crate) fn accumulated(ty: DataType, values: Vec<Value>) -> Result<Array> {
+    let element = ty.element().filter(|_| ty.array().is_none()).unwrap_or(ty);
+    if element == ty || values.is_empty() {
+        return Ok(Array { element, values });
+    }
     let mut parts = Vec::with_capacity(values.len());
     for value in values {
         match value {
@@ -531,9 +494,7 @@ pub(super) fn register(registry: &mut Registry) {
     add("count() int8".into(), Kind::CountRows);
     add("count(any) int8".into(), Kind::Count);
     // The binder knows what it gives.
-    for args in ["any", "any, any", "any, any, any", "any, any, any, any"] {
-        add(format!("grouping({args}) int4"), Kind::Count);
-    }
+    add("grouping(variadic any) int4".into(), Kind::Count);
     for ty in ["int2", "int4", "int8"] {
         let (sum, kind) = if ty == "int8" { ("numeric", Kind::SumBigint) } else { ("int8", Kind::SumInteger) };
         add(format!("sum({ty}) {sum}"), kind);
@@ -547,6 +508,9 @@ pub(super) fn register(registry: &mut Registry) {
     for ty in ["anyrange", "anymultirange"] {
         add(format!("range_agg({ty}) anymultirange"), Kind::RangeAgg);
         add(format!("range_intersect_agg({ty}) {ty}"), Kind::RangeIntersect);
+    }
+    for (at, name) in (0..).zip(regression::NAMES) {
+        add(format!("{name}(float8, float8) {}", if at == 0 { "int8" } else { "float8" }), Kind::Regression(at));
     }
     add("sum(money) money".into(), Kind::SumMoney);
     add("sum(numeric) numeric".into(), Kind::SumNumeric);

@@ -50,7 +50,8 @@ pub fn can_cast(from: DataType, to: DataType, context: CastContext) -> bool {
 fn listed(from: DataType, to: DataType) -> Option<CastContext> {
     use CastContext::{Assignment, Explicit, Implicit};
     type T = DataType;
-    const REG: [DataType; 6] = [T::REGPROC, T::REGCLASS, T::REGTYPE, T::REGNAMESPACE, T::REGCONFIG, DataType(4096)];
+    const REG: [DataType; 7] =
+        [T::REGPROC, T::REGPROCEDURE, T::REGCLASS, T::REGTYPE, T::REGNAMESPACE, T::REGCONFIG, DataType(4096)];
     let integer = |ty: T| match ty {
         T::INT2 => Some(2),
         T::INT4 => Some(4),
@@ -240,7 +241,7 @@ fn depends_on_session(text: &str, to: DataType) -> bool {
         DataType::TIMESTAMPTZ | DataType::REGCLASS | DataType::REGPROC | DataType::REGNAMESPACE | DataType(4096) => {
             true
         }
-        DataType::REGTYPE => true,
+        DataType::REGTYPE | DataType::REGPROCEDURE => true,
         // A date that begins with its year is the same for everybody; others go by DateStyle.
         DataType::DATE | DataType::TIMESTAMP | DataType::TIME => {
             let year = text.bytes().take_while(u8::is_ascii_digit).count() >= 4;

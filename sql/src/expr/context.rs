@@ -15,6 +15,10 @@ use crate::{
 /// `EvalContext { parameters, ..EvalContext::new(session) }`.
 #[derive(Clone)]
 pub struct EvalContext {
+    /// Triggers that are running within each other.
+    pub trigger_depth: i32,
+    /// The cursors of the transaction, each with the hidden columns of its current row (`bind::current`).
+    pub cursors: Vec<(String, Option<Vec<Value>>)>,
     pub parameters: Arc<[Value]>,
     /// `now()`: microseconds since 2000-01-01 UTC, fixed for the transaction.
     pub transaction_micros: i64,
@@ -40,6 +44,8 @@ impl EvalContext {
             statement_micros: 0,
             session,
             outer: Vec::new(),
+            trigger_depth: 0,
+            cursors: Vec::new(),
             runtime: None,
             draws: None,
             catalog: None,

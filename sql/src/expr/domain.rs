@@ -18,11 +18,41 @@ pub struct DomainChecks {
     pub not_null: bool,
     /// Name and condition, over a row that has the value as its only column. In the order in which they count.
     pub checks: Vec<(String, Expr)>,
+    /// Those of the fields of a record by position, or of all elements of an array.
+    pub parts: Vec<(usize, DomainChecks)>,
 }
 
 impl DomainChecks {
+    /// Returns checks that every value passes.
+    pub fn none(domain: DataType) -> DomainChecks {
+        DomainChecks {
+            domain,
+            schema: String::new(),
+            name: String::new(),
+            not_null: false,
+            checks: Vec::new(),
+            parts: Vec::new(),
+        }
+    }
+
+    /// Returns all conditions, those of parts included.
+    pub fn conditions(&self) -> Vec<&Expr> {
+        self.checks
+            .iter()
+            .map(|(_, condition)| condition)
+            .chain(self.parts.iter().flat_map(|(_, part)| part.conditions()))
+            .collect()
+    }
+
     /// 23502 or 23514 when the value is none of the domain.
     pub fn check(&self, value: &Value, context: &EvalContext) -> Result<()> {
+        for (position, part) in &self.parts {
+            match value {
+                Value::Record(record) => part.check(record.get(*position), context)?,
+                Value::Array(array) => array.items().try_for_each(|item| part.check(item, context))?,
+                _ => {}
+            }
+        }
         if self.not_null && value.is_null() {
             let message = format!("domain {} does not allow null values", self.domain);
             return Err(SqlError::new(SqlState::NOT_NULL_VIOLATION, message).data_type(&self.schema, &self.name));

@@ -103,7 +103,7 @@ impl Expr {
             }
             Expr::Cast { expr, to, .. } if cast_is_stable(expr.ty(), *to) => Volatility::Stable,
             Expr::Domain { checks, .. } => {
-                checks.checks.iter().map(|(_, check)| check.volatility()).max().unwrap_or(Volatility::Immutable)
+                checks.conditions().into_iter().map(Expr::volatility).max().unwrap_or(Volatility::Immutable)
             }
             // Whatever it promises, it is evaluated in place: nobody but the executor can do that.
             Expr::Routine { .. } => Volatility::Volatile,

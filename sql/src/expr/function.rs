@@ -349,7 +349,7 @@ impl Function {
 }
 
 /// FNV-1a: stable for ever, unlike the standard library's hashers.
-fn fnv(text: &str) -> u64 {
+pub(crate) fn fnv(text: &str) -> u64 {
     text.bytes().fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01b3))
 }
 

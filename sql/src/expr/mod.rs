@@ -38,6 +38,7 @@ pub mod function;
 pub mod functions;
 pub(crate) mod implied;
 pub(crate) mod predicates;
+mod regression;
 pub mod resolve;
 mod spread;
 mod travel;

@@ -10,6 +10,8 @@ use crate::{
     types::{DataType, convert::CastContext, registry},
 };
 
+pub(crate) const UNDETERMINED: &str = "could not determine polymorphic type because input has type unknown";
+
 pub(crate) enum Selection {
     One(Resolved),
     None,
@@ -44,7 +46,8 @@ pub(crate) fn choose(declared: &[Vec<DataType>], actual: &[DataType]) -> Result<
     let candidates: Vec<Candidate> =
         candidates.map(|(place, args)| Candidate { id: FunctionId(place as u32), args: args.clone() }).collect();
     if let Some(exact) = exact(&candidates, actual, false) {
-        return Ok(Some(exact.id.0 as usize));
+        let is_alone = declared.iter().filter(|other| **other == exact.args).count() == 1;
+        return if is_alone { Ok(Some(exact.id.0 as usize)) } else { Err(()) };
     }
     let matching = candidates.into_iter().filter(|candidate| accepts(candidate, actual)).collect();
     Ok(narrow(matching, actual)?.map(|candidate| candidate.id.0 as usize))
@@ -61,12 +64,13 @@ pub(crate) fn concrete(
     actual: &[DataType],
     returns: DataType,
 ) -> Option<(Vec<DataType>, DataType)> {
-    let solved = Polymorphic::solve(declared, actual).ok()?;
+    let tied = |ty: DataType| if ty == DataType::ANYNONARRAY { DataType::ANYELEMENT } else { ty };
+    let solved = Polymorphic::solve(&declared.iter().copied().map(tied).collect::<Vec<_>>(), actual).ok()?;
     let declared = declared.iter().zip(actual).map(|(declared, actual)| match *declared {
-        DataType::ANY => *actual,
+        DataType::ANY | DataType::ANYNONARRAY => *actual,
         other => solved.replace(other),
     });
-    Some((declared.collect(), solved.replace(returns)))
+    Some((declared.collect(), solved.replace(tied(returns))))
 }
 
 fn expand(id: FunctionId, count: usize) -> Option<Candidate> {
@@ -112,8 +116,9 @@ fn accepts_one(actual: DataType, declared: DataType) -> bool {
         DataType::ANYELEMENT | DataType::ANYCOMPATIBLE => true,
         DataType::ANYENUM => actual.is_enum(),
         DataType::ANYARRAY | DataType::ANYCOMPATIBLEARRAY => actual.is_array(),
-        DataType::ANYRANGE => actual.is_range(),
-        DataType::ANYMULTIRANGE => actual.is_multirange(),
+        DataType::ANYCOMPATIBLENONARRAY => !actual.is_array(),
+        DataType::ANYRANGE | DataType::ANYCOMPATIBLERANGE => actual.is_range(),
+        DataType::ANYMULTIRANGE | DataType::ANYCOMPATIBLEMULTIRANGE => actual.is_multirange(),
         _ => cast::can_cast(actual, declared, CastContext::Implicit),
     }
 }
@@ -214,9 +219,7 @@ fn finish(candidate: &Candidate, actual: &[DataType]) -> Selection {
         Ok(solved) => solved,
         Err(Conflict::Mismatch) => return Selection::None,
         Err(Conflict::Unknown) => {
-            return Selection::Undetermined(
-                "could not determine polymorphic type because input has type unknown".to_owned(),
-            );
+            return Selection::Undetermined(UNDETERMINED.to_owned());
         }
     };
     let arg_types = candidate
@@ -249,16 +252,24 @@ impl Polymorphic {
     fn solve(declared: &[DataType], actual: &[DataType]) -> Result<Polymorphic, Conflict> {
         let mut exact: Option<DataType> = None;
         let mut compatible: Vec<DataType> = Vec::new();
+        let mut of_ranges = Vec::new();
         let (mut has_exact, mut has_compatible) = (false, false);
         for (declared, actual) in declared.iter().zip(actual) {
             let element = match *declared {
                 DataType::ANYARRAY | DataType::ANYCOMPATIBLEARRAY => actual.element(),
                 DataType::ANYRANGE | DataType::ANYMULTIRANGE => actual.range_values(),
-                DataType::ANYELEMENT | DataType::ANYCOMPATIBLE | DataType::ANYENUM => Some(*actual),
+                DataType::ANYCOMPATIBLERANGE | DataType::ANYCOMPATIBLEMULTIRANGE => {
+                    of_ranges.push(actual.range_values());
+                    actual.range_values()
+                }
+                DataType::ANYCOMPATIBLENONARRAY
+                | DataType::ANYELEMENT
+                | DataType::ANYCOMPATIBLE
+                | DataType::ANYENUM => Some(*actual),
                 _ => continue,
             }
             .filter(|ty| *ty != DataType::UNKNOWN);
-            if !matches!(*declared, DataType::ANYCOMPATIBLE | DataType::ANYCOMPATIBLEARRAY) {
+            if !declared.is_compatible_family() {
                 has_exact = true;
                 match (exact, element) {
                     (Some(known), Some(new)) if known != new => return Err(Conflict::Mismatch),
@@ -280,6 +291,13 @@ impl Polymorphic {
             (true, true) => Some(DataType::TEXT),
             (true, false) => Some(cast::common_type(&compatible).map_err(|_| Conflict::Mismatch)?),
         };
+        // A range is never converted, so it tells the common type.
+        if of_ranges.iter().any(|values| values.is_some() && *values != compatible) {
+            return Err(Conflict::Mismatch);
+        }
+        if !of_ranges.is_empty() && !of_ranges.contains(&compatible) {
+            return Err(Conflict::Unknown);
+        }
         Ok(Polymorphic { exact, compatible })
     }
 
@@ -290,7 +308,9 @@ impl Polymorphic {
             DataType::ANYARRAY => array(self.exact),
             DataType::ANYRANGE => self.exact.and_then(DataType::range),
             DataType::ANYMULTIRANGE => self.exact.and_then(DataType::multirange),
-            DataType::ANYCOMPATIBLE => self.compatible,
+            DataType::ANYCOMPATIBLE | DataType::ANYCOMPATIBLENONARRAY => self.compatible,
+            DataType::ANYCOMPATIBLERANGE => self.compatible.and_then(DataType::range),
+            DataType::ANYCOMPATIBLEMULTIRANGE => self.compatible.and_then(DataType::multirange),
             DataType::ANYCOMPATIBLEARRAY => array(self.compatible),
             other => Some(other),
         }

@@ -77,20 +77,16 @@ fn lifted(mut plan: Plan) -> Plan {
     let added = exprs.len();
     plan.for_each_child_mut(&mut |input, _| {
         let taken = std::mem::replace(input, Plan::one_row());
-        let expressions = columns(&taken).chain(exprs.iter().cloned()).collect();
+        let expressions = taken.columns().into_iter().chain(exprs.iter().cloned()).collect();
         *input = Plan::Project { input: Box::new(taken), expressions };
     });
     if let Plan::Aggregate { .. } = plan {
         return plan;
     }
     // The added columns go again.
-    let kept = columns(&plan).enumerate().filter(|(slot, _)| !(width..width + added).contains(slot));
+    let kept = plan.columns().into_iter().enumerate().filter(|(slot, _)| !(width..width + added).contains(slot));
     let expressions = kept.map(|(_, column)| column).collect();
     Plan::Project { input: Box::new(plan), expressions }
-}
-
-fn columns(plan: &Plan) -> impl Iterator<Item = Expr> + use<> {
-    plan.types().into_iter().enumerate().map(|(slot, ty)| Expr::Column { slot, ty })
 }
 
 fn read_before(mut plan: Plan, id: &mut u32) -> Plan {

@@ -74,7 +74,7 @@ pub(super) fn rewrite(output: &mut Vec<TokenWithSpan>, tokens: &[TokenWithSpan])
     Some(close + 1 + predicate)
 }
 
-fn text(tokens: &[TokenWithSpan]) -> String {
+pub(super) fn text(tokens: &[TokenWithSpan]) -> String {
     let one = |token: &TokenWithSpan| match &token.token {
         Token::SingleQuotedString(text) | Token::EscapedStringLiteral(text) => {
             format!("'{}'", text.replace('\'', "''"))

@@ -189,6 +189,6 @@ pub(super) fn drop_owned(parser: &mut Parser<'_>) -> Parse<RoleStatement> {
     skip(parser, 2);
     expect(parser, "BY")?;
     let roles = list(parser, role_name)?;
-    let _ = word(parser, "CASCADE") || word(parser, "RESTRICT");
-    Ok(RoleStatement::DropOwned { roles })
+    let cascade = !word(parser, "RESTRICT") && word(parser, "CASCADE");
+    Ok(RoleStatement::DropOwned { roles, cascade })
 }

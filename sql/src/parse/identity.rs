@@ -21,6 +21,8 @@ use super::{
 pub struct AlterIdentity {
     pub table: ast::ObjectName,
     pub if_exists: bool,
+    /// It was written as ALTER VIEW.
+    pub is_view: bool,
     pub operations: Vec<TableOperation>,
 }
 
@@ -52,7 +54,8 @@ pub enum IdentityChange {
 
 /// Reads ALTER TABLE if it is about identity columns. `tokens` are the whole statement.
 pub(super) fn read(parser: &mut Parser<'_>, tokens: &[TokenWithSpan]) -> Option<Result<Read, ParserError>> {
-    let is_about = (0..tokens.len()).any(|at| changes_identity(&tokens[at..]) || table::begins(&tokens[at..]));
+    let is_about = is_word(&tokens[1], "VIEW")
+        || (0..tokens.len()).any(|at| changes_identity(&tokens[at..]) || table::begins(&tokens[at..]));
     is_about.then(|| alter_table(parser).map(Read::Own))
 }
 
@@ -69,12 +72,13 @@ fn changes_identity(tokens: &[TokenWithSpan]) -> bool {
 }
 
 fn alter_table(parser: &mut Parser<'_>) -> Result<OwnStatement, ParserError> {
-    parser.expect_keywords(&[Keyword::ALTER, Keyword::TABLE])?;
+    parser.expect_keyword(Keyword::ALTER)?;
+    let is_view = is_word(&parser.next_token(), "VIEW");
     let if_exists = parser.parse_keywords(&[Keyword::IF, Keyword::EXISTS]);
     let _only = parser.parse_keyword(Keyword::ONLY);
     let table = parser.parse_object_name(false)?;
     let operations = parser.parse_comma_separated(operation)?;
-    Ok(OwnStatement::AlterIdentity(AlterIdentity { table, if_exists, operations }))
+    Ok(OwnStatement::AlterIdentity(AlterIdentity { table, if_exists, is_view, operations }))
 }
 
 fn operation(parser: &mut Parser<'_>) -> Result<TableOperation, ParserError> {

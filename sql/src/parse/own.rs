@@ -29,6 +29,8 @@ pub enum OwnStatement {
     },
     AlterSequence(AlterSequence),
     AlterIdentity(AlterIdentity),
+    /// CREATE SCHEMA, and the statements that it has in it.
+    Schema(Vec<super::Body>),
     /// `ALTER RANGE id TRANSFER LEADER TO node`: ours. The numbers are those of `locus.ranges` and `locus.nodes`.
     TransferLeader {
         range: u64,
@@ -54,7 +56,9 @@ impl OwnStatement {
         match self {
             OwnStatement::Maintenance { tag, .. } => tag,
             OwnStatement::AlterSequence(_) => "ALTER SEQUENCE",
+            OwnStatement::AlterIdentity(alter) if alter.is_view => "ALTER VIEW",
             OwnStatement::AlterIdentity(_) => "ALTER TABLE",
+            OwnStatement::Schema(_) => "CREATE SCHEMA",
             OwnStatement::TransferLeader { .. } => "ALTER RANGE",
             OwnStatement::Transaction(_) => "SET TRANSACTION",
             OwnStatement::Comment(_) => "COMMENT",
@@ -122,6 +126,7 @@ pub(super) fn read(parser: &mut Parser<'_>, tokens: &[TokenWithSpan]) -> Option<
         ("CREATE", "SEQUENCE") => Some(create_sequence(parser)),
         ("ALTER", "SEQUENCE") => Some(alter_sequence(parser)),
         ("ALTER", "TABLE") => identity::read(parser, tokens),
+        ("ALTER", "VIEW") => roles::read(parser).or_else(|| identity::read(parser, tokens)),
         ("ALTER", "RANGE") => Some(transfer_leader(parser)),
         (verb @ ("CREATE" | "ALTER" | "DROP"), what @ ("TYPE" | "DOMAIN")) => {
             Some(types::read(parser, verb, what == "DOMAIN"))

@@ -28,7 +28,7 @@ use sqlparser::{
 };
 
 use super::{conflict, exclusion, like, locking, spellings, subscripts};
-use crate::types::{described, registry};
+use crate::types::{DataType, described, registry};
 
 /// Appends another form of the clause at the beginning of the input, if there is one, and returns how many tokens it stands for.
 type Rewrite = fn(&mut Vec<TokenWithSpan>, &[TokenWithSpan]) -> Option<usize>;
@@ -42,7 +42,15 @@ const CLAUSES: &[Rewrite] = &[
     spellings::trim_spaces,
     spellings::rows_from,
     spellings::variadic,
-    spellings::reset_time_zone,
+    spellings::beginning,
+    spellings::named_argument,
+    spellings::current_of,
+    spellings::substring_similar,
+    spellings::collated_cast,
+    spellings::values_subquery,
+    spellings::check_option,
+    spellings::frame_offset,
+    spellings::nested_sets,
     spellings::view_options,
     spellings::column_names,
     spellings::select_into,
@@ -182,13 +190,16 @@ fn precise_interval(tokens: &[TokenWithSpan]) -> Option<(&[TokenWithSpan], &Toke
 /// The literal behind the name of a type that the parser has no word for.
 fn typed_literal<'t>(output: &[TokenWithSpan], tokens: &'t [TokenWithSpan]) -> Option<&'t TokenWithSpan> {
     let [name, literal, ..] = tokens else { return None };
-    let Token::Word(Word { value, quote_style: None, keyword: Keyword::NoKeyword }) = &name.token else { return None };
+    let Token::Word(Word { value, quote_style: None, keyword: Keyword::NoKeyword | Keyword::NAME }) = &name.token
+    else {
+        return None;
+    };
     let is_literal = matches!(literal.token, Token::SingleQuotedString(_) | Token::EscapedStringLiteral(_));
     if !is_literal || output.last().is_some_and(|before| before.token == Token::Period) {
         return None;
     }
     let ty = registry::by_name(&value.to_ascii_lowercase())?.oid;
-    (described::is_one(ty) || registry::is_oid_like(ty)).then_some(literal)
+    (described::is_one(ty) || registry::is_oid_like(ty) || ty == DataType::NAME).then_some(literal)
 }
 
 /// Whether what comes next is a field of an expression in parentheses.
@@ -199,7 +210,7 @@ fn ends_in_field(output: &[TokenWithSpan]) -> bool {
 /// The `ONLY` before a table: there is no inheritance that it could leave out.
 fn is_only(output: &[TokenWithSpan], rest: &[TokenWithSpan]) -> bool {
     let opens = |token: &TokenWithSpan| {
-        token.token == Token::Comma || ["FROM", "JOIN", "UPDATE"].iter().any(|word| is_word(token, word))
+        token.token == Token::Comma || ["FROM", "JOIN", "UPDATE", "ON"].iter().any(|word| is_word(token, word))
     };
     let is_table = rest.get(1).is_some_and(|token| matches!(token.token, Token::Word(_)));
     is_table && is_word(&rest[0], "ONLY") && output.last().is_some_and(opens)
@@ -232,19 +243,10 @@ fn defined_function(output: &[TokenWithSpan], rest: &[TokenWithSpan]) -> Option<
 
 /// Where the bracket opens that the last token closes.
 pub(super) fn opening(output: &[TokenWithSpan]) -> Option<usize> {
-    if output.last()?.token != Token::RParen {
-        return None;
-    }
-    let mut depth = 0usize;
-    output.iter().rposition(|token| {
-        match token.token {
-            Token::RParen => depth += 1,
-            Token::LParen => depth = depth.saturating_sub(1),
-            _ => {}
-        }
-        depth == 0
-    })
+    let (_, before) = output.split_last().filter(|(last, _)| last.token == Token::RParen)?;
+    spellings::open_bracket(before)
 }
+
 pub(super) fn starts(tokens: &[TokenWithSpan], words: &[&str]) -> bool {
     tokens.len() >= words.len() && words.iter().zip(tokens).all(|(word, token)| is_word(token, word))
 }

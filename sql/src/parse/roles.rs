@@ -120,6 +120,7 @@ pub enum RoleStatement {
     },
     DropOwned {
         roles: Vec<RoleName>,
+        cascade: bool,
     },
     /// For the role of the session.
     CreateTicket,

@@ -6,6 +6,15 @@
 //! | `TRIM(BOTH FROM a)` | `TRIM(BOTH ' ' FROM a)` |
 //! | `ROWS FROM (f(), g())` | `"ROWS FROM"(f(), g())` |
 //! | `f(VARIADIC a)` | `f("VARIADIC" => a)` |
+//! | `f(a := 1)` | `f(a => 1)` |
+//! | `WHERE CURRENT OF c` | `WHERE "CURRENT OF"(c)` |
+//! | `SUBSTRING(a SIMILAR b ESCAPE c)` | `SUBSTRING(a FROM b FOR c)` |
+//! | `a::text COLLATE "C"` | `a::text`: text has one order |
+//! | `= ANY (VALUES …)` | `= ANY (SELECT * FROM (VALUES …) AS "*VALUES*")` |
+//! | `SET LOCAL SESSION AUTHORIZATION r` | `SET LOCAL session_authorization TO r` |
+//! | `CREATE VIEW v AS … WITH CHECK OPTION` | `CREATE VIEW v WITH (check_option = cascaded) AS …` |
+//! | `'1 day'::interval PRECEDING` | `('1 day')::interval PRECEDING` |
+//! | `GROUPING SETS (a, GROUPING SETS (b, c))` | `GROUPING SETS (a, b, c)` |
 //! | `RESET TIME ZONE` | `RESET timezone` |
 //! | `CREATE VIEW v WITH (security_barrier)` | `… WITH (security_barrier = TRUE)` |
 //! | `CREATE TABLE t (a, b) AS` | `CREATE TABLE t (a text, b text) AS`; the query decides the types |
@@ -13,13 +22,16 @@
 
 use sqlparser::tokenizer::{Token, TokenWithSpan};
 
-use super::rescue::{is_word, starts};
+use super::{
+    rescue::{is_word, starts},
+    subscripts::position_outside,
+};
 
 fn keywords<'w>(words: &'w [&str], at: &'w TokenWithSpan) -> impl Iterator<Item = TokenWithSpan> {
     words.iter().map(|word| TokenWithSpan { token: Token::make_keyword(word), span: at.span })
 }
 
-fn is_one_of(token: &TokenWithSpan, words: &[&str]) -> bool {
+pub(super) fn is_one_of(token: &TokenWithSpan, words: &[&str]) -> bool {
     words.iter().any(|word| is_word(token, word))
 }
 
@@ -45,6 +57,8 @@ pub(super) fn trim_spaces(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan
 /// The name of the function that stands for `ROWS FROM`, and of the argument that is marked `VARIADIC`.
 pub(crate) const ROWS_FROM: &str = "ROWS FROM";
 pub(crate) const VARIADIC: &str = "VARIADIC";
+/// The name of the function that stands for `CURRENT OF`.
+pub(crate) const CURRENT_OF: &str = "CURRENT OF";
 
 /// Returns the text of a parsed query with those two as PostgreSQL spells them.
 pub(crate) fn respelled(text: &str) -> String {
@@ -79,11 +93,122 @@ pub(super) fn variadic(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) 
     })
 }
 
-pub(super) fn reset_time_zone(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
-    (output.is_empty() && starts(rest, &["RESET", "TIME", "ZONE"])).then(|| {
-        output.extend(keywords(&["RESET", "timezone"], &rest[0]));
-        3
+/// Beginnings of statements, and what they are read as.
+pub(super) fn beginning(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    const FORMS: [(&[&str], &[&str]); 6] = [
+        (&["ALTER", "INDEX", "IF", "EXISTS"], &["ALTER", "TABLE", "IF", "EXISTS"]),
+        (&["RESET", "TIME", "ZONE"], &["RESET", "timezone"]),
+        (&["SET", "LOCAL", "SESSION", "AUTHORIZATION"], &["SET", "LOCAL", "session_authorization", "TO"]),
+        (&["SET", "ROLE", "TO", "DEFAULT"], &["SET", "ROLE", "NONE"]),
+        (&["SET", "ROLE", "TO"], &["SET", "ROLE"]),
+        (&["SET", "LOCAL", "ROLE", "TO"], &["SET", "LOCAL", "ROLE"]),
+    ];
+    let (written, read) = FORMS.iter().find(|(written, _)| output.is_empty() && starts(rest, written))?;
+    output.extend(keywords(read, &rest[0]));
+    Some(written.len())
+}
+
+fn placed<const N: usize>(tokens: [Token; N], at: &TokenWithSpan) -> [TokenWithSpan; N] {
+    tokens.map(|token| TokenWithSpan { token, span: at.span })
+}
+
+pub(super) fn named_argument(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let sign = rest.first().filter(|sign| sign.token == Token::Assignment)?;
+    output.extend(placed([Token::RArrow], sign));
+    Some(1)
+}
+
+pub(super) fn current_of(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let cursor = rest.get(2).filter(|_| starts(rest, &["CURRENT", "OF"]))?;
+    output.extend(placed(
+        [Token::make_word(CURRENT_OF, Some('"')), Token::LParen, cursor.token.clone(), Token::RParen],
+        cursor,
+    ));
+    Some(3)
+}
+
+pub(super) fn substring_similar(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    if !starts(rest, &["SIMILAR"]) || is_word(rest.get(1)?, "TO") {
+        return None;
+    }
+    let escape = position_outside(rest, |token| is_word(token, "ESCAPE"))?;
+    output.extend(
+        keywords(&["FROM"], &rest[0]).chain(rest[1..escape].iter().cloned()).chain(keywords(&["FOR"], &rest[escape])),
+    );
+    Some(escape + 1)
+}
+
+pub(super) fn collated_cast(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let ([.., cast, _], [collate, name, ..]) = (&output[..], rest) else { return None };
+    let is_bytewise = || ["\"C\"", "\"POSIX\"", "\"default\""].contains(&&*name.token.to_string());
+    (cast.token == Token::DoubleColon && is_word(collate, "COLLATE") && is_bytewise()).then_some(2)
+}
+
+pub(super) fn values_subquery(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let close = rest.first().filter(|token| token.token == Token::RParen)?;
+    let open = open_bracket(output)?;
+    let [before, _, values, row, ..] = &output[open.checked_sub(1)?..] else { return None };
+    if !is_word(values, "VALUES") || row.token != Token::LParen || !is_one_of(before, &["ANY", "ALL", "SOME", "SELECT"])
+    {
+        return None;
+    }
+    output.splice(
+        open..open,
+        placed([Token::LParen, Token::make_keyword("SELECT"), Token::Mul, Token::make_keyword("FROM")], close),
+    );
+    output.extend(placed(
+        [Token::RParen, Token::make_keyword("AS"), Token::make_word("*VALUES*", Some('"')), Token::RParen],
+        close,
+    ));
+    Some(1)
+}
+
+pub(super) fn frame_offset(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let [literal @ TokenWithSpan { token: Token::SingleQuotedString(_), .. }, cast, after @ ..] = rest else {
+        return None;
+    };
+    (cast.token == Token::DoubleColon
+        && after.iter().take(3).any(|token| is_one_of(token, &["PRECEDING", "FOLLOWING"])))
+    .then(|| {
+        output.extend(placed([Token::LParen, literal.token.clone(), Token::RParen], literal));
+        1
     })
+}
+
+/// Returns the position of the bracket that the next token closes.
+pub(super) fn open_bracket(output: &[TokenWithSpan]) -> Option<usize> {
+    let mut depth = 1;
+    output.iter().rposition(|token| {
+        depth += i32::from(token.token == Token::RParen) - i32::from(token.token == Token::LParen);
+        depth == 0
+    })
+}
+
+pub(super) fn nested_sets(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    rest.first().filter(|token| token.token == Token::RParen)?;
+    let clause = |tokens: &[TokenWithSpan]| {
+        open_bracket(tokens)?.checked_sub(2).filter(|at| starts(&tokens[*at..], &["GROUPING", "SETS"]))
+    };
+    let inner = clause(output).filter(|inner| clause(&output[..*inner]).is_some())?;
+    output.drain(inner..inner + 3);
+    Some(1)
+}
+
+pub(super) fn check_option(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let ([with, _, _] | [with, _, _, _]) = rest else { return None };
+    if !is_word(with, "WITH") || !starts(&rest[rest.len() - 2..], &["CHECK", "OPTION"]) || !creates(output, "VIEW") {
+        return None;
+    }
+    let level = if rest.len() == 4 { rest[1].token.clone() } else { Token::make_keyword("cascaded") };
+    let mut query = position_outside(output, |token| is_word(token, "AS"))?;
+    if output[..query].iter().any(|token| is_word(token, "WITH")) {
+        output[query - 1].token = Token::Comma;
+    } else {
+        output.splice(query..query, placed([with.token.clone(), Token::LParen], with));
+        query += 2;
+    }
+    output.splice(query..query, placed([Token::make_keyword("check_option"), Token::Eq, level, Token::RParen], with));
+    Some(rest.len())
 }
 
 pub(super) fn view_options(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
@@ -104,7 +229,8 @@ pub(super) fn column_names(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpa
         return None;
     }
     let end = rest.iter().position(|token| token.token == Token::RParen)?;
-    is_word(rest.get(end + 1)?, "AS").then(|| {
+    let are_names = rest[1..end].split(|token| token.token == Token::Comma).all(|item| item.len() == 1);
+    (are_names && rest[end..].iter().any(|token| is_word(token, "AS"))).then(|| {
         output.push(rest[0].clone());
         complete_names(output, &rest[1..=end], &[Token::make_keyword("TEXT")]);
         end + 1

@@ -1,46 +1,69 @@
-//! `UPDATE … SET column[1]['a'] = value`: the parser has no such target. It reads `SET column = "[]"(value, 1, 'a')`, which the binder
-//! takes for what it was (`bind::subscript`).
+//! Targets with subscripts, in `UPDATE … SET a[1].b = …` and `INSERT INTO t (a[1])`. The parser knows dotted names only, so the
+//! subscripts go through it as text, in a second part of the name.
 
-use sqlparser::tokenizer::{Token, TokenWithSpan, Word};
+use sqlparser::{
+    ast::{self, AccessExpr},
+    tokenizer::{Token, TokenWithSpan},
+};
 
-use super::rescue::is_word;
+use super::{conflict::text, rescue::is_word};
+use crate::error::{Result, SqlError, SqlState};
 
-/// The name of the call that stands for an assignment to a part of a column.
-pub(crate) const ASSIGNED_PART: &str = "[]";
+/// Stands before that text.
+const MARK: char = '\u{1}';
 
-/// Rewrites all such assignments of a statement.
+/// Returns the fields and subscripts that follow the column in a target.
+pub(crate) fn indirection(target: &ast::ObjectName) -> Result<Vec<AccessExpr>> {
+    let mut chain = Vec::new();
+    for part in target.0.iter().skip(1).filter_map(ast::ObjectNamePart::as_ident) {
+        match part.value.strip_prefix(MARK).map(|text| super::parse_expression(&format!("(a){text}"))).transpose()? {
+            Some(ast::Expr::CompoundFieldAccess { access_chain, .. }) => chain.extend(access_chain),
+            Some(_) => return Err(SqlError::new(SqlState::SYNTAX_ERROR, "syntax error at or near \"[\"")),
+            None => chain.push(AccessExpr::Dot(ast::Expr::Identifier(part.clone()))),
+        }
+    }
+    Ok(chain)
+}
+
+/// Rewrites all such targets of a statement.
 pub(super) fn rewrite(tokens: Vec<TokenWithSpan>) -> Vec<TokenWithSpan> {
-    let has_target = tokens.windows(2).any(|pair| pair[1].token == Token::LBracket)
-        && tokens.iter().any(|token| is_word(token, "SET"))
-        && tokens.iter().any(|token| is_word(token, "UPDATE"));
-    if !has_target {
+    let changes = |token: &TokenWithSpan| is_word(token, "UPDATE") || is_word(token, "INSERT");
+    let defines = tokens.first().is_some_and(|first| is_word(first, "CREATE") || is_word(first, "ALTER"));
+    if defines || !tokens.iter().any(|token| token.token == Token::LBracket) || !tokens.iter().any(changes) {
         return tokens;
     }
-    let mut output = Vec::with_capacity(tokens.len() + 8);
-    let mut rest = &tokens[..];
-    // Brackets open where the list of assignments began; `None` outside of one.
-    let (mut depth, mut list) = (0usize, None);
+    let mut output: Vec<TokenWithSpan> = Vec::with_capacity(tokens.len());
+    let (mut rest, mut depth, mut is_target) = (&tokens[..], 0, false);
+    // The depth of brackets at which a list of assignments has begun.
+    let mut list = None;
     while let Some((token, tail)) = rest.split_first() {
-        let begins = output.last().is_some_and(|before: &TokenWithSpan| {
-            list == Some(depth) && (is_word(before, "SET") || before.token == Token::Comma)
-        });
-        if let Some(length) = begins.then(|| assignment(rest, &mut output)).flatten() {
-            rest = &rest[length..];
+        if is_target && token.token == Token::LBracket {
+            let subscripts;
+            (subscripts, rest) = rest.split_at(length_of_target(rest));
+            let part = Token::make_word(&format!("{MARK}{}", text(subscripts)), Some('"'));
+            output.extend([Token::Period, part].map(|made| TokenWithSpan { token: made, span: token.span }));
             continue;
         }
         depth = depth_after(depth, &token.token);
+        let before = output.last();
         if is_word(token, "SET") {
-            list = Some(depth);
-        } else if list == Some(depth) && ends_list(output.last(), token) {
+            (list, is_target) = (Some(depth), true);
+        } else if list > Some(depth) || list == Some(depth) && ends_list(before, token) {
             list = None;
+        } else if list == Some(depth) && token.token == Token::Comma
+            || is_word(token, "INTO") && before.is_some_and(changes)
+        {
+            is_target = true;
         }
+        is_target &= !matches!(token.token, Token::Eq | Token::RParen)
+            && !["SELECT", "VALUES", "WITH"].iter().any(|word| is_word(token, word));
         output.push(token.clone());
         rest = tail;
     }
     output
 }
 
-fn depth_after(depth: usize, token: &Token) -> usize {
+pub(super) fn depth_after(depth: usize, token: &Token) -> usize {
     match token {
         Token::LParen | Token::LBracket => depth + 1,
         Token::RParen | Token::RBracket => depth.saturating_sub(1),
@@ -53,49 +76,17 @@ fn ends_list(before: Option<&TokenWithSpan>, token: &TokenWithSpan) -> bool {
     is_word(token, "WHERE") || is_word(token, "RETURNING") || is_word(token, "FROM") && !is_test
 }
 
-/// Writes `column[…] = value` anew; how many tokens it had.
-fn assignment(tokens: &[TokenWithSpan], output: &mut Vec<TokenWithSpan>) -> Option<usize> {
-    let column = tokens.first().filter(|token| matches!(token.token, Token::Word(_)))?;
-    let mut at = 1;
-    let mut subscripts = Vec::new();
-    while tokens.get(at)?.token == Token::LBracket {
-        let length = length_to(&tokens[at + 1..], |_, token| token.token == Token::RBracket);
-        subscripts.push(&tokens[at + 1..at + 1 + length]);
-        at += length + 2;
-    }
-    let equals = tokens.get(at).filter(|token| token.token == Token::Eq && !subscripts.is_empty())?;
-    let value = &tokens[at + 1..];
-    let ends = |before: Option<&TokenWithSpan>, token: &TokenWithSpan| {
-        matches!(token.token, Token::Comma | Token::RParen) || ends_list(before, token)
-    };
-    let length = length_to(value, ends);
-    let sign = |token: Token| TokenWithSpan { token, span: equals.span };
-    output.push(column.clone());
-    output.push(equals.clone());
-    let name = Word {
-        value: ASSIGNED_PART.to_owned(),
-        quote_style: Some('"'),
-        keyword: sqlparser::keywords::Keyword::NoKeyword,
-    };
-    output.extend([sign(Token::Word(name)), sign(Token::LParen)]);
-    output.extend_from_slice(&value[..length]);
-    for subscript in subscripts {
-        output.push(sign(Token::Comma));
-        output.extend_from_slice(subscript);
-    }
-    output.push(sign(Token::RParen));
-    Some(at + 1 + length)
+fn length_of_target(tokens: &[TokenWithSpan]) -> usize {
+    position_outside(tokens, |token| matches!(token.token, Token::Eq | Token::Comma | Token::RParen))
+        .unwrap_or(tokens.len())
 }
 
-/// Tokens up to the one outside of all brackets where something ends.
-fn length_to(tokens: &[TokenWithSpan], ends: impl Fn(Option<&TokenWithSpan>, &TokenWithSpan) -> bool) -> usize {
+/// Returns the position of the first token that passes the test and is within no brackets that open in `tokens`.
+pub(super) fn position_outside(tokens: &[TokenWithSpan], test: impl Fn(&TokenWithSpan) -> bool) -> Option<usize> {
     let mut depth = 0;
-    for (index, token) in tokens.iter().enumerate() {
-        let before = index.checked_sub(1).and_then(|before| tokens.get(before));
-        if depth == 0 && ends(before, token) {
-            return index;
-        }
+    tokens.iter().position(|token| {
+        let is_found = depth == 0 && test(token);
         depth = depth_after(depth, &token.token);
-    }
-    tokens.len()
+        is_found
+    })
 }

@@ -10,7 +10,7 @@ use super::{
     depth,
     identity::TableOperation,
     rescue::is_word,
-    roles::{expect, identifier, list, skip, word, words},
+    roles::{expect, identifier, list, word, words},
 };
 
 #[derive(Clone, Debug)]
@@ -33,6 +33,11 @@ pub enum TableChange {
     /// `SET (name = value, …)` and `RESET (name, …)`, where values are missing.
     Options(Vec<(String, Option<String>)>),
     Schema(String),
+    /// `ALTER COLUMN name DROP EXPRESSION`.
+    DropExpression {
+        column: ast::Ident,
+        if_exists: bool,
+    },
     /// `CLUSTER ON index` and `SET WITHOUT CLUSTER`.
     Cluster(Option<String>),
 }
@@ -44,7 +49,7 @@ pub(super) fn begins(tokens: &[TokenWithSpan]) -> bool {
     if word(0, "ALTER") {
         let at = if word(1, "COLUMN") { 3 } else { 2 };
         let set = word(at, "SET") && ["STATISTICS", "STORAGE", "DATA"].iter().any(|next| word(at + 1, next));
-        return word(1, "CONSTRAINT") || word(at, "TYPE") || set;
+        return word(1, "CONSTRAINT") || word(at, "TYPE") || set || word(at, "DROP") && word(at + 1, "EXPRESSION");
     }
     let clusters =
         (word(0, "CLUSTER") && word(1, "ON")) || (word(0, "SET") && word(1, "WITHOUT") && word(2, "CLUSTER"));
@@ -70,9 +75,12 @@ pub(super) fn read(parser: &mut Parser<'_>) -> Result<TableOperation, ParserErro
         word(parser, "COLUMN");
         return column(parser);
     }
-    skip(parser, 1);
+    let sets = is_word(&parser.next_token(), "SET");
     parser.expect_token(&Token::LParen)?;
-    let options = list(parser, option)?;
+    let mut options = list(parser, option)?;
+    for (_, value) in options.iter_mut().filter(|_| sets) {
+        value.get_or_insert_with(|| "true".to_owned());
+    }
     parser.expect_token(&Token::RParen)?;
     own(TableChange::Options(options))
 }
@@ -92,6 +100,12 @@ fn option(parser: &mut Parser<'_>) -> Result<(String, Option<String>), ParserErr
 
 fn column(parser: &mut Parser<'_>) -> Result<TableOperation, ParserError> {
     let column = parser.parse_identifier()?;
+    if words(parser, &["DROP", "EXPRESSION"]) {
+        return Ok(TableOperation::Own(TableChange::DropExpression {
+            column,
+            if_exists: words(parser, &["IF", "EXISTS"]),
+        }));
+    }
     if words(parser, &["SET", "STATISTICS"]) {
         let minus = parser.consume_token(&Token::Minus);
         let target = i32::try_from(parser.parse_literal_uint()?).unwrap_or(i32::MAX);

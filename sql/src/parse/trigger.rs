@@ -188,6 +188,9 @@ fn events(parser: &mut Parser<'_>) -> Parse<(Vec<Event>, Vec<String>)> {
             }
             _ => return parser.expected("INSERT, UPDATE, DELETE or TRUNCATE", token),
         });
+        if events.split_last().is_some_and(|(last, earlier)| earlier.contains(last)) {
+            return parser.expected("each event once", token);
+        }
         if !word(parser, "OR") {
             break;
         }

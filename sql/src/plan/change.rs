@@ -40,10 +40,11 @@ pub struct OnConflict {
 #[derive(Clone, Debug)]
 pub enum ConflictAction {
     Nothing,
-    /// Over rows of (existing row, row proposed for insertion).
+    /// Over rows of (existing row, row proposed for insertion), or over what `subplan` makes of them.
     Update {
         assignments: Vec<(usize, Expr)>,
         filter: Option<Expr>,
+        subplan: Option<Plan>,
     },
 }
 
@@ -74,10 +75,14 @@ pub struct Delete {
 }
 
 /// The rows that go back. The expressions are over (new row of the target (old one for DELETE), its key, then the other
-/// columns of the source); subqueries of RETURNING are not supported.
+/// columns of the source).
 #[derive(Clone, Debug)]
 pub struct Returning {
     pub expressions: Vec<Expr>,
+    /// Computes the final values where they need subqueries or sequences. It sees those of `expressions` as its outer row.
+    pub subplan: Option<Plan>,
+    /// Names of views WITH CHECK OPTION. The last values tell whether each of them shows the row, and do not go back.
+    pub checked: Vec<String>,
 }
 
 /// A table that is written to.
@@ -257,6 +262,9 @@ impl Change {
     }
 
     pub fn returning_types(&self) -> Vec<DataType> {
-        self.returning().map(|returning| returning.expressions.iter().map(Expr::ty).collect()).unwrap_or_default()
+        let Some(Returning { expressions, subplan, checked }) = self.returning() else { return Vec::new() };
+        let mut types = subplan.as_ref().map_or_else(|| expressions.iter().map(Expr::ty).collect(), Plan::types);
+        types.truncate(types.len() - checked.len());
+        types
     }
 }

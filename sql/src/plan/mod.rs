@@ -464,7 +464,7 @@ impl Plan {
                 match kind {
                     ApplyKind::Scalar { ty } => types.push(*ty),
                     ApplyKind::Exists | ApplyKind::Quantified { .. } => types.push(DataType::BOOL),
-                    ApplyKind::Array { element } => types.push(element.array().unwrap_or(DataType::TEXT_ARRAY)),
+                    ApplyKind::Array { element } => types.push(element.array().unwrap_or(*element)),
                     ApplyKind::Join { .. } => types.extend(subplan.types()),
                 }
                 types
@@ -494,6 +494,24 @@ impl Plan {
             }
             Plan::Change(change) => change.returning_types(),
         }
+    }
+
+    /// Returns one row that repeats the outer row, which has these types.
+    pub fn outer_row(types: Vec<DataType>) -> Plan {
+        let row = types.iter().enumerate().map(|(slot, ty)| Expr::Outer { depth: 1, slot, ty: *ty }).collect();
+        Plan::Values { rows: vec![row], types }
+    }
+
+    /// Returns a reference to each output column.
+    pub fn columns(&self) -> Vec<Expr> {
+        self.types().into_iter().enumerate().map(|(slot, ty)| Expr::Column { slot, ty }).collect()
+    }
+
+    /// Returns true if this node or one below it passes the test.
+    pub fn any(&self, test: &dyn Fn(&Plan) -> bool) -> bool {
+        let mut found = test(self);
+        self.for_each_child(&mut |child, _| found = found || child.any(test));
+        found
     }
 
     /// The number of output columns.

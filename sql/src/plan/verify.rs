@@ -120,10 +120,10 @@ impl Rows {
         let row = match change {
             Change::Insert(insert) => {
                 if let Some(conflict) = &insert.on_conflict
-                    && let ConflictAction::Update { assignments, filter } = &conflict.action
+                    && let ConflictAction::Update { assignments, filter, subplan } = &conflict.action
                 {
                     let values = assignments.iter().map(|(_, value)| value);
-                    self.exprs("Insert", 2 * columns, values.chain(filter))?;
+                    self.exprs("Insert", subplan.as_ref().map_or(2 * columns, Plan::width), values.chain(filter))?;
                 }
                 columns
             }

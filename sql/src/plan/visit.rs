@@ -3,8 +3,8 @@
 use txn::LockMode;
 
 use super::{
-    Access, AggregateCall, ApplyKind, Change, ConflictAction, FrameBound, JoinKind, Plan, Probe, SequenceFunction,
-    SortKey, WindowCall, WindowFunction,
+    Access, AggregateCall, ApplyKind, Change, ConflictAction, Delete, FrameBound, Insert, JoinKind, Plan, Probe,
+    Returning, SequenceFunction, SortKey, Update, WindowCall, WindowFunction,
 };
 use crate::expr::Expr;
 
@@ -44,7 +44,21 @@ macro_rules! visit_inputs {
                 $visit(initial, false);
                 $visit(step, false);
             }
-            Plan::Change(change) => $visit(change.$source(), false),
+            Plan::Change(change) => {
+                $visit(change.$source(), false);
+                if let Change::Insert(insert) = &$($mutable)? **change
+                    && let Some(conflict) = &$($mutable)? insert.on_conflict
+                    && let ConflictAction::Update { subplan: Some(subplan), .. } = &$($mutable)? conflict.action
+                {
+                    $visit(subplan, true);
+                }
+                let (Change::Insert(Insert { returning, .. })
+                | Change::Update(Update { returning, .. })
+                | Change::Delete(Delete { returning, .. })) = &$($mutable)? **change;
+                if let Some(Returning { subplan: Some(subplan), .. }) = returning {
+                    $visit(subplan, true);
+                }
+            }
         }
     };
 }
@@ -228,7 +242,7 @@ impl Change {
         let returning = match self {
             Change::Insert(insert) => {
                 if let Some(conflict) = &mut insert.on_conflict
-                    && let ConflictAction::Update { assignments, filter } = &mut conflict.action
+                    && let ConflictAction::Update { assignments, filter, .. } = &mut conflict.action
                 {
                     assignments.iter_mut().for_each(|(_, expr)| visit(expr));
                     filter.iter_mut().for_each(&mut *visit);

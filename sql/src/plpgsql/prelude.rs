@@ -3,7 +3,7 @@
 use super::{Prelude, syntax::Type};
 use crate::{
     catalog::{Routine, routine::Mode},
-    types::{DataType, format_type},
+    types::{DataType, name::exact_type_name},
 };
 
 /// The parameters as the body sees them.
@@ -14,7 +14,7 @@ pub(crate) fn routine_prelude(routine: &Routine, types: &[DataType]) -> Prelude 
         let actual = if counts { given.next() } else { None };
         let ty = match parameter.ty {
             DataType::RECORD => Type::Record,
-            ty => Type::Named(format_type(actual.copied().unwrap_or(ty), -1)),
+            ty => Type::Named(exact_type_name(actual.copied().filter(|_| ty.is_polymorphic()).unwrap_or(ty))),
         };
         let number = format!("${}", at + 1);
         let names = if parameter.name.is_empty() { vec![number] } else { vec![parameter.name.clone(), number] };

@@ -20,7 +20,7 @@ use crate::{
 impl Session {
     /// `names`: `None` for ALL. With `deferred` off, what was put off is checked now.
     pub(super) async fn set_constraints(&mut self, names: Option<&[ast::ObjectName]>, deferred: bool) -> Result<()> {
-        if !matches!(self.state, State::Open(_)) {
+        if !matches!(self.state, State::Open(_)) && self.programs.depth == 0 {
             let message = "SET CONSTRAINTS can only be used in transaction blocks";
             self.notice("WARNING", SqlState::NO_ACTIVE_SQL_TRANSACTION, message);
             return Ok(());

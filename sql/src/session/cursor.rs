@@ -33,6 +33,8 @@ pub(super) struct NamedCursor {
     kept: Option<Kept>,
     /// The current row, from 1; 0 is before the first.
     position: i64,
+    /// The hidden columns of that row (`bind::identify_rows`).
+    pub current: Option<Row>,
 }
 
 impl NamedCursor {
@@ -60,10 +62,14 @@ pub(super) struct Fetched {
     pub count: usize,
     /// `None`: rows are only counted.
     memory: Option<Reservation>,
+    /// The number of visible columns, and the hidden ones of the last row.
+    width: usize,
+    hidden: Option<Row>,
 }
 
 impl Fetched {
-    fn add(&mut self, row: Row) -> Result<()> {
+    fn add(&mut self, mut row: Row) -> Result<()> {
+        self.hidden = Some(row.split_off(self.width.min(row.len())));
         self.count += 1;
         if let Some(memory) = &mut self.memory {
             memory.add_bytes(row_bytes(&row))?;
@@ -114,9 +120,10 @@ impl Session {
         let declared_at = self.now_micros();
         let transaction = self.transaction().ok_or_else(failed_block)?;
         let depth = transaction.savepoints.len();
-        transaction
-            .cursors
-            .insert(name, NamedCursor { portal, text, declared_at, depth, holds, scrolls, kept, position: 0 });
+        transaction.cursors.insert(
+            name,
+            NamedCursor { portal, text, declared_at, depth, holds, scrolls, kept, position: 0, current: None },
+        );
         Ok(())
     }
 
@@ -163,7 +170,9 @@ impl Session {
         let is_own = own.is_some();
         let mut cursor = own.or_else(|| self.held.remove(name)).ok_or_else(|| no_cursor(name))?;
         let memory = Reservation::new(&self.database.memory, self.database.options.statement_memory_bytes_max);
-        let mut fetched = Fetched { rows: Vec::new(), count: 0, memory: wants_rows.then_some(memory) };
+        let width = cursor.portal.prepared.columns.as_ref().map_or(0, Vec::len);
+        let mut fetched =
+            Fetched { width, hidden: None, rows: Vec::new(), count: 0, memory: wants_rows.then_some(memory) };
         let moved = self.move_cursor(&mut cursor, motion, &mut fetched).await;
         // Also after an error: the statement may be repeated.
         if !is_own {
@@ -193,6 +202,7 @@ impl Session {
                     }
                 }
             }
+            cursor.current = fetched.hidden.take().filter(|_| cursor.position == last);
             return Ok(());
         };
         let (canceller, runtime) = (self.activity.canceller.clone(), Arc::clone(&self.database.client.runtime));
@@ -205,6 +215,7 @@ impl Session {
         };
         canceller.guard(&runtime, self.statement_timeout(), pin!(taking)).await?;
         cursor.position = last.clamp(0, *len + 1);
+        cursor.current = fetched.hidden.take().filter(|_| (1..=*len).contains(&last));
         // Rows that were kept are not computed again.
         self.indelible += 1;
         Ok(())
@@ -243,7 +254,11 @@ pub(super) fn declared(statements: &[ast::Declare]) -> Result<(&ast::Declare, St
         [declare @ ast::Declare { for_query: Some(query), names, binary: None | Some(false), .. }]
             if names.len() == 1 =>
         {
-            Ok((declare, fold(&names[0]), synthetic(&Ast::Query(query.clone()))))
+            let mut query = query.clone();
+            if declare.hold != Some(true) {
+                crate::bind::identify_rows(&mut query);
+            }
+            Ok((declare, fold(&names[0]), synthetic(&Ast::Query(query))))
         }
         _ => Err(SqlError::unsupported("this form of DECLARE")),
     }

@@ -7,7 +7,7 @@ use base::Monotonic;
 use super::{Portal, Prepared, Session, Step};
 use crate::{
     error::{Result, SqlError},
-    shared::statistics::{Call, rows_of_tag},
+    shared::statistics::{Call, Caller, rows_of_tag},
     views::session_objects::{ListedCursor, ListedStatement, Listing},
 };
 
@@ -53,7 +53,7 @@ impl Session {
     pub(crate) fn count(&mut self, portal: &Portal, first: bool, started: Monotonic, outcome: &Result<Step>) {
         let runtime = &self.database.client.runtime;
         self.database.statistics.record(Call {
-            role: self.activity.role,
+            caller: Caller { role: self.activity.role, database: self.activity.database.oid },
             text: &portal.prepared.statement.text,
             first,
             took: runtime.now().since(started),

@@ -7,6 +7,7 @@ use std::{
 };
 
 use parking_lot::Mutex;
+use sqlparser::ast;
 use txn::Stamp;
 
 use super::transcript::Pins;
@@ -16,7 +17,7 @@ use crate::{
     copy::{CopyIn, CopyOut},
     environment::Environment,
     exec::{self, Reservation},
-    parse::Parsed,
+    parse::{Body, Parsed},
     plan::{self, OutputColumn},
     types::{DataType, Row, SessionView, Value},
 };
@@ -28,6 +29,18 @@ pub struct Statement {
     pub(crate) parsed: Arc<Parsed>,
     /// What the whole text that it came in takes, where that is much.
     pub(crate) _memory: Option<Arc<Reservation>>,
+}
+
+impl Statement {
+    /// Returns the statement as a cursor runs it: a query has the hidden columns that `WHERE CURRENT OF` needs.
+    pub(super) fn for_cursor(mut self) -> Statement {
+        if let Body::Sql(syntax) = &mut Arc::make_mut(&mut self.parsed).body
+            && let ast::Statement::Query(query) = &mut **syntax
+        {
+            crate::bind::identify_rows(query);
+        }
+        self
+    }
 }
 
 /// A statement that is bound: its parameter and column types are known. Bound again when the catalog has changed.

@@ -405,6 +405,7 @@ impl Session {
         let now = self.now_micros();
         let Some(transaction) = self.transaction() else { return Err(failed_block()) };
         let (transaction_micros, own) = (transaction.micros, transaction.changes.own_sequences().clone());
+        let cursors = transaction.cursors.iter().map(|(name, cursor)| (name.clone(), cursor.current.clone())).collect();
         let (deferral, signals) = (transaction.deferral.clone(), transaction.signals.clone());
         deferral.account(&self.database.memory);
         let listing = self.listing();
@@ -416,6 +417,8 @@ impl Session {
                 statement_micros: now,
                 runtime: Some(Arc::clone(&self.database.client.runtime)),
                 catalog: Some(Arc::new(functions)),
+                trigger_depth: self.programs.trigger_depth,
+                cursors,
                 ..EvalContext::new(Arc::clone(&view))
             },
             system: SystemViews::new(

@@ -33,6 +33,7 @@ pub(super) fn classify(body: &Body) -> Class {
                 | OwnStatement::AlterIdentity(_)
                 | OwnStatement::TransferLeader { .. }
                 | OwnStatement::Comment(_)
+                | OwnStatement::Schema(_)
                 | OwnStatement::Move { .. }
                 | OwnStatement::Role(_)
                 | OwnStatement::Type(_)

@@ -25,10 +25,17 @@ pub struct Statistics {
     state: Mutex<State>,
 }
 
+/// Who has run a statement, and in which database.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Caller {
+    pub role: RoleId,
+    pub database: u32,
+}
+
 #[derive(Default)]
 struct State {
     /// Texts belong to those who wrote them.
-    by_role: BTreeMap<RoleId, HashMap<Arc<str>, StatementStatistics>>,
+    by_caller: BTreeMap<Caller, HashMap<Arc<str>, StatementStatistics>>,
     totals: Totals,
 }
 
@@ -65,7 +72,7 @@ pub struct StatementStatistics {
 
 /// One call.
 pub struct Call<'a> {
-    pub role: RoleId,
+    pub caller: Caller,
     pub text: &'a str,
     /// False for the continuation of a call: more rows of a portal.
     pub first: bool,
@@ -83,29 +90,35 @@ impl Statistics {
         let fingerprint = fingerprint(call.text);
         let mut state = self.state.lock();
         state.totals.add(&call);
-        if let Some(known) = state.by_role.get_mut(&call.role).and_then(|texts| texts.get_mut(fingerprint.as_str())) {
+        if let Some(known) = state.by_caller.get_mut(&call.caller).and_then(|texts| texts.get_mut(fingerprint.as_str()))
+        {
             return known.add(call);
         }
-        if state.by_role.values().map(HashMap::len).sum::<usize>() >= FINGERPRINTS_MAX {
+        if state.by_caller.values().map(HashMap::len).sum::<usize>() >= FINGERPRINTS_MAX {
             state.forget();
         }
-        let role = call.role;
+        let caller = call.caller;
         let mut first = StatementStatistics { first_call: call.at, micros_min: u64::MAX, ..Default::default() };
         first.add(call);
-        state.by_role.entry(role).or_default().insert(fingerprint.into(), first);
+        state.by_caller.entry(caller).or_default().insert(fingerprint.into(), first);
     }
 
     /// By role and fingerprint, the one that took most time first.
-    pub fn list(&self) -> Vec<(RoleId, Arc<str>, StatementStatistics)> {
-        let mut all: Vec<(RoleId, Arc<str>, StatementStatistics)> = {
+    pub fn list(&self) -> Vec<(Caller, Arc<str>, StatementStatistics)> {
+        let mut all: Vec<(Caller, Arc<str>, StatementStatistics)> = {
             let state = self.state.lock();
-            let entries = state.by_role.iter().flat_map(|(role, texts)| texts.iter().map(|entry| (*role, entry)));
-            entries.map(|(role, (text, statistics))| (role, Arc::clone(text), statistics.clone())).collect()
+            let entries = state.by_caller.iter().flat_map(|(caller, texts)| texts.iter().map(|entry| (*caller, entry)));
+            entries.map(|(caller, (text, statistics))| (caller, Arc::clone(text), statistics.clone())).collect()
         };
-        all.sort_by(|(role, text, a), (other_role, other, b)| {
-            b.micros.cmp(&a.micros).then_with(|| (text, role).cmp(&(other, other_role)))
+        all.sort_by(|(caller, text, a), (other_caller, other, b)| {
+            b.micros.cmp(&a.micros).then_with(|| (text, caller).cmp(&(other, other_caller)))
         });
         all
+    }
+
+    /// Forgets all statements; the totals stay.
+    pub fn reset(&self) {
+        self.state.lock().by_caller.clear();
     }
 
     pub fn totals(&self) -> Totals {
@@ -115,12 +128,12 @@ impl Statistics {
 
 impl State {
     fn forget(&mut self) {
-        let each = self.by_role.iter().flat_map(|(role, texts)| texts.iter().map(|entry| (*role, entry)));
-        let mut calls: Vec<(u64, i64, RoleId, Arc<str>)> =
-            each.map(|(role, (text, known))| (known.calls, known.last_call, role, Arc::clone(text))).collect();
+        let each = self.by_caller.iter().flat_map(|(caller, texts)| texts.iter().map(|entry| (*caller, entry)));
+        let mut calls: Vec<(u64, i64, Caller, Arc<str>)> =
+            each.map(|(caller, (text, known))| (known.calls, known.last_call, caller, Arc::clone(text))).collect();
         calls.sort_unstable();
-        for (_, _, role, text) in calls.into_iter().take(FORGOTTEN_AT_ONCE) {
-            if let Some(texts) = self.by_role.get_mut(&role) {
+        for (_, _, caller, text) in calls.into_iter().take(FORGOTTEN_AT_ONCE) {
+            if let Some(texts) = self.by_caller.get_mut(&caller) {
                 texts.remove(&text);
             }
             self.totals.forgotten += 1;

@@ -37,7 +37,17 @@ fn secrets_are_not_shown() {
 
 fn call(text: &str, millis: u64) -> Call<'_> {
     let took = Duration::from_millis(millis);
-    Call { role: 10, text, first: true, took, rows: 2, error: None, retries: 1, plan: None, at: 7 }
+    Call {
+        caller: Caller { role: 10, database: 1 },
+        text,
+        first: true,
+        took,
+        rows: 2,
+        error: None,
+        retries: 1,
+        plan: None,
+        at: 7,
+    }
 }
 
 #[test]
@@ -59,9 +69,9 @@ fn counted_by_fingerprint() {
 fn counted_for_each_role() {
     let statistics = Statistics::default();
     statistics.record(call("select 1", 10));
-    statistics.record(Call { role: 11, ..call("select 2", 20) });
+    statistics.record(Call { caller: Caller { role: 11, database: 1 }, ..call("select 2", 20) });
     let list = statistics.list();
-    assert_eq!(list.iter().map(|(role, _, known)| (*role, known.calls)).collect::<Vec<_>>(), [(11, 1), (10, 1)]);
+    assert_eq!(list.iter().map(|(role, _, known)| (role.role, known.calls)).collect::<Vec<_>>(), [(11, 1), (10, 1)]);
 }
 
 #[test]

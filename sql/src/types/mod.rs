@@ -62,6 +62,7 @@ impl DataType {
     pub const INT2VECTOR: DataType = DataType(22);
     pub const INT4: DataType = DataType(23);
     pub const REGPROC: DataType = DataType(24);
+    pub const REGPROCEDURE: DataType = DataType(2202);
     pub const TEXT: DataType = DataType(25);
     pub const OID: DataType = DataType(26);
     pub const OIDVECTOR: DataType = DataType(30);
@@ -122,6 +123,9 @@ impl DataType {
     pub const ANYMULTIRANGE: DataType = DataType(4537);
     pub const ANYCOMPATIBLE: DataType = DataType(5077);
     pub const ANYCOMPATIBLEARRAY: DataType = DataType(5078);
+    pub const ANYCOMPATIBLENONARRAY: DataType = DataType(5079);
+    pub const ANYCOMPATIBLERANGE: DataType = DataType(5080);
+    pub const ANYCOMPATIBLEMULTIRANGE: DataType = DataType(4538);
 
     pub const BOOL_ARRAY: DataType = DataType(1000);
     pub const NAME_ARRAY: DataType = DataType(1003);
@@ -150,8 +154,19 @@ impl DataType {
                 | DataType::ANYNONARRAY
                 | DataType::ANYRANGE
                 | DataType::ANYMULTIRANGE
-                | DataType::ANYCOMPATIBLE
+                | DataType::ANYENUM
+        ) || self.is_compatible_family()
+    }
+
+    /// Returns true for the polymorphic types whose arguments are converted to a common type.
+    pub fn is_compatible_family(self) -> bool {
+        matches!(
+            self,
+            DataType::ANYCOMPATIBLE
                 | DataType::ANYCOMPATIBLEARRAY
+                | DataType::ANYCOMPATIBLENONARRAY
+                | DataType::ANYCOMPATIBLERANGE
+                | DataType::ANYCOMPATIBLEMULTIRANGE
         )
     }
 

@@ -232,6 +232,16 @@ pub fn character_length(typmod: i32) -> Option<usize> {
     (typmod >= 4).then_some((typmod - 4) as usize)
 }
 
+/// Returns a name that is read as the type without any modifier. `character` and `bit` would be one long.
+pub fn exact_type_name(ty: DataType) -> String {
+    let name = match ty.element().unwrap_or(ty) {
+        DataType::BPCHAR => "bpchar",
+        DataType::BIT => "\"bit\"",
+        _ => return format_type(ty, -1),
+    };
+    format!("{name}{}", if ty.is_array() { "[]" } else { "" })
+}
+
 /// As PostgreSQL's `format_type`; a `typmod` of -1 adds nothing. Of a type that a user has made: a reference (see `user`).
 pub fn format_type(ty: DataType, typmod: i32) -> String {
     if ty.user_kind().is_some() {

@@ -60,6 +60,7 @@ const BASE: &[Line] = &[
     (1560, "bit",         "bit",                        'V', false, -1, 1561),
     (1562, "varbit",      "bit varying",                'V', true,  -1, 1563),
     (1700, "numeric",     "numeric",                     'N', false, -1, 1231),
+    (2202, "regprocedure", "regprocedure",               'N', false, 4, 2207),
     (2205, "regclass",    "regclass",                    'N', false,  4, 2210),
     (2206, "regtype",     "regtype",                     'N', false,  4, 2211),
     (4089, "regnamespace","regnamespace",                'N', false,  4, 4090),
@@ -96,6 +97,9 @@ const BASE: &[Line] = &[
     (4537, "anymultirange", "anymultirange",             'P', false, -1, 0),
     (5077, "anycompatible", "anycompatible",             'P', false,  4, 0),
     (5078, "anycompatiblearray", "anycompatiblearray",   'P', false, -1, 0),
+    (5079, "anycompatiblenonarray", "anycompatiblenonarray", 'P', false, 4, 0),
+    (5080, "anycompatiblerange", "anycompatiblerange", 'P', false, -1, 0),
+    (4538, "anycompatiblemultirange", "anycompatiblemultirange", 'P', false, -1, 0),
     (2279, "trigger",     "trigger",                     'P', false,  4, 0),
 ];
 
@@ -204,6 +208,7 @@ pub fn is_oid_like(ty: DataType) -> bool {
         ty,
         DataType::OID
             | DataType::REGPROC
+            | DataType::REGPROCEDURE
             | DataType::REGCLASS
             | DataType::REGTYPE
             | DataType::REGNAMESPACE

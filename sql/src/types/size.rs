@@ -6,8 +6,14 @@ use super::{Row, Value};
 
 impl Value {
     /// Its bytes, those on the heap included. What values share counts for each.
+    #[inline]
     pub(crate) fn size_bytes(&self) -> usize {
-        let heap = match self {
+        let is_plain = matches!(self, Value::Null | Value::Int4(_) | Value::Int8(_));
+        size_of::<Value>() + if is_plain { 0 } else { self.heap_bytes() }
+    }
+
+    fn heap_bytes(&self) -> usize {
+        match self {
             Value::Text(text) => text.len() + 16,
             Value::Bytea(bytes) => bytes.len() + 32,
             Value::Numeric(_) => 48,
@@ -18,8 +24,7 @@ impl Value {
             Value::JsonPath(path) => path.size_bytes(),
             Value::Described(value) => value.size_bytes(),
             _ => 0,
-        };
-        size_of::<Value>() + heap
+        }
     }
 }
 

@@ -393,7 +393,9 @@ fn parse_object_id(text: &str, ty: DataType, options: &FormatOptions) -> Result<
     }
     let (state, message) = match ty {
         DataType::REGCLASS => (SqlState::UNDEFINED_TABLE, format!("relation \"{text}\" does not exist")),
-        DataType::REGPROC => (SqlState::UNDEFINED_FUNCTION, format!("function \"{text}\" does not exist")),
+        DataType::REGPROC | DataType::REGPROCEDURE => {
+            (SqlState::UNDEFINED_FUNCTION, format!("function \"{text}\" does not exist"))
+        }
         DataType::REGNAMESPACE => (SqlState::INVALID_SCHEMA_NAME, format!("schema \"{text}\" does not exist")),
         _ => (SqlState::UNDEFINED_OBJECT, format!("role \"{text}\" does not exist")),
     };

@@ -55,6 +55,11 @@ impl DataType {
         KINDS.get((self.0 >> KIND_SHIFT & 7) as usize).copied().filter(|_| is_user_made)
     }
 
+    /// Returns the number that a type of a user has got from its counter.
+    pub fn serial_number(self) -> u32 {
+        self.0 & (ARRAY - 1)
+    }
+
     pub fn is_enum(self) -> bool {
         self.user_kind() == Some(Kind::Enum) && self.0 & ARRAY == 0
     }
@@ -75,7 +80,7 @@ impl DataType {
 
     /// The relation whose rows are of this type, or of which it is the array type.
     pub fn relation(self) -> Option<TableId> {
-        (self.user_kind() == Some(Kind::Row)).then_some(TableId(self.0 & (ARRAY - 1)))
+        (self.user_kind() == Some(Kind::Row)).then_some(TableId(self.serial_number()))
     }
 
     pub(super) fn user_element(self) -> Option<DataType> {

@@ -7,15 +7,16 @@ use base::TableId;
 use parking_lot::Mutex;
 
 use super::{
-    comments,
+    comments, definition,
     privileges::{self, Privileged},
     routine_text,
     types::{INPUT_FUNCTIONS, function_oid},
 };
 use crate::{
+    bind::Subject,
     catalog::{
-        CatalogView, Column, ColumnId, ForeignKey, ForeignKeyAction, Index, Relation, RelationKind, SessionCatalog,
-        Snapshot, Table, definition::view_definition, snapshot::Named, types,
+        CatalogView, Column, ColumnId, ForeignKey, ForeignKeyAction, Index, Relation, SessionCatalog, Snapshot, Table,
+        snapshot::Named, types,
     },
     error::{Result, SqlError, SqlState},
     names::quote_identifier,
@@ -53,6 +54,7 @@ impl SessionFunctions {
         let Some((relation, index)) = oid_arg(args, 0).and_then(|oid| self.snapshot().index_by_oid(oid)) else {
             return Value::Null;
         };
+        let relation = &definition::with_shown_index(&self.catalog, relation, index.oid, is_pretty(args));
         match args.get(1).and_then(integer) {
             // One column only.
             Some(position) if position > 0 => {
@@ -74,7 +76,7 @@ impl SessionFunctions {
 
     /// Pretty printing leaves out the schema of what is on the search path.
     fn qualify(&self, relation: &Relation, args: &[Value]) -> bool {
-        let pretty = args.iter().any(|arg| matches!(arg, Value::Bool(true)));
+        let pretty = is_pretty(args);
         !pretty || !self.is_visible(relation)
     }
 
@@ -107,12 +109,16 @@ impl SessionFunctions {
 
     fn constraint_def(&self, args: &[Value]) -> Value {
         let Some(oid) = oid_arg(args, 0) else { return Value::Null };
-        let pretty = args.iter().any(|arg| matches!(arg, Value::Bool(true)));
+        let pretty = is_pretty(args);
         let domains = self.snapshot().types().filter_map(|ty| ty.domain());
-        if let Some(check) = domains.flat_map(|domain| &domain.checks).find(|check| check.oid == oid) {
-            let shown = check_definition(&check.expression, pretty);
+        let check_definition =
+            |text: &str, subject| format!("CHECK ({})", definition::expression(&self.catalog, text, subject, pretty));
+        if let Some((base, check)) = domains
+            .flat_map(|domain| domain.checks.iter().map(|check| (domain.base, check)))
+            .find(|(_, check)| check.oid == oid)
+        {
             let valid = if check.is_valid { "" } else { " NOT VALID" };
-            return Value::text(format!("{}{valid}", with_names(&shown, &self.catalog)));
+            return Value::text(check_definition(&check.expression, Subject::Value(base)) + valid);
         }
         for relation in self.snapshot().relations() {
             let Some(table) = relation.table() else { continue };
@@ -121,8 +127,7 @@ impl SessionFunctions {
             }
             let validity = if table.is_validated(oid) { "" } else { " NOT VALID" };
             if let Some(check) = table.checks.iter().find(|check| check.oid == oid) {
-                let shown = check_definition(&check.expression, pretty) + validity;
-                return Value::text(&*with_names(&shown, &self.catalog));
+                return Value::text(check_definition(&check.expression, Subject::Row(relation)) + validity);
             }
             if let Some(key) = table.foreign_keys.iter().find(|key| key.oid == oid) {
                 return Value::text(self.foreign_key_definition(table, key) + validity);
@@ -165,7 +170,8 @@ impl SessionFunctions {
             relation.columns().iter().find(owned).cloned()
         });
         let shown = column.and_then(|column| shown_default(&self.catalog, &column));
-        shown.map_or_else(|| Value::text(&*with_names(stored, &self.catalog)), Value::text)
+        let subject = self.snapshot().get(TableId(oid)).map_or(Subject::Value(DataType::TEXT), Subject::Row);
+        Value::text(definition::expression(&self.catalog, shown.as_deref().unwrap_or(stored), subject, is_pretty(args)))
     }
 
     fn view_def(&self, args: &[Value]) -> Value {
@@ -173,10 +179,10 @@ impl SessionFunctions {
             Some(Value::Text(name)) => self.relation_named(name),
             _ => oid_arg(args, 0).and_then(|oid| self.catalog.relation_by_id(TableId(oid))),
         };
-        match relation.as_deref().map(|relation| &relation.kind) {
-            Some(RelationKind::View(view)) => Value::text(format!(" {};", view_definition(&self.catalog, view))),
-            _ => Value::Null,
-        }
+        let is_pretty = matches!(args, [_, Value::Bool(true) | Value::Int4(_)]);
+        relation
+            .filter(|relation| relation.view().is_some())
+            .map_or(Value::Null, |view| Value::text(definition::view(&self.catalog, &view, is_pretty)))
     }
 
     fn relation_named(&self, name: &str) -> Option<Arc<Relation>> {
@@ -276,13 +282,14 @@ impl CatalogFunctions for SessionFunctions {
             "pg_get_userbyid" => self.user_by_oid(oid.unwrap_or(0)),
             "pg_table_is_visible" => self.table_is_visible(oid.unwrap_or(0)),
             "pg_type_is_visible" => Value::Bool(self.type_is_visible(DataType(oid.unwrap_or(0)))),
-            "pg_function_is_visible"
-            | "pg_operator_is_visible"
-            | "pg_collation_is_visible"
-            | "pg_opclass_is_visible"
-            | "pg_conversion_is_visible"
-            | "pg_ts_config_is_visible"
-            | "pg_statistics_obj_is_visible" => Value::Bool(true),
+            "pg_function_is_visible" => Value::Bool(
+                self.snapshot()
+                    .routines
+                    .get(oid.unwrap_or(0))
+                    .is_none_or(|routine| routine_text::is_visible(&self.catalog, routine)),
+            ),
+            // Of the other kinds there are built-in ones only.
+            name if name.ends_with("_is_visible") => Value::Bool(true),
             name if name.starts_with("has_") && name.ends_with("_privilege") => {
                 return Privileged { catalog: &self.catalog, session }.has(name, args);
             }
@@ -299,15 +306,22 @@ impl CatalogFunctions for SessionFunctions {
             "pg_cancel_backend" | "pg_terminate_backend" => {
                 return self.cancel(name, integer(&args[0]).unwrap_or(0) as i32, session);
             }
+            "pg_stat_statements_reset" if !privilege::is_superuser(self.snapshot().roles.facts(), session.role) => {
+                return Err(SqlError::new(SqlState("42501"), format!("permission denied for function {name}")));
+            }
+            "pg_stat_statements_reset" => {
+                self.database.statistics.reset();
+                Value::text("")
+            }
             "set_config" => return self.set_config(args),
-            "to_regclass" => match args.first() {
-                Some(Value::Text(name)) => {
-                    self.object_id(DataType::REGCLASS, name, session).map_or(Value::Null, Value::Oid)
-                }
+            name if name.starts_with("to_reg") => match args.first() {
+                Some(Value::Text(object)) => self
+                    .object_id(crate::types::parse_type_name(&name["to_".len()..])?.0, object, session)
+                    .map_or(Value::Null, Value::Oid),
                 _ => Value::Null,
             },
             name if name.starts_with("pg_get_function") || name == "pg_get_triggerdef" => {
-                let pretty = args.iter().any(|arg| matches!(arg, Value::Bool(true)));
+                let pretty = is_pretty(args);
                 routine_text::call(&self.catalog, name, oid.unwrap_or(0), pretty)
             }
             "obj_description" | "shobj_description" => {
@@ -361,6 +375,7 @@ impl CatalogFunctions for SessionFunctions {
                 let name = parts.first()?;
                 self.catalog.schemas().iter().find(|schema| schema.name == *name).map(|schema| schema.oid)
             }
+            DataType::REGPROCEDURE => routine_text::by_signature(&self.catalog, name),
             DataType::REGPROC => {
                 let name = parts.last()?;
                 let input = INPUT_FUNCTIONS.iter().find(|(known, _)| *known == *name).map(|(_, oid)| *oid);
@@ -400,12 +415,14 @@ impl CatalogFunctions for SessionFunctions {
             REGROLE => self.snapshot().roles.get(oid).map(|role| quote_identifier(&role.name)),
             DataType::REGPROC => match INPUT_FUNCTIONS.iter().find(|(_, known)| *known == oid) {
                 Some((name, _)) => Some((*name).to_owned()),
-                None => self.snapshot().routines.get(oid).map(|routine| {
-                    let name = quote_identifier(&routine.name);
-                    let visible = self.catalog.routines(None, &routine.name).iter().any(|found| found.oid == oid);
-                    if visible { name } else { format!("{}.{name}", quote_identifier(&routine.schema)) }
-                }),
+                None => {
+                    self.snapshot().routines.get(oid).map(|routine| routine_text::shown_name(&self.catalog, routine))
+                }
             },
+            DataType::REGPROCEDURE => self.snapshot().routines.get(oid).map(|routine| {
+                routine_text::shown_name(&self.catalog, routine)
+                    + &with_names(&routine.signature()[routine.name.len()..], &self.catalog)
+            }),
             _ => None,
         }
     }
@@ -452,8 +469,7 @@ pub fn index_definition(catalog: &SessionCatalog, relation: &Relation, index: &I
         text.push_str(" NULLS NOT DISTINCT");
     }
     if let Some(predicate) = table.details.predicates.get(&index.oid) {
-        let is_enclosed = predicate.starts_with('(');
-        text.push_str(&if is_enclosed { format!(" WHERE {predicate}") } else { format!(" WHERE ({predicate})") });
+        text.extend([" WHERE ", predicate]);
     }
     with_names(&text, catalog).into_owned()
 }
@@ -513,15 +529,6 @@ fn timing_text(table: &Table, constraint: u32) -> &'static str {
     }
 }
 
-/// Printed prettily, the expression's own parentheses are those of the constraint.
-fn check_definition(expression: &str, pretty: bool) -> String {
-    match (expression.starts_with('('), pretty) {
-        (true, true) => format!("CHECK {expression}"),
-        (true, false) | (false, true) => format!("CHECK ({expression})"),
-        (false, false) => format!("CHECK (({expression}))"),
-    }
-}
-
 fn column_list(table: &Table, ids: &[ColumnId]) -> String {
     let names: Vec<String> =
         ids.iter().filter_map(|id| table.column(*id)).map(|column| quote_identifier(&column.name)).collect();
@@ -561,4 +568,8 @@ pub(crate) struct PendingSetting {
     pub name: String,
     pub value: Option<String>,
     pub local: bool,
+}
+
+fn is_pretty(args: &[Value]) -> bool {
+    matches!(args.last(), Some(Value::Bool(true)))
 }

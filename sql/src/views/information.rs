@@ -2,13 +2,15 @@
 
 use std::sync::Arc;
 
-use super::{Output, SystemViews, functions::shown_default, int4, objects::shown_indexes, text, yes_no};
+use super::{Output, SystemViews, definition, functions::shown_default, int4, objects::shown_indexes, text, yes_no};
 use crate::{
+    bind::{self, Subject},
     catalog::{
-        CatalogView, Column, ColumnId, ForeignKeyAction, Relation, RelationKind, Table, definition::view_definition,
-        descriptor::Identity, system::PG_CATALOG,
+        CatalogView, Column, ColumnId, ForeignKeyAction, Relation, RelationKind, Table, View, descriptor::Identity,
+        system::PG_CATALOG,
     },
     names::is_temporary,
+    parse::Event,
     types::{DataType, Value, format_type, registry, user::with_names},
 };
 
@@ -46,6 +48,21 @@ impl SystemViews {
         }
     }
 
+    /// Returns for each column whether it can be written without a trigger; nothing if none can.
+    fn updatable_columns(&self, relation: &Arc<Relation>) -> Vec<bool> {
+        match relation.kind {
+            RelationKind::View(_) => {
+                bind::updatable_columns(relation, Event::Update, &self.catalog).unwrap_or_default()
+            }
+            RelationKind::Table(_) => vec![true; relation.columns().len().max(1)],
+            _ => Vec::new(),
+        }
+    }
+
+    fn has_instead(&self, relation: &Relation, event: Event) -> Value {
+        yes_no(self.catalog.triggers(relation.id).iter().any(|trigger| trigger.is_instead_of(event)))
+    }
+
     fn information_tables(&self, output: &mut Output<'_>) {
         for relation in self.catalog.relations() {
             let kind = match relation.kind {
@@ -60,7 +77,7 @@ impl SystemViews {
                 ("table_schema", text(relation.schema.as_str())),
                 ("table_name", text(relation.name.as_str())),
                 ("table_type", text(kind)),
-                ("is_insertable_into", yes_no(relation.table().is_some())),
+                ("is_insertable_into", yes_no(self.updatable_columns(&relation).contains(&true))),
                 ("is_typed", yes_no(false)),
             ]);
         }
@@ -68,13 +85,25 @@ impl SystemViews {
 
     fn information_columns(&self, output: &mut Output<'_>) {
         for relation in self.catalog.relations() {
+            let updatable = self.updatable_columns(&relation);
             for (position, column) in relation.columns().iter().enumerate() {
                 let mut row = column_row(output.catalog(), &relation, position, column);
+                row.push(("is_updatable", yes_no(updatable.get(position) == Some(&true))));
                 if let Some(default) = shown_default(&self.catalog, column) {
-                    row.push(("column_default", self.of_owner(&relation, || default)));
+                    row.push((
+                        "column_default",
+                        self.of_owner(&relation, || {
+                            definition::expression(&self.catalog, &default, Subject::Row(&relation), false)
+                        }),
+                    ));
                 }
                 let generated = relation.table().and_then(|table| table.details.generated.get(&column.id));
-                row.extend(generated.map(|kept| ("generation_expression", text(&*with_names(kept, &self.catalog)))));
+                row.extend(generated.map(|kept| {
+                    (
+                        "generation_expression",
+                        text(definition::expression(&self.catalog, kept, Subject::Row(&relation), false)),
+                    )
+                }));
                 row.extend(self.type_columns(column));
                 let domain = relation.table().and_then(|table| table.domains.get(&column.id));
                 if let Some(domain) = domain.and_then(|domain| self.catalog.snapshot.user_type(*domain)) {
@@ -115,13 +144,20 @@ impl SystemViews {
                     ("table_catalog", output.catalog()),
                     ("table_schema", text(relation.schema.as_str())),
                     ("table_name", text(relation.name.as_str())),
+                    ("view_definition", self.of_owner(relation, || definition::view(&self.catalog, relation, false))),
                     (
-                        "view_definition",
-                        self.of_owner(relation, || format!(" {};", view_definition(&self.catalog, view))),
+                        "check_option",
+                        text(
+                            view.options
+                                .get(View::CHECK_OPTION)
+                                .map_or("NONE".to_owned(), |level| level.to_uppercase()),
+                        ),
                     ),
-                    ("check_option", text("NONE")),
-                    ("is_updatable", yes_no(false)),
-                    ("is_insertable_into", yes_no(false)),
+                    ("is_updatable", yes_no(self.updatable_columns(relation).contains(&true))),
+                    ("is_insertable_into", yes_no(self.updatable_columns(relation).contains(&true))),
+                    ("is_trigger_updatable", self.has_instead(relation, Event::Update)),
+                    ("is_trigger_deletable", self.has_instead(relation, Event::Delete)),
+                    ("is_trigger_insertable_into", self.has_instead(relation, Event::Insert)),
                 ]);
             }
         }
@@ -382,7 +418,6 @@ fn column_row(catalog: Value, relation: &Relation, position: usize, column: &Col
             },
         ),
         ("is_generated", text(if generated.is_some() { "ALWAYS" } else { "NEVER" })),
-        ("is_updatable", yes_no(relation.table().is_some())),
     ];
     row.extend(type_figures(column));
     row

@@ -4,12 +4,12 @@ use base::TableId;
 use txn::Txn;
 
 use super::{
-    Output, SystemViews, flag, functions::index_definition, int8, objects::shown_indexes, observe::instant, oid, text,
+    Output, SystemViews, definition, flag, functions::index_definition, int8, objects::shown_indexes, observe::instant,
+    oid, text,
 };
 use crate::{
     catalog::{
         CatalogView, Relation, RelationKind, Sequence, Table,
-        definition::view_definition,
         store::{self, SequenceState},
     },
     error::Result,
@@ -59,7 +59,15 @@ impl SystemViews {
                     ("schemaname", text(relation.schema.as_str())),
                     ("tablename", text(relation.name.as_str())),
                     ("indexname", text(index.name.as_str())),
-                    ("indexdef", text(index_definition(&self.catalog, relation, index, true))),
+                    (
+                        "indexdef",
+                        text(index_definition(
+                            &self.catalog,
+                            &definition::with_shown_index(&self.catalog, relation, index.oid, false),
+                            index,
+                            true,
+                        )),
+                    ),
                 ]);
             }
         }
@@ -67,12 +75,12 @@ impl SystemViews {
 
     pub(super) fn pg_views(&self, output: &mut Output<'_>) {
         for relation in self.catalog.snapshot.relations() {
-            if let RelationKind::View(view) = &relation.kind {
+            if relation.view().is_some() {
                 output.row([
                     ("schemaname", text(relation.schema.as_str())),
                     ("viewname", text(relation.name.as_str())),
                     ("viewowner", text(relation.owner.as_str())),
-                    ("definition", text(format!(" {};", view_definition(&self.catalog, view)))),
+                    ("definition", text(definition::view(&self.catalog, relation, false))),
                 ]);
             }
         }

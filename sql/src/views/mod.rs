@@ -4,6 +4,8 @@
 mod classes;
 mod cluster;
 mod comments;
+mod definition;
+mod dependencies;
 pub(crate) mod functions;
 mod information;
 mod listings;
@@ -77,7 +79,7 @@ impl SystemViews {
             "pg_constraint" => self.pg_constraint(output),
             "pg_namespace" => self.pg_namespace(output),
             "pg_sequence" => self.pg_sequence(output),
-            "pg_depend" => self.pg_depend(output),
+            "pg_depend" => dependencies::pg_depend(&self.catalog.snapshot, output),
             "pg_extension" => self.pg_extension(output),
             "pg_available_extensions" => self.pg_available_extensions(output),
             "pg_description" => self.pg_description(output),
@@ -175,7 +177,7 @@ impl SystemRows for SystemViews {
             (LOCUS, "range_heat") => self.locus_range_heat(&mut output).await?,
             (LOCUS, "events") => self.locus_events(&mut output).await?,
             (LOCUS, "metrics") => self.locus_metrics(&mut output).await?,
-            (LOCUS, "statement_stats") => self.locus_statement_stats(&mut output),
+            (LOCUS, "statement_stats") | (PG_CATALOG, "pg_stat_statements") => self.locus_statement_stats(&mut output),
             (LOCUS, "lock_waits") => self.locus_lock_waits(&mut output),
             (LOCUS, "conflicts") => self.locus_conflicts(&mut output),
             (LOCUS, "settings") => self.locus_settings(&mut output),

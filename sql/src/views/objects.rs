@@ -3,18 +3,16 @@
 use super::{Output, SystemViews, array, classes::classes_of, flag, int2, int4, int8, letter, oid, text};
 use crate::{
     catalog::{
-        CatalogView, Column, ColumnId, ForeignKeyAction, Index, Relation, RelationKind, Table, comment::class,
-        descriptor::Identity, extension, types::row_type,
+        CatalogView, Column, ColumnId, ForeignKeyAction, Index, Relation, RelationKind, Table, descriptor::Identity,
+        types::row_type,
     },
     names::is_temporary,
     types::{Array, DataType, Value, registry},
 };
 
 const HEAP_OID: u32 = 2;
-pub(super) const CLASS_OID: u32 = 1259;
-const TYPE_OID: u32 = 1247;
-const ATTRDEF_OID: u32 = 2604;
-const REWRITE_OID: u32 = 2618;
+pub(super) const ATTRDEF_OID: u32 = 2604;
+pub(super) const REWRITE_OID: u32 = 2618;
 
 /// `pg_class.relkind`.
 fn relation_letter(relation: &Relation) -> char {
@@ -313,38 +311,6 @@ impl SystemViews {
         }
     }
 
-    /// Types of columns, sequences that belong to columns, and the defaults that draw from them; what views read; what Locus brings
-    /// with it.
-    pub(super) fn pg_depend(&self, output: &mut Output<'_>) {
-        let own =
-            crate::catalog::system::relations().filter(|relation| relation.schema == crate::catalog::system::LOCUS);
-        let own = own.map(|relation| (CLASS_OID, relation.id.0, 0));
-        for object in own.chain([(class::SCHEMA, crate::catalog::system::LOCUS_OID, 0)]) {
-            output.row(depend(object, (extension::CLASS, extension::LOCUS_OID, 0), 'e'));
-        }
-        for relation in self.catalog.snapshot.relations() {
-            if let RelationKind::View(view) = &relation.kind {
-                let rule = (REWRITE_OID, relation.id.0 ^ REWRITE_OID, 0);
-                output.row(depend(rule, (CLASS_OID, relation.id.0, 0), 'i'));
-                for read in &view.meanings.relations {
-                    output.row(depend(rule, (CLASS_OID, read.id.0, 0), 'n'));
-                }
-            }
-            for column in relation.columns() {
-                if column.ty.user_kind().is_some() {
-                    output.row(depend((CLASS_OID, relation.id.0, column.id.0), (TYPE_OID, column.ty.0, 0), 'n'));
-                }
-                let Some(sequence) = column.owned_sequence else { continue };
-                let kind = if column.identity.is_some() { 'i' } else { 'a' };
-                output.row(depend((CLASS_OID, sequence.0, 0), (CLASS_OID, relation.id.0, column.id.0), kind));
-                if column.identity.is_none() {
-                    let default = default_oid(relation, column);
-                    output.row(depend((ATTRDEF_OID, default, 0), (CLASS_OID, sequence.0, 0), 'n'));
-                }
-            }
-        }
-    }
-
     pub(super) fn pg_rewrite(&self, output: &mut Output<'_>) {
         for relation in self.catalog.snapshot.relations() {
             if matches!(relation.kind, RelationKind::View(_)) {
@@ -455,7 +421,7 @@ pub(super) fn storage_letter(ty: DataType) -> char {
 }
 
 /// Defaults have no OIDs of their own: made from the table's and the column's.
-fn default_oid(relation: &Relation, column: &Column) -> u32 {
+pub(super) fn default_oid(relation: &Relation, column: &Column) -> u32 {
     0x4000_0000 | (relation.id.0 << 8) ^ u32::from(column.id.0)
 }
 
@@ -501,16 +467,4 @@ fn action_letter(action: ForeignKeyAction) -> char {
         ForeignKeyAction::SetNull => 'n',
         ForeignKeyAction::SetDefault => 'd',
     }
-}
-
-fn depend(object: (u32, u32, u16), on: (u32, u32, u16), kind: char) -> [(&'static str, Value); 7] {
-    [
-        ("classid", oid(object.0)),
-        ("objid", oid(object.1)),
-        ("objsubid", int4(i64::from(object.2))),
-        ("refclassid", oid(on.0)),
-        ("refobjid", oid(on.1)),
-        ("refobjsubid", int4(i64::from(on.2))),
-        ("deptype", letter(kind)),
-    ]
 }

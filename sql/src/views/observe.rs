@@ -7,7 +7,12 @@ use base::TxnId;
 use txn::{EventKind, LockMode, NodeStatus, RangeStatus};
 
 use super::{Output, SystemViews, flag, int4, int8, oid, text};
-use crate::{encode, error::Result, shared::activity::Activity, types::Value};
+use crate::{
+    encode,
+    error::Result,
+    shared::{activity::Activity, statistics::Caller},
+    types::Value,
+};
 
 /// Microseconds between 1970 and 2000.
 const EPOCH_MICROS: i64 = 946_684_800_000_000;
@@ -234,9 +239,10 @@ impl SystemViews {
         Ok(())
     }
 
+    /// Also `pg_stat_statements`, which has other columns of the same figures.
     pub(super) fn locus_statement_stats(&self, output: &mut Output<'_>) {
         let reader = self.reader();
-        for (role, query, known) in self.database.statistics.list() {
+        for (Caller { role, database }, query, known) in self.database.statistics.list() {
             let errors: serde_json::Map<String, serde_json::Value> =
                 known.errors.iter().map(|(state, count)| ((*state).to_owned(), (*count).into())).collect();
             let millis = |micros: u64| float8(micros as f64 / 1000.0);
@@ -245,7 +251,14 @@ impl SystemViews {
                 .as_ref()
                 .filter(|_| reader.knows(role))
                 .map(|plan| crate::plan::display::explain(plan).join("\n"));
-            output.row([
+            let row = [
+                ("userid", oid(role)),
+                ("dbid", oid(database)),
+                ("toplevel", flag(true)),
+                (
+                    "queryid",
+                    or_null(reader.knows(role).then(|| crate::expr::function::fnv(&query).cast_signed()), Value::Int8),
+                ),
                 ("query", reader.statement(role, &query)),
                 ("calls", count(known.calls)),
                 ("rows", count(known.rows)),
@@ -262,7 +275,8 @@ impl SystemViews {
                 ("plan", or_null(plan, text)),
                 ("gateway", text(self.gateway())),
                 ("user_name", self.role_name(role)),
-            ]);
+            ];
+            output.row(row.into_iter().filter(|(name, _)| output.has(name)).collect::<Vec<_>>());
         }
     }
 

@@ -1,13 +1,15 @@
 //! Functions and triggers as statements that make them again: `pg_get_functiondef` and its kin.
 
+use super::definition;
 use crate::{
+    bind::Subject,
     catalog::{
         CatalogView, Routine, SessionCatalog, Trigger,
-        routine::{Event, Language, Mode, Parameter},
+        routine::{Event, Language, Mode, Parameter, declared_type},
     },
     expr::function::Volatility,
     names::quote_identifier,
-    types::{DataType, UserTypes, Value, format_type},
+    types::{DataType, UserTypes, Value, format_type, name::split_qualified},
 };
 
 /// The functions that give texts, by name.
@@ -150,8 +152,12 @@ fn trigger_definition(catalog: &SessionCatalog, trigger: &Trigger, pretty: bool)
     let visible = pretty && catalog.relation(None, &table.name).is_some_and(|found| found.id == table.id);
     let name = quote_identifier(&table.name);
     let name = if visible { name } else { format!("{}.{name}", quote_identifier(&table.schema)) };
-    let condition =
-        trigger.condition.as_ref().map_or(String::new(), |condition| format!(" WHEN ({})", whole_rows(condition)));
+    let condition = trigger.condition.as_ref().map_or(String::new(), |condition| {
+        format!(
+            " WHEN ({})",
+            definition::expression(catalog, &whole_rows(condition), Subject::OldAndNew(table), pretty)
+        )
+    });
     let options = &trigger.options;
     let (kind, mut clauses) = match (options.is_constraint, options.deferrable) {
         (true, None) => ("CONSTRAINT ", " NOT DEFERRABLE INITIALLY IMMEDIATE".to_owned()),
@@ -207,4 +213,27 @@ pub(crate) fn named(catalog: &SessionCatalog, parts: &[String]) -> Option<u32> {
         _ => return None,
     };
     catalog.routines(schema, name).first().map(|routine| routine.oid)
+}
+
+pub(super) fn is_visible(catalog: &SessionCatalog, routine: &Routine) -> bool {
+    catalog.routines(None, &routine.name).iter().any(|found| found.oid == routine.oid)
+}
+
+/// Returns the name, with its schema unless the search path finds it.
+pub(super) fn shown_name(catalog: &SessionCatalog, routine: &Routine) -> String {
+    let name = quote_identifier(&routine.name);
+    if is_visible(catalog, routine) { name } else { format!("{}.{name}", quote_identifier(&routine.schema)) }
+}
+
+/// Returns the OID of `name(type, …)`.
+pub(super) fn by_signature(catalog: &SessionCatalog, signature: &str) -> Option<u32> {
+    let (name, types) = signature.trim().strip_suffix(')')?.split_once('(')?;
+    let types = types.split(',').filter(|ty| !ty.trim().is_empty()).map(|ty| Some(declared_type(ty, catalog).ok()?.0));
+    let (types, mut parts) = (types.collect::<Option<Vec<_>>>()?, split_qualified(name.trim()));
+    let name = parts.pop()?;
+    catalog
+        .routines(parts.pop().as_deref(), &name)
+        .iter()
+        .find(|routine| routine.input_types() == types)
+        .map(|routine| routine.oid)
 }

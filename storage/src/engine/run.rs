@@ -133,11 +133,15 @@ impl RunBuilder {
             return Ok(SortedRun { entries: self.entries.into(), last: self.last });
         }
         let mut sorted = RunBuilder { entries: Vec::with_capacity(self.entries.len()), ..RunBuilder::default() };
-        for (_, offset) in self.order() {
-            let (key, value) = entry_at(&self.entries, offset);
-            sorted.push(key, value);
-            if sorted.is_shuffled {
-                return Err(Duplicate::new(key, value));
+        let mut batch = Vec::new();
+        for next in self.order().chunks(64) {
+            // In a loop of their own, so that the cache misses overlap.
+            batch.extend(next.iter().map(|(_, offset)| entry_at(&self.entries, *offset)));
+            for (key, value) in batch.drain(..) {
+                sorted.push(key, value);
+                if sorted.is_shuffled {
+                    return Err(Duplicate::new(key, value));
+                }
             }
         }
         sorted.finish()
@@ -147,6 +151,9 @@ impl RunBuilder {
     /// the 16 bytes after the prefix that all keys share.
     fn order(&self) -> Vec<((u64, u64), usize)> {
         let shared = Entries(&self.entries).fold(entry_at(&self.entries, 0).0, |shared, (key, _)| {
+            if key.starts_with(shared) {
+                return shared;
+            }
             &shared[..shared.iter().zip(key).take_while(|(a, b)| a == b).count()]
         });
         let (mut order, mut entries, mut offset) = (Vec::with_capacity(self.len), Entries(&self.entries), 0);
@@ -165,7 +172,7 @@ impl RunBuilder {
     }
 }
 
-#[inline]
+#[inline(always)]
 fn entry_at(entries: &[u8], offset: usize) -> (&[u8], &[u8]) {
     entries.get(offset..).and_then(|rest| Entries(rest).next()).unwrap_or_default()
 }

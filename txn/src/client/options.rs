@@ -12,7 +12,7 @@ pub struct Options {
     pub early_write_bytes: usize,
     /// A large transaction streams the writes of a statement that has at least so many rows at hand ([`crate::Stream`]).
     pub stream_rows_min: usize,
-    /// Size of the sorted runs in which a stream leaves. It holds 16 times as much of writes that come out of order.
+    /// Size of the sorted runs in which a stream leaves. It holds 32 times as much of writes that come out of order.
     pub run_bytes: usize,
     /// A commit over several ranges lists at most so many keys in its primary; with more it writes them first, as if early.
     pub staged_keys_max: usize,

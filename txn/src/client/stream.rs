@@ -24,8 +24,8 @@ use crate::{
 
 /// Runs under way at the same time.
 const FLIGHTS_MAX: usize = 3;
-/// All lanes together hold so many runs' worth.
-const RUNS_HELD_MAX: usize = 16;
+/// All lanes together hold so many runs' worth: by default 64 MiB, as PostgreSQL's `maintenance_work_mem`.
+const RUNS_HELD_MAX: usize = 32;
 
 /// What becomes of the writes of a lane.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -43,6 +43,8 @@ enum Case {
     Cores,
     /// Statements among many tables, beside the same among ten
     Tables,
+    /// The statements of a migration, beside one PostgreSQL
+    Ddl,
     /// The processor time that idle ranges take
     Idle,
 }
@@ -62,6 +64,7 @@ pub fn run(arguments: &Arguments) -> Result<()> {
         Case::Index => index(&cluster, &directory, rows),
         Case::Cores => cores(&cluster, &directory, rows),
         Case::Tables => tables(&mut cluster, arguments.size.unwrap_or(10_000)),
+        Case::Ddl => ddl(&cluster, &directory),
         Case::Idle => idle(&cluster, arguments.size.unwrap_or(1000)),
     }
 }
@@ -167,6 +170,28 @@ fn tables(cluster: &mut locus::Cluster, count: u64) -> Result<()> {
         let dropping = typical_ms(url, |n| format!("DROP TABLE more{n}"))?;
         let restart = cluster.restart_gateway("SELECT * FROM t1")?.as_millis();
         println!("{count:>7} {creating:>16.2} {selecting:>10.2} {dropping:>14.2} {restart:>19}");
+    }
+    Ok(())
+}
+
+fn ddl(cluster: &locus::Cluster, directory: &Path) -> Result<()> {
+    const MIGRATION: [&str; 9] = [
+        "CREATE TABLE t# (id serial PRIMARY KEY, name text)",
+        "ALTER TABLE t# ADD parent int",
+        "CREATE INDEX ON t# (parent)",
+        "ALTER TABLE t# ADD UNIQUE (name)",
+        "ALTER TABLE t# ADD FOREIGN KEY (parent) REFERENCES t#",
+        "ALTER TABLE t# ALTER name SET NOT NULL",
+        "ALTER TABLE t# ALTER name TYPE varchar(9)",
+        "CREATE VIEW v# AS SELECT * FROM t#",
+        "DROP TABLE t# CASCADE",
+    ];
+    let postgres = postgres::Cluster::start(directory, false)?;
+    println!("{:<54} {:>13} {:>9} {:>6}", cluster.name(), "PostgreSQL ms", "Locus ms", "times");
+    for text in MIGRATION {
+        let statement = |n: u32| text.replace('#', &n.to_string());
+        let (theirs, ours) = (typical_ms(&postgres.url(), statement)?, typical_ms(&cluster.url(), statement)?);
+        println!("{text:<54} {theirs:>13.2} {ours:>9.2} {:>6.1}", ours / theirs);
     }
     Ok(())
 }

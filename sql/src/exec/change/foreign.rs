@@ -171,7 +171,9 @@ impl Pending {
         let table = target.relation.id;
         for (number, outgoing) in target.outgoing.iter().enumerate().filter(|_| self.enforces_keys) {
             let Some(values) = referring(&target.relation, outgoing, new)? else { continue };
-            if old.is_none_or(|old| values_at(old, &outgoing.slots).as_ref() != Some(&values)) {
+            // SET DEFAULT may leave a row with the very key that has gone.
+            let resets = [outgoing.key.on_delete, outgoing.key.on_update].contains(&ForeignKeyAction::SetDefault);
+            if resets || old.is_none_or(|old| values_at(old, &outgoing.slots).as_ref() != Some(&values)) {
                 self.needed.add((table, number), values).await?;
             }
         }

@@ -16,7 +16,7 @@ use super::{
 use crate::{
     catalog::routine::Event,
     error::{Result, SqlError, SqlState},
-    exec::{Context, Reservation, Run, StatementState, mismatch, rows, sequence},
+    exec::{Context, Reservation, Run, StatementState, apply::map_row, mismatch, rows, sequence},
     expr::Expr,
     plan::{Change, ConflictAction, Insert, OnConflict, Plan, Target},
     types::{Row, Value},
@@ -158,7 +158,7 @@ impl Inserting<'_> {
             claimed.tell_taken(&taken.1, run);
             return Err(duplicate(target, taken.0, &new, run.eval));
         };
-        let ConflictAction::Update { assignments, filter } = action else {
+        let ConflictAction::Update { assignments, filter, subplan } = action else {
             claimed.tell_taken(key, run);
             return Ok(());
         };
@@ -180,6 +180,7 @@ impl Inserting<'_> {
         let mut both = old[..width].to_vec();
         both.extend(new);
         let calls = run.state.calls;
+        let both = map_row(subplan.as_ref(), both, run).await?;
         if let Some(filter) = filter
             && !run.holds(filter, &both).await?
         {

@@ -28,6 +28,8 @@ mod update;
 mod view;
 mod write;
 
+use std::sync::Arc;
+
 use async_trait::async_trait;
 
 pub use self::insert::Inserter;
@@ -39,8 +41,9 @@ use super::{
 };
 use crate::{
     error::Result,
-    plan::{Change, Plan, Returning},
-    types::Row,
+    exec::apply::map_row,
+    plan::{Change, Plan, Returning, Target},
+    types::{Row, Value},
 };
 
 /// A change that runs or has run.
@@ -52,6 +55,7 @@ pub(crate) struct Running {
 
 /// What a change has brought so far.
 struct Outcome {
+    target: Arc<Target>,
     affected: u64,
     /// The rows of RETURNING. Nobody sees them before the change is complete.
     returned: Spool<Row>,
@@ -90,7 +94,13 @@ impl Outcome {
         let triggering = Triggering::of_change(change);
         triggering.before(run).await?;
         let pending = Pending::new(triggering, run);
-        Ok(Outcome { affected: 0, returned: Spool::new(run.reservation()), pending, streaming: Streaming::default() })
+        Ok(Outcome {
+            target: Arc::clone(change.target()),
+            affected: 0,
+            returned: Spool::new(run.reservation()),
+            pending,
+            streaming: Streaming::default(),
+        })
     }
 
     /// Does what follows the last row: constraints, and the triggers AFTER.
@@ -103,13 +113,14 @@ impl Outcome {
     /// A row has been written or removed. `row`: as RETURNING sees it.
     async fn count(&mut self, returning: Option<&Returning>, row: &Row, run: &mut Run<'_>) -> Result<()> {
         self.affected += 1;
-        match returning {
-            Some(returning) => {
-                let returned = run.values(&returning.expressions, row).await?;
-                self.returned.push(returned).await
-            }
-            None => Ok(()),
+        let Some(Returning { expressions, subplan, checked }) = returning else { return Ok(()) };
+        let values = run.values(expressions, row).await?;
+        let mut values = map_row(subplan.as_ref(), values, run).await?;
+        let is_shown = values.split_off(values.len() - checked.len());
+        if let Some(at) = is_shown.iter().position(|is_shown| !matches!(is_shown, Value::Bool(true))) {
+            return Err(row::outside_view(&self.target, &checked[at], row, run.eval));
         }
+        if values.is_empty() { Ok(()) } else { self.returned.push(values).await }
     }
 }
 

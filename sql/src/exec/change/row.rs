@@ -36,6 +36,12 @@ pub(super) async fn validate(target: &Target, row: &Row, run: &mut Run<'_>) -> R
     Ok(())
 }
 
+/// 44000 for a row that a view WITH CHECK OPTION does not show.
+pub(super) fn outside_view(target: &Target, view: &str, row: &Row, eval: &EvalContext) -> SqlError {
+    let message = format!("new row violates check option for view \"{view}\"");
+    failing_row(SqlError::new(SqlState("44000"), message), &target.relation, row, eval)
+}
+
 /// Adds the row, as far as the acting role may read it: `(1, x)`, or `(a) = (1)` where it may read some columns only.
 fn failing_row(error: SqlError, relation: &Relation, row: &Row, eval: &EvalContext) -> SqlError {
     // The row may have a hidden id behind its columns.

@@ -104,14 +104,12 @@ pub(super) fn key_of(row: &Row, target: &Target) -> Result<Bytes> {
 
 /// Whether a plan reads a table, or changes anything.
 fn touches(plan: &Plan, table: TableId) -> bool {
-    let mut found = match plan {
+    plan.any(&|node| match node {
         Plan::Scan(scan) => scan.relation.id == table,
         Plan::LookupJoin(join) => join.relation.id == table,
         Plan::Change(_) => true,
         _ => false,
-    };
-    plan.for_each_child(&mut |child, _| found = found || touches(child, table));
-    found
+    })
 }
 
 /// The scan that all of a plan's rows come from, one for each of its own, if nothing else is read.

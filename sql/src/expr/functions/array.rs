@@ -1,6 +1,6 @@
 //! Arrays. Their lower bounds are 1; the vectors of the catalog begin at 0.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, ops::Range};
 
 use crate::{
     error::{Result, SqlError, SqlState},
@@ -54,7 +54,7 @@ fn element_at(call: &Call<'_>, args: &[Value]) -> Result<Value> {
     Ok(if matches!(found, Value::Array(_)) { Value::Null } else { found.clone() })
 }
 
-/// `array[from:to][from:to]`, with NULL for a bound left out. Dimensions without bounds are taken whole.
+/// `array[from:to][from:to]`. Dimensions without bounds are taken whole.
 fn slice(array: &Array, bounds: &[Value]) -> Array {
     let [from, to, inner @ ..] = bounds else { return array.clone() };
     let length = array.values.len() as i64;
@@ -83,6 +83,7 @@ fn access(registry: &mut Registry) {
     registry
         .add("array_subscript_assign(anyarray, anyelement, variadic int4) anyarray", Body::Many(with_element))
         .null_aware();
+    registry.add("array_slice_assign(anyarray, anyarray, variadic int4) anyarray", Body::Many(with_slice)).null_aware();
     registry.add("array_subscript(anyarray, variadic int4) anyelement", Body::Many(element_at));
     registry.add("array_subscript(int2vector, int4) int2", Body::Many(element_at));
     registry.add("array_subscript(oidvector, int4) oid", Body::Many(element_at));
@@ -91,15 +92,22 @@ fn access(registry: &mut Registry) {
         let letter = usize::try_from(position).ok().and_then(|position| name.as_bytes().get(position).copied());
         letter.map(Value::Char)
     });
-    registry
-        .add(
-            "array_slice(anyarray, variadic int4) anyarray",
-            Body::Many(|_, args| match args.split_first() {
-                Some((Value::Array(array), bounds)) => Ok(Value::Array(Box::new(slice(array, bounds)))),
-                _ => Ok(Value::Null),
-            }),
-        )
-        .null_aware();
+    registry.add(
+        "array_slice(anyarray, variadic int4) anyarray",
+        Body::Many(|_, args| match args.split_first() {
+            Some((Value::Array(array), bounds)) => Ok(Value::Array(Box::new(slice(array, bounds)))),
+            _ => Ok(Value::Null),
+        }),
+    );
+    define!(registry, "width_bucket(anycompatible, anycompatiblearray) int4", |_, value: &Value, bounds: &Array| {
+        if bounds.is_nested() {
+            return Err(SqlError::new(SqlState("2202E"), "thresholds must be one-dimensional array"));
+        }
+        if bounds.values.iter().any(Value::is_null) {
+            return Err(SqlError::new(SqlState("22004"), "thresholds array must not contain NULLs"));
+        }
+        bounds.values.partition_point(|bound| bound <= value) as i32
+    });
     define!(registry, "trim_array(anyarray, int4) anyarray", |_, array: &Array, count: i32| {
         let length = array.values.len();
         let kept = usize::try_from(count).ok().and_then(|count| length.checked_sub(count)).ok_or_else(|| {
@@ -366,6 +374,7 @@ fn text(registry: &mut Registry) {
     )
     .null_aware();
     registry.add("string_to_table(text, text) setof text", Body::Set(|_, args| split_rows(args))).null_aware();
+    registry.add("string_to_table(text, text, text) setof text", Body::Set(|_, args| split_rows(args))).null_aware();
 }
 
 fn split_rows(args: &[Value]) -> Result<Vec<Value>> {
@@ -374,7 +383,8 @@ fn split_rows(args: &[Value]) -> Result<Vec<Value>> {
         _ => None,
     };
     let (subject, delimiter) = (text(args.first()), text(args.get(1)));
-    split(subject.as_deref(), delimiter.as_deref(), None).map(|array| array.map_or(Vec::new(), |array| array.values))
+    split(subject.as_deref(), delimiter.as_deref(), text(args.get(2)).as_deref())
+        .map(|array| array.map_or(Vec::new(), |array| array.values))
 }
 
 fn join(array: &Array, delimiter: &str, null: Option<&str>, options: &FormatOptions) -> Result<String> {
@@ -410,33 +420,83 @@ fn split(text: Option<&str>, delimiter: Option<&str>, null: Option<&str>) -> Res
     Ok(Some(Array { element: DataType::TEXT, values }))
 }
 
-/// `array[i][j] = value`. An array of one dimension grows at its end; all arrays begin at 1.
+/// `array[i][j] = value`.
 fn with_element(call: &Call<'_>, args: &[Value]) -> Result<Value> {
     let [array, value, subscripts @ ..] = args else { return Ok(Value::Null) };
-    let wrong = |message| SqlError::new(SqlState("2202E"), message);
-    let mut whole = match array {
-        Value::Null => Value::Array(Box::new(Array { element: call.arg_type(1), values: Vec::new() })),
-        array => array.clone(),
-    };
-    let mut place = &mut whole;
-    for subscript in subscripts {
-        let Value::Array(array) = place else { return Err(wrong("wrong number of array subscripts")) };
-        let position = match subscript {
-            Value::Int4(position @ 1..) if *position == 1 || !array.values.is_empty() => *position as usize,
-            Value::Null => {
-                return Err(SqlError::new(SqlState("22004"), "array subscript in assignment must not be null"));
+    if let Value::Array(array) = array
+        && ![0, subscripts.len()].contains(&array.dimensions().len())
+    {
+        return Err(bad_subscript("wrong number of array subscripts"));
+    }
+    let bounds: Vec<Value> = subscripts.iter().flat_map(|subscript| [subscript.clone(), subscript.clone()]).collect();
+    with_items(call, array, &bounds, &mut std::iter::once(value))
+}
+
+/// `array[from:to] = source`. A NULL source changes nothing.
+fn with_slice(call: &Call<'_>, args: &[Value]) -> Result<Value> {
+    match args {
+        [array, Value::Array(source), bounds @ ..] => with_items(call, array, bounds, &mut source.items()),
+        _ => Ok(args.first().cloned().unwrap_or_default()),
+    }
+}
+
+/// Returns the array with items of `source` between two bounds for each dimension. An empty array takes that shape, and one of one
+/// dimension grows at its end.
+fn with_items(
+    call: &Call<'_>,
+    array: &Value,
+    bounds: &[Value],
+    source: &mut dyn Iterator<Item = &Value>,
+) -> Result<Value> {
+    let mut whole = Array { element: call.ty.element().unwrap_or(DataType::TEXT), values: items(array).to_vec() };
+    let (lengths, count) = (whole.dimensions(), bounds.len() / 2);
+    if count > if lengths.is_empty() { DIMENSIONS_MAX } else { lengths.len() } {
+        return Err(bad_subscript("wrong number of array subscripts"));
+    }
+    let mut ranges = Vec::new();
+    for dimension in 0..count.max(lengths.len()) {
+        let length = lengths.get(dimension).map_or(0, |length| *length as i32);
+        let bound = |at: usize, left_out: i32, otherwise: i32| match bounds.get(2 * dimension + at) {
+            Some(Value::Int4(bound)) if *bound != left_out => Ok(*bound),
+            Some(Value::Null) => {
+                Err(SqlError::new(SqlState("22004"), "array subscript in assignment must not be null"))
             }
-            _ => return Err(SqlError::unsupported("an array that does not begin at 1")),
+            _ if length == 0 => Err(bad_subscript("array slice subscript must provide both boundaries")),
+            _ => Ok(otherwise),
         };
-        if subscripts.len() == 1 && !array.is_nested() {
-            check_items(position)?;
-            array.values.resize(position.max(array.values.len()), Value::Null);
+        let (from, to) = (bound(0, i32::MIN, 1)?, bound(1, i32::MAX, length)?);
+        if from > to {
+            return Err(bad_subscript("upper bound cannot be less than lower bound"));
         }
-        place = array.values.get_mut(position - 1).ok_or_else(|| wrong("array subscript out of range"))?;
+        if lengths.len() > 1 && (from < 1 || to > length) {
+            return Err(bad_subscript("array subscript out of range"));
+        }
+        if from < 1 || from > 1 && length == 0 {
+            return Err(SqlError::unsupported("an array that does not begin at 1"));
+        }
+        check_items(to as usize)?;
+        ranges.push(from as usize - 1..to as usize);
     }
-    if matches!(place, Value::Array(_)) {
-        return Err(wrong("wrong number of array subscripts"));
+    put_items(&mut whole, &ranges, source)?;
+    Ok(Value::Array(Box::new(whole)))
+}
+
+fn put_items(array: &mut Array, ranges: &[Range<usize>], source: &mut dyn Iterator<Item = &Value>) -> Result<()> {
+    let Some((range, inner)) = ranges.split_first() else { return Ok(()) };
+    for position in range.clone() {
+        if array.values.len() <= position {
+            let empty = (!inner.is_empty())
+                .then(|| Value::Array(Box::new(Array { element: array.element, values: Vec::new() })));
+            array.values.resize(position + 1, empty.unwrap_or_default());
+        }
+        match &mut array.values[position] {
+            Value::Array(part) if !inner.is_empty() => put_items(part, inner, source)?,
+            item => item.clone_from(source.next().ok_or_else(|| bad_subscript("source array too small"))?),
+        }
     }
-    *place = value.clone();
-    Ok(whole)
+    Ok(())
+}
+
+fn bad_subscript(message: &str) -> SqlError {
+    SqlError::new(SqlState("2202E"), message)
 }

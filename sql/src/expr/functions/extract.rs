@@ -16,6 +16,7 @@ use super::datetime::zone;
 
 /// A number of so many decimal places, exact.
 struct Field {
+    /// The least and the greatest one stand for the infinities.
     value: i128,
     scale: i64,
 }
@@ -30,11 +31,18 @@ fn scaled(value: impl Into<i128>, scale: i64) -> Result<Option<Field>> {
 
 impl Field {
     fn numeric(self) -> Numeric {
-        Numeric::new(self.value.into(), self.scale)
+        match self.value {
+            i128::MAX => Numeric::Infinity,
+            i128::MIN => Numeric::NegativeInfinity,
+            value => Numeric::new(value.into(), self.scale),
+        }
     }
 
     fn float(self) -> f64 {
-        self.value as f64 / 10f64.powi(self.scale as i32)
+        match self.value {
+            i128::MAX | i128::MIN => self.numeric().to_f64(),
+            value => value as f64 / 10f64.powi(self.scale as i32),
+        }
     }
 }
 
@@ -121,10 +129,10 @@ fn wrong_unit(name: &str, ty: &str) -> SqlError {
 }
 
 /// Fields that grow without end are infinite of an infinite moment; the others are NULL.
-fn of_infinity(name: &str, ty: &str) -> Result<Option<Field>> {
+fn of_infinity(name: &str, ty: &str, is_future: bool) -> Result<Option<Field>> {
     match unit(name).as_str() {
         "year" | "isoyear" | "decade" | "century" | "millennium" | "epoch" | "julian" => {
-            Err(SqlError::unsupported("extracting from an infinite moment"))
+            whole(if is_future { i128::MAX } else { i128::MIN })
         }
         known if UNITS.contains(&known) => Ok(None),
         _ => Err(unknown_unit(name, ty)),
@@ -133,7 +141,7 @@ fn of_infinity(name: &str, ty: &str) -> Result<Option<Field>> {
 
 fn of_timestamp(name: &str, micros: i64, ty: &str) -> Result<Option<Field>> {
     if datetime::is_infinite(micros) {
-        return of_infinity(name, ty);
+        return of_infinity(name, ty, micros > 0);
     }
     let fields = datetime::fields(micros);
     let days = micros.div_euclid(MICROS_PER_DAY) as i32;
@@ -162,7 +170,7 @@ const JULIAN_EPOCH: i128 = 2_451_545;
 fn of_date(name: &str, days: i32) -> Result<Option<Field>> {
     const TYPE: &str = "date";
     if matches!(days, i32::MAX | i32::MIN) {
-        return of_infinity(name, TYPE);
+        return of_infinity(name, TYPE, days > 0);
     }
     match unit(name).as_str() {
         "epoch" => whole((i128::from(days) - i128::from(datetime::UNIX_EPOCH_DAYS)) * 86_400),
@@ -225,7 +233,7 @@ fn of_timetz(name: &str, at: &TimeTz) -> Result<Option<Field>> {
 fn of_timestamptz(name: &str, micros: i64, zone: &jiff::tz::TimeZone) -> Result<Option<Field>> {
     const TYPE: &str = "timestamp with time zone";
     if datetime::is_infinite(micros) {
-        return of_infinity(name, TYPE);
+        return of_infinity(name, TYPE, micros > 0);
     }
     let offset = timezone::offset_at(zone, micros);
     match unit(name).as_str() {

@@ -140,6 +140,20 @@ fn trigonometry(registry: &mut Registry) {
     define!(registry, "atanh(float8) float8", |_, x: f64| in_domain(x, x.abs() <= 1.0, x.atanh()));
     define!(registry, "degrees(float8) float8", |_, x: f64| checked(x / (std::f64::consts::PI / 180.0), x.is_finite()));
     define!(registry, "radians(float8) float8", |_, x: f64| x * (std::f64::consts::PI / 180.0));
+    define!(registry, "tand(float8) float8", |_, x: f64| in_domain(
+        x,
+        x.is_finite(),
+        sine_of_degrees(x) / sine_of_degrees(90.0 - x % 360.0) + 0.0
+    ));
+    define!(registry, "cotd(float8) float8", |_, x: f64| in_domain(
+        x,
+        x.is_finite(),
+        sine_of_degrees(90.0 - x % 360.0) / sine_of_degrees(x) + 0.0
+    ));
+    define!(registry, "asind(float8) float8", |_, x: f64| in_domain(x, x.abs() <= 1.0, arcsine_in_degrees(x)));
+    define!(registry, "acosd(float8) float8", |_, x: f64| in_domain(x, x.abs() <= 1.0, 90.0 - arcsine_in_degrees(x)));
+    define!(registry, "atand(float8) float8", |_, x: f64| x.atan().to_degrees());
+    define!(registry, "atan2d(float8, float8) float8", |_, y: f64, x: f64| y.atan2(x).to_degrees());
     define!(registry, "sind(float8) float8", |_, x: f64| in_domain(x, x.is_finite(), sine_of_degrees(x)));
     define!(registry, "cosd(float8) float8", |_, x: f64| in_domain(
         x,
@@ -157,8 +171,14 @@ fn sine_of_degrees(x: f64) -> f64 {
         90.0 | -270.0 => 1.0,
         270.0 | -90.0 => -1.0,
         210.0 | 330.0 | -30.0 | -150.0 => -0.5,
+        // Mirrored into the first quadrant, so that equal sines come out equal.
+        other if other.abs() > 90.0 => sine_of_degrees(180f64.copysign(other) - other),
         other => other.to_radians().sin(),
     }
+}
+
+fn arcsine_in_degrees(x: f64) -> f64 {
+    if x.abs() == 0.5 { 60.0 * x } else { x.asin().to_degrees() }
 }
 
 fn numbers(registry: &mut Registry) {

@@ -3,6 +3,7 @@
 
 mod arithmetic;
 mod array;
+mod binary;
 mod bits;
 mod comparison;
 mod crypto;
@@ -15,6 +16,7 @@ mod format_number;
 mod from_char;
 mod fuzzy;
 mod hstore;
+pub mod internal;
 mod json;
 mod math;
 mod md5;
@@ -26,7 +28,9 @@ mod pattern;
 mod range;
 pub mod record;
 mod search;
+mod search_json;
 mod size;
+mod spelling;
 pub mod system;
 mod text;
 mod text_quote;
@@ -61,6 +65,10 @@ pub(super) fn register(registry: &mut Registry) {
     fuzzy::register(registry);
     hstore::register(registry);
     size::register(registry);
+    binary::register(registry);
+    spelling::register(registry);
+    search_json::register(registry);
+    internal::register(registry);
     ordered::register(registry);
     aggregate::register(registry);
 }

@@ -21,7 +21,7 @@ pub(super) fn register(registry: &mut Registry) {
     headlines(registry);
 }
 
-fn config(oid: Oid) -> Result<Config> {
+pub(super) fn config(oid: Oid) -> Result<Config> {
     Config::by_oid(oid.0).ok_or_else(|| {
         let message = format!("cache lookup failed for text search configuration {}", oid.0);
         SqlError::new(SqlState::UNDEFINED_OBJECT, message)
@@ -29,7 +29,7 @@ fn config(oid: Oid) -> Result<Config> {
 }
 
 /// `default_text_search_config`.
-fn default_oid(call: &Call<'_>) -> Oid {
+pub(super) fn default_oid(call: &Call<'_>) -> Oid {
     let set = call.context.session.settings.get("default_text_search_config").map_or("english", String::as_str);
     Oid(Config::oid_of(set).unwrap_or(0))
 }

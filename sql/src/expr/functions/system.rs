@@ -49,6 +49,7 @@ fn session(registry: &mut Registry) {
     .stable();
     define!(registry, "pg_backend_pid() int4", |call| call.context.session.backend_pid).stable();
     define!(registry, "pg_is_in_recovery() bool", |_| false);
+    define!(registry, "pg_trigger_depth() int4", |call| call.context.trigger_depth).stable().local();
     // No table is a partition; psql asks for each one that is referenced.
     registry.add("pg_partition_ancestors(regclass) setof regclass", Body::Set(|_, _| Ok(Vec::new())));
     define!(registry, "pg_my_temp_schema() oid", |_| Oid(0));
@@ -135,6 +136,13 @@ pub const CATALOG_FUNCTIONS: &[&str] = &[
     "pg_operator_is_visible(oid) bool",
     "pg_opclass_is_visible(oid) bool",
     "pg_collation_is_visible(oid) bool",
+    "pg_conversion_is_visible(oid) bool",
+    "pg_opfamily_is_visible(oid) bool",
+    "pg_statistics_obj_is_visible(oid) bool",
+    "pg_ts_config_is_visible(oid) bool",
+    "pg_ts_dict_is_visible(oid) bool",
+    "pg_ts_parser_is_visible(oid) bool",
+    "pg_ts_template_is_visible(oid) bool",
     "pg_get_indexdef(oid) text",
     "pg_get_indexdef(oid, int4, bool) text",
     "pg_get_constraintdef(oid) text",
@@ -142,6 +150,9 @@ pub const CATALOG_FUNCTIONS: &[&str] = &[
     "pg_get_expr(text, oid) text",
     "pg_get_expr(text, oid, bool) text",
     "pg_get_viewdef(oid) text",
+    "pg_get_viewdef(text) text",
+    "pg_get_viewdef(text, bool) text",
+    "pg_get_viewdef(oid, int4) text",
     "pg_get_viewdef(oid, bool) text",
     "pg_get_functiondef(oid) text",
     "pg_get_function_arguments(oid) text",
@@ -170,6 +181,9 @@ pub const CATALOG_FUNCTIONS: &[&str] = &[
     "col_description(oid, int4) text",
     "shobj_description(oid, name) text",
     "to_regclass(text) regclass",
+    "to_regproc(text) regproc",
+    "to_regprocedure(text) regprocedure",
+    "to_regrole(text) regrole",
     "to_regnamespace(text) regnamespace",
     "pg_sequence_last_value(regclass) int8",
 ];
@@ -180,7 +194,9 @@ fn catalog(registry: &mut Registry) {
     }
     privileges(registry);
     registry.add("set_config(text, text, bool) text", Body::Many(ask_catalog)).null_aware().volatile().local();
-    for signature in ["pg_cancel_backend(int4) bool", "pg_terminate_backend(int4) bool"] {
+    for signature in
+        ["pg_cancel_backend(int4) bool", "pg_terminate_backend(int4) bool", "pg_stat_statements_reset() void"]
+    {
         registry.add(signature, Body::Many(ask_catalog)).volatile().local();
     }
 }

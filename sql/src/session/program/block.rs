@@ -121,7 +121,9 @@ impl Frame<'_> {
     pub fn output(&self, returning: &Returning) -> Value {
         let mut values = returning.outputs.iter().map(|variable| self.slots[*variable].value.clone());
         match returning.ty {
-            ty if ty.is_record() => record(values.collect(), ty, returning.shape.as_ref()),
+            ty if ty == DataType::RECORD && (values.len() > 1 || returning.is_procedure) => {
+                record(values.collect(), ty, returning.shape.as_ref())
+            }
             _ => values.next().unwrap_or_default(),
         }
     }

@@ -3,15 +3,15 @@
 use std::sync::Arc;
 
 use super::{
-    frame::{Frame, Typed, shape_of},
+    frame::{Frame, Typed, Use, shape_of},
     inner::Inner,
 };
 use crate::{
     error::{Result, SqlError, SqlState},
     parse::Motion,
-    plpgsql::syntax::{Argument, Destination, Direction, Query, Source, Type},
+    plpgsql::syntax::{Argument, Destination, Direction, Query, Source, Target, Type},
     session::{Portal, Prepared, cursor::Fetched, prepare::failed_block},
-    types::{DataType, Row, RowType, Value},
+    types::{DataType, Value},
 };
 
 impl Frame<'_> {
@@ -19,7 +19,7 @@ impl Frame<'_> {
         match source {
             Source::Bound(arguments) => self.open_bound(cursor, arguments).await,
             Source::Query(Query::Static(query)) => {
-                let inner = self.plan(query, false).await.map_err(|error| error.in_query(&query.text))?;
+                let inner = self.plan(query, Use::Cursor).await.map_err(|error| error.in_query(&query.text))?;
                 self.session.begin_within()?;
                 let parameters = self.parameters(&inner);
                 let portal = self.session.open_within(&inner, parameters).await?;
@@ -39,7 +39,7 @@ impl Frame<'_> {
                 let Some(statement) = super::inner::statements(&text)?.pop().filter(super::inner::has_plan) else {
                     return Err(SqlError::new(SqlState::INVALID_CURSOR_NAME, "cannot open this statement as cursor"));
                 };
-                let inner = self.session.plan_dynamic(&statement, &types).await?;
+                let inner = self.session.plan_dynamic(&statement.for_cursor(), &types).await?;
                 self.session.begin_within()?;
                 let portal = self.session.open_within(&inner, values.into()).await?;
                 self.keep(cursor, portal, &inner, scrolls).await
@@ -78,7 +78,7 @@ impl Frame<'_> {
         if self.slots[cursor].value.is_null() {
             self.slots[cursor].value = Value::text(name.as_str());
         }
-        let inner = self.plan(&bound.query, false).await.map_err(|error| error.in_query(&bound.query.text))?;
+        let inner = self.plan(&bound.query, Use::Cursor).await.map_err(|error| error.in_query(&bound.query.text))?;
         self.session.begin_within()?;
         let parameters = self.parameters(&inner);
         let portal = self.session.open_within(&inner, parameters).await?;
@@ -136,21 +136,12 @@ impl Frame<'_> {
         }
     }
 
-    /// All rows that a cursor still has.
-    pub async fn rest(&mut self, cursor: usize) -> Result<(Vec<Row>, Arc<RowType>)> {
+    /// Moves a cursor to its next row and assigns that. Returns false at the end.
+    pub async fn next_row(&mut self, cursor: usize, target: &Target) -> Result<bool> {
         let name = self.name(cursor)?;
         let shape = shape_of(&self.session.named_cursor_columns(&name)?.unwrap_or_default());
-        let mut rows = Vec::new();
-        let mut memory = self.session.database.reserve(0)?;
-        loop {
-            let more = self.session.fetch(&name, Motion::Over(1000), true).await?.rows;
-            if more.is_empty() {
-                self.memory.add_bytes(memory.bytes())?;
-                return Ok((rows, shape));
-            }
-            memory.add(&more)?;
-            rows.extend(more);
-        }
+        let Some(row) = self.session.fetch(&name, Motion::Over(1), true).await?.rows.pop() else { return Ok(false) };
+        self.assign_row(std::slice::from_ref(target), Some(row), &shape).await.map(|()| true)
     }
 
     pub fn close(&mut self, cursor: usize) -> Result<()> {

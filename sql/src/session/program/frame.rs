@@ -9,11 +9,11 @@ use super::{
     inner::{Inner, Ran, is_query, only_expression, statements},
 };
 use crate::{
-    bind::Variables,
-    catalog::{SessionCatalog, routine::declared_type},
+    bind::{self, Subscripts, Variables},
+    catalog::{SessionCatalog, routine::declared_type, types::base_type},
     error::{Result, SqlError, SqlState},
     exec::{Reservation, routine::evaluate},
-    expr::{EvalContext, Expr, cast},
+    expr::{DomainChecks, EvalContext, Expr, cast},
     interrupt,
     names::always_quoted,
     plan::OutputColumn,
@@ -36,6 +36,7 @@ pub(super) struct Slot {
     /// The fields of a record, as soon as it has any. Those of a composite type stay.
     pub shape: Option<Arc<RowType>>,
     pub value: Value,
+    checks: Option<DomainChecks>,
 }
 
 /// What a parameter of an expression stands for.
@@ -43,6 +44,14 @@ pub(super) struct Slot {
 pub(super) enum Source {
     Variable(usize),
     Field(usize, usize),
+}
+
+/// What a piece of SQL in a body is for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Use {
+    Expression,
+    Statement,
+    Cursor,
 }
 
 pub(super) struct Typed {
@@ -142,8 +151,10 @@ impl Slot {
             Type::Cursor(_) => (DataType::TEXT, -1),
             Type::Named(name) => declared_type(name, catalog)?,
         };
+        let checks = bind::domain_checks(ty, catalog)?;
+        let (ty, typmod) = base_type((ty, typmod), catalog);
         let shape = catalog.attributes(ty).filter(|_| ty.is_composite()).map(|fields| Arc::new(RowType(fields)));
-        Ok(Slot { ty, typmod, shape, value: Value::Null })
+        Ok(Slot { ty, typmod, shape, value: Value::Null, checks })
     }
 }
 
@@ -214,7 +225,7 @@ impl<'s> Frame<'s> {
     }
 
     /// The plan of an expression (`SELECT …` is put in front of it) or a statement.
-    pub async fn plan(&mut self, sql: &Sql, is_expression: bool) -> Result<Arc<Inner>> {
+    pub async fn plan(&mut self, sql: &Sql, used: Use) -> Result<Arc<Inner>> {
         let kept = self.program.plans.lock()[sql.place].clone();
         if let Some(kept) = kept.filter(|kept| self.fits(kept)) {
             // What looks at no table and calls nobody's function is true for ever.
@@ -228,11 +239,12 @@ impl<'s> Frame<'s> {
         }
         let program = Arc::clone(&self.program);
         let text = self.starless(sql)?;
-        let text = if is_expression { format!("SELECT {text}") } else { text };
+        let text = if used == Use::Expression { format!("SELECT {text}") } else { text };
         let mut statements = statements(&text)?;
         let Some(statement) = statements.pop().filter(|_| statements.is_empty()) else {
             return Err(SqlError::new(SqlState::SYNTAX_ERROR, "one statement is expected"));
         };
+        let statement = if used == Use::Cursor { statement.for_cursor() } else { statement };
         let snapshot = self.session.snapshot().await?;
         let function = program.function()?;
         let (planned, columns, sources, looked_into) = {
@@ -297,7 +309,7 @@ impl<'s> Frame<'s> {
     /// The value of an expression.
     pub async fn value(&mut self, sql: &Sql) -> Result<Typed> {
         let shift = |error: SqlError| error.behind("SELECT ".len() as u32).in_query(&sql.text);
-        let inner = self.plan(sql, true).await.map_err(shift)?;
+        let inner = self.plan(sql, Use::Expression).await.map_err(shift)?;
         let Some(expr) = &inner.expression else {
             let ran = self.run(&inner, 2).await;
             return single(ran.map_err(|error| error.in_statement("expression", &sql.text))?);
@@ -351,42 +363,52 @@ impl<'s> Frame<'s> {
     pub async fn assign(&mut self, target: &Target, typed: Typed) -> Result<()> {
         let program = Arc::clone(&self.program);
         let variable = &program.function()?.variables[target.variable];
+        let mut subscripts = Vec::new();
+        for subscript in &target.subscripts {
+            subscripts.push(self.value(subscript).await.map(|Typed { value, ty }| Expr::constant(value, ty))?);
+        }
+        let slot = &self.slots[target.variable];
         if let Some(field) = &target.field {
-            let slot = &self.slots[target.variable];
             let (position, column) = field_of(slot, &variable.name, field)?;
-            let (ty, typmod) = (column.ty, column.typmod);
-            let value = self.converted(typed.value, typed.ty, ty, typmod)?;
-            let slot = &mut self.slots[target.variable];
-            if let (Value::Null, Some(shape)) = (&slot.value, &slot.shape) {
-                slot.value = record(vec![Value::Null; shape.0.len()], slot.ty, Some(shape));
-            }
+            let mut values = if let Value::Record(record) = &slot.value { record.values.clone() } else { Vec::new() };
+            values.resize(slot.shape.as_ref().map_or(0, |shape| shape.0.len()), Value::Null);
+            values[position] = self.with_part(&values[position], (column.ty, column.typmod), subscripts, typed)?;
+            return self.put(target.variable, record(values, slot.ty, slot.shape.as_ref()));
+        }
+        // Loops fill arrays this way, so it is done in place.
+        if let ([Expr::Const { value: Value::Int4(index), .. }], Some(element), None) =
+            (&subscripts[..], slot.ty.element(), &slot.checks)
+        {
+            let value = self.converted(typed.value, typed.ty, element, slot.typmod)?;
             let bytes = value.size_bytes();
-            let before = match &mut slot.value {
-                Value::Record(record) => std::mem::replace(&mut record.values[position], value).size_bytes(),
-                _ => 0,
-            };
+            let before = put_item(&mut self.slots[target.variable].value, element, *index, value)?;
             return self.account(before, bytes);
         }
-        if let Some(subscript) = target.subscripts.first() {
-            if target.subscripts.len() > 1 {
-                return Err(SqlError::unsupported("assignment to an item of an array of several dimensions"));
-            }
-            let index = self.value_as(subscript, DataType::INT4).await?;
-            let array = self.slots[target.variable].ty;
-            let element = array.element().ok_or_else(|| {
-                let message = format!("cannot subscript type {array} because it does not support subscripting");
-                SqlError::new(SqlState::DATATYPE_MISMATCH, message)
-            })?;
-            let value = self.converted(typed.value, typed.ty, element, -1)?;
-            let bytes = value.size_bytes();
-            let before = put_item(&mut self.slots[target.variable].value, element, index, value)?;
-            return self.account(before, bytes);
+        if !subscripts.is_empty() {
+            return self.put(target.variable, self.with_part(&slot.value, (slot.ty, slot.typmod), subscripts, typed)?);
         }
         if variable.not_null && typed.value.is_null() {
             let message = format!("null value cannot be assigned to variable \"{}\" declared NOT NULL", variable.name);
             return Err(SqlError::new(SqlState("22004"), message));
         }
         self.set(target.variable, typed)
+    }
+
+    /// Returns `whole` with `part` under the subscripts; without any, `part` as a value of its type.
+    fn with_part(
+        &self,
+        whole: &Value,
+        (ty, typmod): (DataType, i32),
+        subscripts: Vec<Expr>,
+        part: Typed,
+    ) -> Result<Value> {
+        if subscripts.is_empty() {
+            return self.converted(part.value, part.ty, ty, typmod);
+        }
+        let subscripts = Subscripts::new(ty, subscripts)?;
+        let wanted = subscripts.result_type(ty);
+        let part = Expr::constant(self.converted(part.value, part.ty, wanted, typmod)?, wanted);
+        subscripts.write(Expr::constant(whole.clone(), ty), part)?.eval(&[], &self.eval)
     }
 
     pub fn set(&mut self, variable: usize, typed: Typed) -> Result<()> {
@@ -424,6 +446,7 @@ impl<'s> Frame<'s> {
     }
 
     fn put(&mut self, variable: usize, value: Value) -> Result<()> {
+        self.slots[variable].checks.iter().try_for_each(|checks| checks.check(&value, &self.eval))?;
         let bytes = value.size_bytes();
         let before = std::mem::replace(&mut self.slots[variable].value, value);
         self.account(before.size_bytes(), bytes)
@@ -494,16 +517,16 @@ fn single(ran: Ran) -> Result<Typed> {
 }
 
 /// `a[i] := value`; what lies between the end and a later item is NULL. Answers the size of what was there.
-fn put_item(array: &mut Value, element: DataType, index: Value, value: Value) -> Result<usize> {
-    let Value::Int4(index) = index else {
-        return Err(SqlError::new(SqlState("22004"), "array subscript in assignment must not be null"));
-    };
+fn put_item(array: &mut Value, element: DataType, index: i32, value: Value) -> Result<usize> {
     if array.is_null() {
         *array = Value::Array(Box::new(Array { element, values: Vec::new() }));
     }
     let (Value::Array(array), Ok(place @ 1..)) = (array, usize::try_from(index)) else {
         return Err(SqlError::unsupported("an array that does not begin at 1"));
     };
+    if array.is_nested() {
+        return Err(SqlError::new(SqlState("2202E"), "wrong number of array subscripts"));
+    }
     crate::types::limit::check_items(place)?;
     if array.values.len() < place {
         array.values.resize(place, Value::Null);

@@ -1,6 +1,6 @@
 //! Functions in SQL: their statements one after the other, and the rows of the last as result.
 
-use std::sync::Arc;
+use std::{borrow::Cow, sync::Arc};
 
 use super::{
     Program, Text,
@@ -14,7 +14,7 @@ use crate::{
     expr::{EvalContext, Expr, cast},
     plan::OutputColumn,
     session::{Prepared, Session, Statement},
-    types::{DataType, Row, Value, convert::CastContext},
+    types::{DataType, Row, Value, convert::CastContext, user::Attribute},
 };
 
 impl Session {
@@ -91,19 +91,29 @@ fn results(routine: &Routine, last: Option<Ran>, catalog: &dyn CatalogView, eval
     let rows = std::mem::take(&mut ran.rows);
     let expected = bind::result_columns(routine, routine.returns, catalog)?;
     let is_record = routine.returns.is_record();
-    let conversion = conversion(&ran.columns, expected.as_deref())?;
-    let several = expected.as_ref().is_none_or(|expected| expected.len() != 1);
+    let has_one_record = matches!(expected.as_deref(), Some([field]) if field.ty.is_record());
+    let is_whole = is_record
+        && matches!(&ran.columns[..], [row] if row.ty.is_record() && (row.ty == routine.returns && row.ty.is_composite() || !has_one_record));
+    let of_columns = if is_whole { None } else { conversion(&ran.columns, expected.as_deref())? };
     let shape = shape_of(expected.as_ref().unwrap_or(&ran.columns));
     let value = |mut row: Row| -> Result<Value> {
-        if is_record
-            && several
-            && let ([Value::Record(inner)], [column]) = (&mut row[..], &ran.columns[..])
-        {
+        let (mut exprs, mut shape) = (Cow::Borrowed(&of_columns), Arc::clone(&shape));
+        if is_whole {
             // One column that is a row itself.
-            let shape = inner.fields(column.ty, eval.format());
-            return Ok(record(std::mem::take(&mut inner.values), routine.returns, Some(&shape)));
+            let Some(Value::Record(inner)) = row.pop() else { return Ok(Value::Null) };
+            let fields = inner.fields(ran.columns[0].ty, eval.format());
+            let column = |field: &Attribute| OutputColumn {
+                name: String::new(),
+                ty: field.ty,
+                typmod: field.typmod,
+                origin: None,
+            };
+            exprs = Cow::Owned(conversion(&fields.0.iter().map(column).collect::<Vec<_>>(), expected.as_deref())?);
+            row = inner.values;
+            row.resize(fields.0.len(), Value::Null);
+            shape = if expected.is_some() { shape } else { fields };
         }
-        let row = match &conversion {
+        let row = match &*exprs {
             Some(exprs) => exprs.iter().map(|expr| expr.eval(&row, eval)).collect::<Result<Row>>()?,
             None => row,
         };
@@ -124,20 +134,23 @@ pub(super) fn void() -> Value {
 
 /// Makes columns those that are expected; `None` where they are.
 fn conversion(columns: &[OutputColumn], expected: Option<&[OutputColumn]>) -> Result<Option<Vec<Expr>>> {
-    let Some(expected) = expected.filter(|expected| expected.len() == columns.len()) else { return Ok(None) };
-    if columns.iter().zip(expected).all(|(column, wanted)| column.ty == wanted.ty || wanted.ty.is_polymorphic()) {
+    let Some(expected) = expected else { return Ok(None) };
+    let mismatch = || SqlError::new(SqlState("42P13"), "return type mismatch in function");
+    if expected.len() != columns.len() {
+        return Err(mismatch());
+    }
+    if columns
+        .iter()
+        .zip(expected)
+        .all(|(column, wanted)| column.ty == wanted.ty && [-1, column.typmod].contains(&wanted.typmod))
+    {
         return Ok(None);
     }
     let converted = columns.iter().zip(expected).enumerate().map(|(slot, (column, wanted))| {
-        let column = Expr::Column { slot, ty: column.ty };
-        if wanted.ty.is_polymorphic() {
-            Ok(column)
-        } else {
-            cast::coerce(column, wanted.ty, -1, CastContext::Assignment)
-        }
+        cast::coerce(Expr::Column { slot, ty: column.ty }, wanted.ty, wanted.typmod, CastContext::Assignment)
     });
     converted.collect::<Result<_>>().map(Some).map_err(|error| match error.state() {
-        SqlState::DATATYPE_MISMATCH => SqlError::new(SqlState("42P13"), "return type mismatch in function"),
+        SqlState::DATATYPE_MISMATCH => mismatch(),
         _ => error,
     })
 }

@@ -12,7 +12,7 @@ use crate::{
     error::{Result, SqlError, SqlState},
     exec::Reservation,
     expr::Expr,
-    parse::{Body, OwnStatement, RoutineStatement},
+    parse::{Body, OwnStatement, RoutineStatement, TransactionStatement},
     plan::{self, OutputColumn, Plan},
     plpgsql::syntax::Precedence,
     session::{
@@ -184,6 +184,14 @@ impl Session {
         Box::pin(async move {
             let parsed = Arc::clone(&statement.parsed);
             self.check_databases(&parsed)?;
+            if let Body::Own(own) = &parsed.body
+                && let OwnStatement::Transaction(TransactionStatement::Constraints { names, deferred }) = &**own
+            {
+                return self
+                    .set_constraints(names.as_deref(), *deferred)
+                    .await
+                    .map(|()| Ran::without_rows("SET CONSTRAINTS"));
+            }
             let syntax = match (&parsed.body, utility::classify(&parsed.body)) {
                 (_, Class::Control) => {
                     let message = "EXECUTE of transaction commands is not implemented";

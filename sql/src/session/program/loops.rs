@@ -51,11 +51,15 @@ impl Frame<'_> {
             }
             LoopKind::Cursor { variable, cursor, arguments } => {
                 self.open_bound(*cursor, arguments).await?;
-                let (rows, shape) = self.rest(*cursor).await?;
+
                 let target = Target { variable: *variable, field: None, subscripts: Vec::new() };
-                let flow = self.over_rows(repeated, returning, std::slice::from_ref(&target), rows, &shape).await?;
+                let (mut flow, mut found) = (None, false);
+                while flow.is_none() && self.next_row(*cursor, &target).await? {
+                    (flow, found) = (self.once(repeated, returning).await?, true);
+                }
                 self.close(*cursor)?;
-                Ok(flow)
+                self.found(found)?;
+                Ok(flow.unwrap_or(Flow::Next))
             }
             LoopKind::Items { targets, slice, array } => {
                 self.over_items(repeated, returning, targets, *slice, array).await
@@ -149,11 +153,21 @@ impl Frame<'_> {
                 let items: Vec<Value> = array.items().cloned().collect();
                 (items, element)
             }
-            Value::Array(array) if slice == 1 && !array.values.iter().any(|item| matches!(item, Value::Array(_))) => {
-                (vec![Value::Array(array)], typed.ty)
+            Value::Array(array) => {
+                let dimensions = array.dimensions().len();
+                let outer = dimensions.checked_sub(slice as usize).ok_or_else(|| {
+                    SqlError::new(
+                        SqlState("2202E"),
+                        format!("slice dimension ({slice}) is out of the valid range 0..{dimensions}"),
+                    )
+                })?;
+                let parts = |value| if let Value::Array(array) = value { array.values } else { Vec::new() };
+                (
+                    (0..outer)
+                        .fold(vec![Value::Array(array)], |slices, _| slices.into_iter().flat_map(parts).collect()),
+                    typed.ty,
+                )
             }
-            Value::Array(array) if slice == 1 => (array.values, typed.ty),
-            Value::Array(_) => return Err(SqlError::unsupported("FOREACH … SLICE of more than 1")),
             Value::Null => return Err(SqlError::new(SqlState("22004"), "FOREACH expression must not be null")),
             _ => {
                 let message = format!("FOREACH expression must yield an array, not type {}", typed.ty);

@@ -36,6 +36,7 @@ use txn::{Isolation, Stamp, Txn};
 use self::inner::Inner;
 use super::{Session, Statement, identity, prepare::failed_block};
 use crate::{
+    bind,
     catalog::{Routine, routine::Language},
     error::{Result, SqlError, SqlState},
     exec::routine::{Caller, Firing, Routines},
@@ -55,8 +56,10 @@ const KEPT_MAX: usize = 500;
 /// What a session knows of functions.
 #[derive(Default)]
 pub(super) struct Programs {
+    /// Triggers that are running within each other.
+    pub trigger_depth: i32,
     /// Calls that are under way, within each other.
-    depth: u32,
+    pub depth: u32,
     /// The function that runs must not change anything: it is not VOLATILE. Nor do its statements see what others have done meanwhile.
     fixed: bool,
     /// Nobody's plan waits for the end of what runs: it may end the transaction.
@@ -123,6 +126,7 @@ impl Program {
 
 /// What holds again when a call is over.
 struct Outside {
+    trigger_depth: i32,
     fixed: bool,
     may_commit: bool,
     is_restricted: bool,
@@ -143,13 +147,21 @@ impl Session {
             let routine = snapshot.routines.get(call.oid).cloned().ok_or_else(|| {
                 SqlError::new(SqlState::UNDEFINED_FUNCTION, format!("function {} does not exist any more", call.name))
             })?;
+            let (_, catalog) = self.view(&snapshot)?;
+            let checks = bind::result_checks(&routine, &catalog)?;
+            let routine = bind::instantiate(&routine, &call.types, &catalog);
             let outside = self.enter(Some(&routine))?;
             let result = match routine.language {
                 Language::Sql => self.run_sql_function(&routine, &call.types, args).await,
                 Language::PlPgSql => self.run_function(&routine, &call.types, args).await,
             };
             self.leave(outside)?;
-            result
+            let values = result?;
+            if let Some(checks) = checks {
+                let eval = self.environment().await?.eval;
+                values.iter().try_for_each(|value| checks.check(value, &eval))?;
+            }
+            Ok(values)
         }))
     }
 
@@ -161,6 +173,7 @@ impl Session {
         }
         let programs = &mut self.programs;
         let mut outside = Outside {
+            trigger_depth: programs.trigger_depth,
             fixed: programs.fixed,
             may_commit: programs.may_commit,
             is_restricted: programs.is_restricted,
@@ -169,6 +182,7 @@ impl Session {
             settings: Vec::new(),
         };
         self.programs.depth += 1;
+        self.programs.trigger_depth += i32::from(routine.is_some_and(|routine| routine.is_trigger()));
         match routine.map_or(Ok(()), |routine| self.adopt(routine, &mut outside)) {
             Ok(()) => Ok(outside),
             Err(error) => self.leave(outside).and(Err(error)),
@@ -193,6 +207,7 @@ impl Session {
         self.programs.depth = self.programs.depth.saturating_sub(1);
         (self.programs.fixed, self.programs.may_commit) = (outside.fixed, outside.may_commit);
         self.programs.is_restricted = outside.is_restricted;
+        self.programs.trigger_depth = outside.trigger_depth;
         self.programs.transition_tables = outside.transition_tables;
         for (name, value) in outside.settings.into_iter().rev() {
             self.settings.set(&name, value.as_deref(), true)?;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{
     block::{Flow, Returning},
-    frame::{Frame, Typed, asks_for_rows, record, shape_of},
+    frame::{Frame, Typed, Use, asks_for_rows, record, shape_of},
     inner::{Ran, has_plan, statements},
 };
 use crate::{
@@ -87,7 +87,7 @@ impl Frame<'_> {
     }
 
     async fn perform(&mut self, query: &Sql) -> Result<()> {
-        let inner = self.plan(query, false).await.map_err(|error| error.in_query(&query.text))?;
+        let inner = self.plan(query, Use::Statement).await.map_err(|error| error.in_query(&query.text))?;
         let ran = self.run(&inner, 0).await.map_err(|error| error.in_statement("statement", &query.text))?;
         self.row_count = ran.affected();
         self.found(self.row_count > 0)
@@ -100,7 +100,7 @@ impl Frame<'_> {
         if !is_planned && !statements(&sql.text)?.last().is_some_and(has_plan) {
             return self.utility(sql).await;
         }
-        let inner = self.plan(sql, false).await.map_err(|error| error.in_query(&sql.text))?;
+        let inner = self.plan(sql, Use::Statement).await.map_err(|error| error.in_query(&sql.text))?;
         let limit = match into {
             Some(into) if asks_for_rows(&inner) => into.limit(),
             _ => 0,
@@ -294,7 +294,7 @@ impl Frame<'_> {
     pub async fn query(&mut self, query: &Query) -> Result<Ran> {
         match query {
             Query::Static(sql) => {
-                let inner = self.plan(sql, false).await.map_err(|error| error.in_query(&sql.text))?;
+                let inner = self.plan(sql, Use::Statement).await.map_err(|error| error.in_query(&sql.text))?;
                 self.run(&inner, 0).await.map_err(|error| error.in_statement("statement", &sql.text))
             }
             Query::Dynamic { text, using } => self.dynamic(text, using, 0).await,

@@ -106,6 +106,9 @@ fn filled(base: &Record, object: Document<'_>, options: &FormatOptions) -> Resul
     let mut values = Vec::with_capacity(base.values.len());
     for (field, value) in base.row_type.0.iter().zip(&base.values) {
         values.push(match object.get(&field.name)? {
+            Some(found) if found.kind() == Kind::Object && field.ty.is_composite() => {
+                nested(value, found, field.ty, options)?
+            }
             Some(found) => {
                 typed(found, field.ty, field.typmod, options, &Place { field: &field.name, index: Vec::new() })?
             }
@@ -113,6 +116,15 @@ fn filled(base: &Record, object: Document<'_>, options: &FormatOptions) -> Resul
         });
     }
     Ok(Record { values, row_type: Arc::clone(&base.row_type) })
+}
+
+/// The same for a composite value within a record.
+fn nested(before: &Value, object: Document<'_>, ty: DataType, options: &FormatOptions) -> Result<Value> {
+    let mut base = Arc::new(RowType(options.attributes(ty).unwrap_or_default())).nulls();
+    if let Value::Record(before) = before {
+        base.values.iter_mut().zip(&before.values).for_each(|(field, value)| field.clone_from(value));
+    }
+    Ok(Value::Record(Record::of_type(filled(&base, object, options)?.values)))
 }
 
 /// Where a value is looked for, for errors.
@@ -133,6 +145,11 @@ impl Place<'_> {
 
 /// A value of a type, read from its JSON.
 fn typed(found: Document<'_>, ty: DataType, typmod: i32, options: &FormatOptions, place: &Place<'_>) -> Result<Value> {
+    match found.kind() {
+        Kind::Null => return Ok(Value::Null),
+        Kind::Object if ty.is_composite() => return nested(&Value::Null, found, ty, options),
+        _ => {}
+    }
     if ty == DataType::JSON || ty == DataType::JSONB {
         let text = match found {
             Document::Text(text) => Cow::Borrowed(text),
@@ -186,7 +203,7 @@ fn array(
         }
         place.index.pop();
     }
-    if parts.is_empty() {
+    if parts.iter().all(|part| part.values.is_empty()) {
         return Ok(Array { element, values });
     }
     Array::nested(element, parts).ok_or_else(|| {

@@ -1,0 +1,403 @@
+//! Columns, literals, casts and operators.
+
+use sqlparser::ast::{self, BinaryOperator, Expr as Syntax, UnaryOperator};
+
+use super::{Text, query::QueryPrinter};
+use crate::{
+    bind::{
+        Binder,
+        expr::{Clause, ExprBinder, operator_name},
+        from::Ctes,
+        scope::Names,
+    },
+    expr::{Expr, cast, function},
+    interrupt,
+    names::quote_identifier,
+    types::{
+        DataType, FormatOptions, Value, convert::CastContext, format_type, name::exact_type_name, registry, to_text,
+    },
+};
+
+pub(super) struct ExprPrinter<'p> {
+    pub expressions: ExprBinder<'p>,
+    pub out: &'p mut Text,
+}
+
+/// How tightly an expression holds together. Pretty printing puts parentheses around an operand that is looser than its place asks.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Binding {
+    Loosest,
+    Or,
+    And,
+    Comparison,
+    Sum,
+    Product,
+    Atom,
+}
+
+impl Binding {
+    fn of(syntax: &Syntax) -> Binding {
+        match bare(syntax) {
+            Syntax::BinaryOp { op: BinaryOperator::Or, .. } | Syntax::Between { negated: true, .. } => Binding::Or,
+            Syntax::BinaryOp { op: BinaryOperator::And, .. }
+            | Syntax::Between { .. }
+            | Syntax::UnaryOp { op: UnaryOperator::Not, .. }
+            | Syntax::IsNotDistinctFrom(..)
+            | Syntax::Exists { negated: true, .. }
+            | Syntax::InSubquery { negated: true, .. } => Binding::And,
+            Syntax::BinaryOp { op, .. } => Binding::of_operator(&operator_name(op)),
+            Syntax::InList { list, .. } if list.len() > 1 => Binding::Loosest,
+            Syntax::AnyOp { .. } | Syntax::AllOp { .. } => Binding::Loosest,
+            literal if is_literal(literal) => Binding::Atom,
+            Syntax::Identifier(_)
+            | Syntax::CompoundIdentifier(_)
+            | Syntax::Function(_)
+            | Syntax::Cast { .. }
+            | Syntax::Case { .. }
+            | Syntax::Array(_)
+            | Syntax::Tuple(_)
+            | Syntax::CompoundFieldAccess { .. }
+            | Syntax::Interval(_)
+            | Syntax::TypedString(_)
+            | Syntax::Extract { .. }
+            | Syntax::Trim { .. }
+            | Syntax::Substring { .. }
+            | Syntax::AtTimeZone { .. }
+            | Syntax::Floor { .. }
+            | Syntax::Ceil { .. } => Binding::Atom,
+            _ => Binding::Comparison,
+        }
+    }
+
+    fn of_operator(name: &str) -> Binding {
+        match name {
+            "+" | "-" => Binding::Sum,
+            "*" | "/" | "%" => Binding::Product,
+            _ => Binding::Comparison,
+        }
+    }
+}
+
+impl<'p> ExprPrinter<'p> {
+    pub fn new(binder: &'p Binder<'p>, names: Names<'p>, ctes: &Ctes, out: &'p mut Text) -> ExprPrinter<'p> {
+        ExprPrinter { expressions: ExprBinder::new(binder, names, ctes.clone(), Clause::Select), out }
+    }
+
+    pub fn bound(&mut self, syntax: &Syntax) -> Option<Expr> {
+        interrupt::check().ok()?;
+        self.expressions.collected = Default::default();
+        self.expressions.expr(syntax).ok()
+    }
+
+    pub fn type_of(&mut self, syntax: &Syntax) -> Option<DataType> {
+        Some(self.bound(syntax)?.ty())
+    }
+
+    pub fn word(&mut self, text: &str) -> Option<()> {
+        self.out.push(text);
+        Some(())
+    }
+
+    /// Prints within parentheses, unless they are left out.
+    fn enclosed(&mut self, print: &mut dyn FnMut(&mut Self) -> Option<()>) -> Option<()> {
+        self.out.parenthesis("(");
+        print(self)?;
+        self.out.parenthesis(")");
+        Some(())
+    }
+
+    pub fn expr(&mut self, syntax: &Syntax) -> Option<()> {
+        match bare(syntax) {
+            literal
+                if is_literal(literal)
+                    || matches!(literal, Syntax::Interval(ast::Interval { leading_field: None, .. })) =>
+            {
+                let constant = self.bound(literal)?;
+                self.constant(&constant, -1)
+            }
+            Syntax::TypedString(typed) => {
+                self.cast(&Syntax::Value(typed.value.clone()), &typed.data_type).filter(|()| {
+                    !matches!(
+                        typed.data_type,
+                        ast::DataType::Char(_) | ast::DataType::Character(_) | ast::DataType::Bit(_)
+                    )
+                })
+            }
+            Syntax::Identifier(_) | Syntax::CompoundIdentifier(_) => {
+                let column = self.bound(syntax)?;
+                self.column(&column).map(drop)
+            }
+            Syntax::Cast { expr, data_type, .. } => self.cast(expr, data_type),
+            Syntax::BinaryOp { op: op @ (BinaryOperator::And | BinaryOperator::Or), .. } => {
+                self.enclosed(&mut |this| this.junction(syntax, op))
+            }
+            Syntax::BinaryOp { left, op, right } => self.operator(left, &operator_name(op), right),
+            Syntax::UnaryOp { op: UnaryOperator::Not, expr } => {
+                self.negated(true, &mut |this| this.operand(expr, DataType::BOOL, Binding::Comparison))
+            }
+            Syntax::UnaryOp { op, expr } if !matches!(**expr, Syntax::BinaryOp { .. }) => {
+                self.affixed(&format!("{op} "), expr, "")
+            }
+            Syntax::IsNull(inner) => self.affixed("", inner, " IS NULL"),
+            Syntax::IsNotNull(inner) => self.affixed("", inner, " IS NOT NULL"),
+            Syntax::IsTrue(inner) => self.affixed("", inner, " IS TRUE"),
+            Syntax::IsNotTrue(inner) => self.affixed("", inner, " IS NOT TRUE"),
+            Syntax::IsFalse(inner) => self.affixed("", inner, " IS FALSE"),
+            Syntax::IsNotFalse(inner) => self.affixed("", inner, " IS NOT FALSE"),
+            Syntax::IsDistinctFrom(left, right) => self.operator(left, DISTINCT, right),
+            Syntax::IsNotDistinctFrom(left, right) => {
+                self.negated(true, &mut |this| this.operator(left, DISTINCT, right))
+            }
+            Syntax::Like { negated, any: false, expr, pattern, escape_char: None } => {
+                self.operator(expr, if *negated { "!~~" } else { "~~" }, pattern)
+            }
+            Syntax::ILike { negated, any: false, expr, pattern, escape_char: None } => {
+                self.operator(expr, if *negated { "!~~*" } else { "~~*" }, pattern)
+            }
+            Syntax::Between { expr, negated, low, high } => {
+                let [first, joint, second] = if *negated { ["<", " OR ", ">"] } else { [">=", " AND ", "<="] };
+                self.enclosed(&mut |this| {
+                    this.operator(expr, first, low)?;
+                    this.word(joint)?;
+                    this.operator(expr, second, high)
+                })
+            }
+            Syntax::InList { expr, list, negated } => self.in_list(expr, list, *negated),
+            Syntax::AnyOp { left, compare_op, right, .. } => {
+                self.quantified(left, &operator_name(compare_op), "ANY", right)
+            }
+            Syntax::AllOp { left, compare_op, right } => {
+                self.quantified(left, &operator_name(compare_op), "ALL", right)
+            }
+            Syntax::Subquery(query) => self.subquery("(", query, ")"),
+            Syntax::Exists { subquery, negated } => {
+                self.negated(*negated, &mut |this| this.subquery("(EXISTS (", subquery, "))"))
+            }
+            Syntax::InSubquery { expr, subquery, negated } => self.negated(*negated, &mut |this| {
+                this.word("(")?;
+                this.operand(expr, DataType::ANY, Binding::Atom)?;
+                this.subquery(" IN (", subquery, "))")
+            }),
+            other => self.call_like(other),
+        }
+    }
+
+    /// Prints a reference to a column, and returns the name that it has now.
+    pub fn column(&mut self, column: &Expr) -> Option<String> {
+        let (depth, slot) = match *column {
+            Expr::Column { slot, .. } => (0, slot),
+            Expr::Outer { depth, slot, .. } => (depth, slot),
+            _ => return None,
+        };
+        let levels = || std::iter::successors(Some(&self.expressions.names), |names| names.up).map(|names| names.scope);
+        let scope = levels().nth(depth)?;
+        let found = scope
+            .columns
+            .iter()
+            .find(|found| found.table.is_some() && found.expr == Expr::Column { slot, ty: column.ty() })?;
+        let table = &scope.tables[found.table?];
+        let stored = table
+            .relation
+            .iter()
+            .flat_map(|relation| relation.columns())
+            .find(|stored| found.origin.is_some_and(|(_, id)| id == stored.id.0));
+        let name = stored.map_or(&found.name, |stored| &stored.name);
+        let namesakes =
+            levels().take(depth + 1).flat_map(|scope| &scope.tables).filter(|other| other.alias == table.alias).count();
+        let twins =
+            scope.columns.iter().filter(|other| (other.table, &other.name) == (found.table, &found.name)).count();
+        self.out.push(&match (self.out.is_qualified, table.alias.as_str()) {
+            (false, "") => "VALUE".to_owned(),
+            (false, _) => quote_identifier(name),
+            (true, alias) if alias.is_empty() || namesakes > 1 || twins > 1 => return None,
+            (true, alias) => format!("{}.{}", quote_identifier(alias), quote_identifier(name)),
+        });
+        Some(name.clone())
+    }
+
+    /// Prints a literal with its type, unless it would be read as one of that type anyway.
+    pub fn constant(&mut self, constant: &Expr, typmod: i32) -> Option<()> {
+        let (ty, text) = match constant {
+            Expr::Const { value: Value::Null, ty } => (*ty, None),
+            Expr::Const { value, ty } => (*ty, Some(to_text(value, *ty, &FormatOptions::default()))),
+            unread => unread.unread_literal().map(|(ty, text)| (ty, Some(text.to_owned())))?,
+        };
+        let is_number = text.as_ref().is_some_and(|text| {
+            text.starts_with(|c: char| c.is_ascii_digit())
+                && (ty == DataType::INT4 || ty == DataType::NUMERIC && text.contains('.'))
+        });
+        self.out.push(&match text {
+            None => "NULL".to_owned(),
+            Some(text) if ty == DataType::BOOL => return self.word(if text == "t" { "true" } else { "false" }),
+            Some(text) if is_number => text,
+            Some(text) => format!("'{}'", text.replace('\'', "''")),
+        });
+        if ty == DataType::UNKNOWN || is_number && typmod < 0 { Some(()) } else { self.type_suffix(ty, typmod) }
+    }
+
+    pub fn type_suffix(&mut self, ty: DataType, typmod: i32) -> Option<()> {
+        let name = self.expressions.binder.catalog.user_types().and_then(|types| types.type_name(ty));
+        self.word(&format!(
+            "::{}",
+            name.unwrap_or_else(|| if typmod < 0 { exact_type_name(ty) } else { format_type(ty, typmod) })
+        ))
+    }
+
+    fn cast(&mut self, inner: &Syntax, written: &ast::DataType) -> Option<()> {
+        let (to, typmod) = self.expressions.binder.data_type(written).ok()?;
+        if let (Syntax::Array(array), Some(element), -1) = (bare(inner), to.element(), typmod) {
+            self.list("ARRAY[", &array.elem, element, "]")?;
+            return if array.elem.is_empty() { self.type_suffix(to, -1) } else { Some(()) };
+        }
+        if typmod < 0 {
+            return self.operand(inner, to, Binding::Atom);
+        }
+        self.converted(inner, to, typmod)
+    }
+
+    fn converted(&mut self, inner: &Syntax, to: DataType, typmod: i32) -> Option<()> {
+        let bound = self.bound(inner)?;
+        if bound.ty() == DataType::UNKNOWN && (to != DataType::INTERVAL || typmod < 0) {
+            return self.constant(&cast::coerce(bound, to, -1, CastContext::Explicit).ok()?, typmod);
+        }
+        self.enclosed(&mut |this| this.operand(inner, DataType::ANY, Binding::Atom))?;
+        self.type_suffix(to, typmod)
+    }
+
+    /// Prints an expression as a value of type `to`, in a place that asks for this binding.
+    pub fn operand(&mut self, syntax: &Syntax, to: DataType, place: Binding) -> Option<()> {
+        if ![DataType::ANY, DataType::RECORD].contains(&to) && self.type_of(syntax)? != to {
+            return self.converted(syntax, to, -1);
+        }
+        let (open, close) = if self.out.is_pretty && Binding::of(syntax) < place { ("(", ")") } else { ("", "") };
+        self.word(open)?;
+        self.expr(syntax)?;
+        self.word(close)
+    }
+
+    pub fn list(&mut self, open: &str, items: &[Syntax], ty: DataType, close: &str) -> Option<()> {
+        self.word(open)?;
+        for (position, item) in items.iter().enumerate() {
+            self.out.separate(position);
+            let is_nested = self.type_of(item)?.is_array() && !ty.is_array();
+            self.operand(item, ty.array().filter(|_| is_nested).unwrap_or(ty), Binding::Loosest)?;
+        }
+        self.word(close)
+    }
+
+    fn affixed(&mut self, before: &str, inner: &Syntax, after: &str) -> Option<()> {
+        self.enclosed(&mut |this| {
+            this.word(before)?;
+            this.operand(inner, DataType::ANY, Binding::Atom)?;
+            this.word(after)
+        })
+    }
+
+    fn negated(&mut self, is_negated: bool, print: &mut dyn FnMut(&mut Self) -> Option<()>) -> Option<()> {
+        if is_negated { self.enclosed(&mut |this| this.word("NOT ").and_then(|()| print(this))) } else { print(self) }
+    }
+
+    /// Prints a chain of AND or of OR.
+    fn junction(&mut self, syntax: &Syntax, joint: &BinaryOperator) -> Option<()> {
+        let place = if *joint == BinaryOperator::And { Binding::And } else { Binding::Or };
+        match bare(syntax) {
+            Syntax::BinaryOp { left, op, right } if op == joint => {
+                self.junction(left, joint)?;
+                self.word(&format!(" {joint} "))?;
+                self.operand(right, DataType::BOOL, place)
+            }
+            _ => self.operand(syntax, DataType::BOOL, place),
+        }
+    }
+
+    fn operator(&mut self, left: &Syntax, name: &str, right: &Syntax) -> Option<()> {
+        let [left_type, right_type] =
+            operand_types(if name == DISTINCT { "=" } else { name }, self.type_of(left)?, self.type_of(right)?)?;
+        let (left_place, right_place) = match Binding::of_operator(name) {
+            Binding::Sum => (Binding::Sum, Binding::Product),
+            Binding::Product => (Binding::Product, Binding::Atom),
+            _ => (Binding::Atom, Binding::Atom),
+        };
+        self.enclosed(&mut |this| {
+            this.operand(left, left_type, left_place)?;
+            this.word(&format!(" {name} "))?;
+            this.operand(right, right_type, right_place)
+        })
+    }
+
+    fn in_list(&mut self, left: &Syntax, list: &[Syntax], is_negated: bool) -> Option<()> {
+        let (name, quantifier) = if is_negated { ("<>", "ALL") } else { ("=", "ANY") };
+        if let [only] = list {
+            return self.operator(left, name, only);
+        }
+        let types = std::iter::once(left).chain(list).map(|item| self.type_of(item)).collect::<Option<Vec<_>>>()?;
+        let common = cast::common_type(&types).ok().filter(|ty| !ty.is_array())?;
+        let [left_type, element] = operand_types(name, types[0], common)?;
+        self.enclosed(&mut |this| {
+            this.operand(left, left_type, Binding::Atom)?;
+            this.word(&format!(" {name} {quantifier} ("))?;
+            if element == common {
+                return this.list("ARRAY[", list, common, "])");
+            }
+            this.enclosed(&mut |this| this.list("ARRAY[", list, common, "]"))?;
+            this.type_suffix(element.array()?, -1)?;
+            this.word(")")
+        })
+    }
+
+    fn quantified(&mut self, left: &Syntax, name: &str, quantifier: &str, array: &Syntax) -> Option<()> {
+        if matches!(bare(array), Syntax::Subquery(_)) {
+            return None;
+        }
+        let [left_type, element] =
+            operand_types(name, self.type_of(left)?, self.type_of(array)?.element().unwrap_or(DataType::UNKNOWN))?;
+        self.enclosed(&mut |this| {
+            this.operand(left, left_type, Binding::Atom)?;
+            this.word(&format!(" {name} {quantifier} ("))?;
+            this.operand(array, element.array()?, Binding::Atom)?;
+            this.word(")")
+        })
+    }
+
+    pub fn subquery(&mut self, open: &str, query: &ast::Query, close: &str) -> Option<()> {
+        self.word(open)?;
+        let ExprBinder { binder, names, ctes, .. } = &self.expressions;
+        QueryPrinter { binder, up: Some(names), ctes: ctes.clone(), out: self.out, shows_names: false }
+            .query(query, None)?;
+        self.word(close)
+    }
+}
+
+const DISTINCT: &str = "IS DISTINCT FROM";
+
+/// Returns the types that PostgreSQL's operator takes. It has more of them between related types than we do.
+pub(super) fn operand_types(name: &str, left: DataType, right: DataType) -> Option<[DataType; 2]> {
+    type T = DataType;
+    let both = |family: &[T]| family.contains(&left) && family.contains(&right);
+    let compares = ["=", "<>", "<", "<=", ">", ">="].contains(&name);
+    let are_numbers = both(&[T::INT2, T::INT4, T::INT8]) || both(&[T::FLOAT4, T::FLOAT8]);
+    if are_numbers && (compares || "+-*/".contains(name))
+        || compares && (both(&[T::DATE, T::TIMESTAMP, T::TIMESTAMPTZ]) || both(&[T::NAME, T::TEXT]))
+    {
+        return Some([left, right]);
+    }
+    // Rows are compared field by field, and the operators of extensions would need their schemas.
+    if [left, right].iter().any(|ty| *ty == T::RECORD || registry::extension(*ty).is_some()) {
+        return None;
+    }
+    function::resolve_operator(name, Some(left), right).ok()?.arg_types.try_into().ok()
+}
+
+pub(super) fn bare(syntax: &Syntax) -> &Syntax {
+    match syntax {
+        Syntax::Nested(inner) => bare(inner),
+        other => other,
+    }
+}
+
+pub(super) fn is_literal(syntax: &Syntax) -> bool {
+    match syntax {
+        Syntax::UnaryOp { op: UnaryOperator::Minus, expr } => matches!(**expr, Syntax::Value(_)),
+        other => matches!(other, Syntax::Value(_)),
+    }
+}

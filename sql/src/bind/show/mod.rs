@@ -1,0 +1,110 @@
+//! Kept expressions and views as PostgreSQL shows them (`pg_get_expr`, `pg_get_viewdef` and their kin): literals with their types,
+//! implicit casts written out, columns with their tables, and its layout. Tools compare these texts with those that they expect.
+//!
+//! The printer follows the syntax and asks the binder for types. Where it meets a form that it does not know it gives up (`None`),
+//! and the caller shows the text as it is kept, which means the same.
+
+mod call;
+mod expr;
+mod query;
+
+use std::sync::Arc;
+
+use self::{expr::ExprPrinter, query::QueryPrinter};
+use super::{
+    Binder,
+    scope::{Names, Scope},
+    view::query_of,
+};
+use crate::{
+    catalog::{CatalogView, Relation},
+    parse,
+    plan::OutputColumn,
+    stack,
+    types::DataType,
+};
+
+/// A longer text is shown as it is kept: each part is bound once for every part around it.
+const TEXT_BYTES_MAX: usize = 32 << 10;
+
+/// What the names of a kept expression are about.
+#[derive(Clone, Copy)]
+pub enum Subject<'s> {
+    /// Checks, defaults, indexes and generated columns.
+    Row(&'s Arc<Relation>),
+    /// The condition of a trigger.
+    OldAndNew(&'s Arc<Relation>),
+    /// The check of a domain over this type.
+    Value(DataType),
+}
+
+/// Returns a kept expression as it is shown. `is_pretty`: with fewer parentheses.
+pub fn show_expression(text: &str, subject: Subject<'_>, is_pretty: bool, catalog: &dyn CatalogView) -> Option<String> {
+    let scope = match subject {
+        Subject::Row(relation) => Scope::of_relation(relation, None, None),
+        Subject::OldAndNew(relation) => Scope::of_trigger(relation),
+        Subject::Value(ty) => {
+            Scope::of_columns("", &[OutputColumn { name: "value".to_owned(), ty, typmod: -1, origin: None }])
+        }
+    };
+    let mut out = Text { is_pretty, is_qualified: matches!(subject, Subject::OldAndNew(_)), ..Text::default() };
+    stack::with_all(|| {
+        let syntax = parse::parse_expression(text).ok().filter(|_| text.len() <= TEXT_BYTES_MAX)?;
+        let binder = Binder::new(catalog, "", Vec::new());
+        binder.unchecked.set(true);
+        ExprPrinter::new(&binder, Names { scope: &scope, up: None }, &None, &mut out).expr(&syntax)
+    })?;
+    Some(out.text)
+}
+
+/// Returns the query of a view as it is shown, without the semicolon.
+pub fn show_view(view: &Arc<Relation>, is_pretty: bool, catalog: &dyn CatalogView) -> Option<String> {
+    view.view().filter(|view| view.query.len() <= TEXT_BYTES_MAX)?;
+    let mut out = Text { is_pretty, is_qualified: true, ..Text::default() };
+    let outputs: Vec<_> = view.columns().iter().map(|column| (column.name.clone(), column.ty)).collect();
+    stack::with_all(|| {
+        let binder = Binder::new(catalog, "", Vec::new());
+        binder.is_definition.set(true);
+        binder.view.replace(Some(Arc::clone(view)));
+        QueryPrinter { binder: &binder, up: None, ctes: None, out: &mut out, shows_names: true }
+            .query(&query_of(view).ok()?, Some(&outputs))
+    })?;
+    Some(out.text)
+}
+
+/// What has been printed.
+#[derive(Default)]
+struct Text {
+    text: String,
+    indent: usize,
+    is_pretty: bool,
+    /// Columns are named with their tables.
+    is_qualified: bool,
+}
+
+impl Text {
+    /// A query is indented by so much against what is around it.
+    const STEP: usize = 8;
+
+    fn push(&mut self, text: &str) {
+        self.text.push_str(text);
+    }
+
+    /// Appends a parenthesis that pretty printing leaves out.
+    fn parenthesis(&mut self, sign: &str) {
+        if !self.is_pretty {
+            self.push(sign);
+        }
+    }
+
+    /// Begins a line so far to the right or left of the indentation.
+    fn line(&mut self, offset: isize, text: &str) {
+        self.text.truncate(self.text.trim_end_matches(' ').len());
+        self.text.extend(["\n", &" ".repeat(self.indent.saturating_add_signed(offset)), text]);
+    }
+
+    /// Appends the comma before each item but the first.
+    fn separate(&mut self, position: usize) {
+        self.push(if position > 0 { ", " } else { "" });
+    }
+}

@@ -1,0 +1,391 @@
+//! Queries, clause by clause.
+
+use std::rc::Rc;
+
+use sqlparser::ast::{self, Expr as Syntax, SelectItem, SetExpr, TableFactor};
+
+use super::{
+    Text,
+    call::direction,
+    expr::{Binding, ExprPrinter, bare},
+};
+use crate::{
+    bind::{
+        Binder,
+        clauses::ordinal,
+        from::{Ctes, Surroundings, function_syntax, join_kind},
+        output,
+        scope::{Names, Scope, qualified},
+        table_function::unnest,
+    },
+    names::{fold, quote_identifier},
+    plan::JoinKind,
+    types::DataType,
+};
+
+/// The names and types that the columns of a query are to have.
+type Outputs = [(String, DataType)];
+
+pub(super) struct QueryPrinter<'p> {
+    pub binder: &'p Binder<'p>,
+    pub up: Option<&'p Names<'p>>,
+    pub ctes: Ctes,
+    pub out: &'p mut Text,
+    /// Somebody can see what the columns are called.
+    pub shows_names: bool,
+}
+
+impl QueryPrinter<'_> {
+    pub fn query(&mut self, query: &ast::Query, outputs: Option<&Outputs>) -> Option<()> {
+        if !query.locks.is_empty() || query.fetch.is_some() {
+            return None;
+        }
+        let (_, columns) = self.binder.settled_query(query, self.up, &self.ctes).ok()?;
+        let own: Vec<_> = columns.into_iter().map(|column| (column.name, column.ty)).collect();
+        let outputs = Some(outputs.unwrap_or(&own)).filter(|outputs| outputs.len() == own.len())?;
+        let (indent, ctes) = (self.out.indent, self.ctes.clone());
+        query.with.iter().try_for_each(|with| self.with(with))?;
+        let order = match query.order_by.as_ref().map(|order| &order.kind) {
+            Some(ast::OrderByKind::Expressions(keys)) => &keys[..],
+            _ => &[],
+        };
+        self.body(&query.body, outputs, order)?;
+        if let Some(ast::LimitClause::LimitOffset { limit, offset, .. }) = &query.limit_clause {
+            for (word, count) in
+                [(" OFFSET ", offset.as_ref().map(|offset| &offset.value)), (" LIMIT ", limit.as_ref())]
+            {
+                let Some(count) = count else { continue };
+                self.out.line(-8, word);
+                self.printer(&Scope::default()).expr(count)?;
+            }
+        }
+        (self.out.indent, self.ctes) = (indent, ctes);
+        Some(())
+    }
+
+    fn printer<'s>(&'s mut self, scope: &'s Scope) -> ExprPrinter<'s> {
+        ExprPrinter::new(self.binder, Names { scope, up: self.up }, &self.ctes, self.out)
+    }
+
+    fn scope(&self, from: &[ast::TableWithJoins]) -> Option<Scope> {
+        Some(
+            self.binder
+                .from(from, Surroundings { up: self.up, ctes: &self.ctes, locks: &[], identifies: false })
+                .ok()?
+                .scope,
+        )
+    }
+
+    fn with(&mut self, with: &ast::With) -> Option<()> {
+        self.out.push(if with.recursive { " WITH RECURSIVE " } else { " WITH " });
+        self.out.indent += Text::STEP;
+        for (position, cte) in with.cte_tables.iter().enumerate() {
+            let known = Some(Rc::new(self.binder.cte(cte, with.recursive, self.up, &self.ctes).ok()?.0));
+            let how = cte.materialized.as_ref().map_or(String::new(), |how| format!("{how} "));
+            self.out.separate(position);
+            self.out.push(&format!("{} AS {how}(", alias_text(&cte.alias)?));
+            self.out.line(0, "");
+            let ctes = if with.recursive { known.clone() } else { self.ctes.clone() };
+            QueryPrinter { binder: self.binder, up: self.up, ctes, out: self.out, shows_names: true }
+                .query(&cte.query, None)?;
+            self.out.line(0, ")");
+            self.ctes = known;
+        }
+        self.out.indent -= Text::STEP;
+        self.out.line(0, "");
+        Some(())
+    }
+
+    fn body(&mut self, body: &SetExpr, outputs: &Outputs, order: &[ast::OrderByExpr]) -> Option<()> {
+        match body {
+            SetExpr::Select(select) => self.select(select, outputs, order),
+            _ if !order.is_empty() => None,
+            SetExpr::Query(query) => {
+                self.out.push("(");
+                self.query(query, Some(outputs))?;
+                self.out.push(")");
+                Some(())
+            }
+            SetExpr::SetOperation { op, set_quantifier, left, right } => {
+                let indent = self.out.indent;
+                self.body(left, outputs, &[])?;
+                self.out.indent = indent;
+                self.out
+                    .line(0, &format!("{op}{}", if *set_quantifier == ast::SetQuantifier::All { " ALL" } else { "" }));
+                self.out.line(0, "");
+                self.shows_names = false;
+                self.body(right, outputs, &[])
+            }
+            SetExpr::Values(values) if (1..).zip(outputs).all(|(at, (name, _))| *name == format!("column{at}")) => {
+                let scope = Scope::default();
+                let mut printer = self.printer(&scope);
+                for (position, row) in values.rows.iter().enumerate() {
+                    printer.word(if position == 0 { " VALUES " } else { ", " })?;
+                    for (at, (value, (_, ty))) in row.content.iter().zip(outputs).enumerate() {
+                        printer.word(if at == 0 { "(" } else { "," })?;
+                        output(&mut printer, value, *ty)?;
+                    }
+                    printer.word(")")?;
+                }
+                Some(())
+            }
+            _ => None,
+        }
+    }
+
+    fn select(&mut self, select: &ast::Select, outputs: &Outputs, order: &[ast::OrderByExpr]) -> Option<()> {
+        let ast::GroupByExpr::Expressions(groups, _) = &select.group_by else { return None };
+        let (scope, shows_names) = (self.scope(&select.from)?, self.shows_names);
+        let mut printer = self.printer(&scope);
+        let list = SelectList { items: printer.expressions.select_items(&select.projection).ok()?, select };
+        printer.out.indent += Text::STEP;
+        printer.word(if matches!(select.distinct, Some(ast::Distinct::Distinct)) {
+            " SELECT DISTINCT"
+        } else {
+            " SELECT"
+        })?;
+        if let Some(ast::Distinct::On(keys)) = &select.distinct {
+            printer.word(" DISTINCT ON (")?;
+            list.keys(&mut printer, &Vec::from_iter(keys.iter().map(|key| (key, ""))), true)?;
+            printer.word(")")?;
+        }
+        list.print(&mut printer, outputs, shows_names)?;
+        drop(printer);
+        for (position, table) in select.from.iter().enumerate() {
+            if position == 0 {
+                self.out.line(-6, " FROM ");
+            } else {
+                self.out.push(",");
+                self.out.line(-4, "");
+            }
+            self.joins(table, &scope)?;
+        }
+        let mut printer = self.printer(&scope);
+        if let Some(selection) = &select.selection {
+            printer.out.line(-7, " WHERE ");
+            printer.expr(selection)?;
+        }
+        if !groups.is_empty() {
+            printer.out.line(-7, " GROUP BY ");
+            list.keys(&mut printer, &Vec::from_iter(groups.iter().map(|key| (key, ""))), false)?;
+        }
+        if let Some(having) = &select.having {
+            printer.out.line(-8, " HAVING ");
+            printer.expr(having)?;
+        }
+        if !order.is_empty() {
+            printer.out.line(-7, " ORDER BY ");
+        }
+        list.keys(
+            &mut printer,
+            &order.iter().map(|key| Some((&key.expr, direction(&key.options)?))).collect::<Option<Vec<_>>>()?,
+            true,
+        )
+    }
+
+    fn joins(&mut self, table: &ast::TableWithJoins, all: &Scope) -> Option<()> {
+        self.out.parenthesis(&"(".repeat(table.joins.len()));
+        self.factor(&table.relation, all)?;
+        for (position, join) in table.joins.iter().enumerate() {
+            let (kind, constraint) = join_kind(&join.join_operator).ok()?;
+            self.out.line(
+                -4,
+                match (kind, constraint) {
+                    (JoinKind::Left, _) => " LEFT JOIN ",
+                    (JoinKind::Right, _) => " RIGHT JOIN ",
+                    (JoinKind::Full, _) => " FULL JOIN ",
+                    (_, ast::JoinConstraint::None) => " CROSS JOIN ",
+                    _ => " JOIN ",
+                },
+            );
+            let (open, close) = if self.out.is_pretty && matches!(join.relation, TableFactor::NestedJoin { .. }) {
+                ("(", ")")
+            } else {
+                ("", "")
+            };
+            self.out.push(open);
+            self.factor(&join.relation, all)?;
+            self.out.push(close);
+            let scope = self.scope(&[ast::TableWithJoins {
+                relation: table.relation.clone(),
+                joins: table.joins[..=position].to_vec(),
+            }])?;
+            match constraint {
+                ast::JoinConstraint::None => {}
+                ast::JoinConstraint::On(condition) => {
+                    self.out.push(" ON ");
+                    self.out.parenthesis("(");
+                    self.printer(&scope).expr(condition)?;
+                    self.out.parenthesis(")");
+                }
+                ast::JoinConstraint::Using(columns) => {
+                    let names = columns.iter().map(|name| {
+                        qualified(name)
+                            .ok()
+                            .filter(|(_, name)| is_unchanged(&scope, name))
+                            .map(|(_, name)| quote_identifier(&name))
+                    });
+                    self.out.push(&format!(" USING ({})", names.collect::<Option<Vec<_>>>()?.join(", ")));
+                }
+                ast::JoinConstraint::Natural => return None,
+            }
+            self.out.parenthesis(")");
+        }
+        Some(())
+    }
+
+    fn factor(&mut self, factor: &TableFactor, all: &Scope) -> Option<()> {
+        let (call, alias, has_ordinality) = match factor {
+            TableFactor::Table { name, alias, args: None, .. } => return self.table(name, alias.as_ref()),
+            TableFactor::NestedJoin { table_with_joins, alias: None } => return self.joins(table_with_joins, all),
+            TableFactor::Derived { lateral, subquery, alias: Some(alias), .. } => {
+                let beside = Names { scope: all, up: self.up };
+                self.out.push(if *lateral { "LATERAL (" } else { "(" });
+                QueryPrinter {
+                    binder: self.binder,
+                    up: if *lateral { Some(&beside) } else { self.up },
+                    ctes: self.ctes.clone(),
+                    out: self.out,
+                    shows_names: true,
+                }
+                .query(subquery, None)?;
+                self.out.push(&format!(") {}", alias_text(alias)?));
+                return Some(());
+            }
+            TableFactor::Table {
+                name,
+                alias,
+                args: Some(ast::TableFunctionArgs { args, .. }),
+                with_ordinality,
+                ..
+            }
+            | TableFactor::Function { name, args, alias, with_ordinality, .. } => {
+                (function_syntax(name, args), alias, with_ordinality)
+            }
+            TableFactor::UNNEST { alias, array_exprs, with_ordinality, .. } if array_exprs.len() == 1 => {
+                (unnest(&array_exprs[0]), alias, with_ordinality)
+            }
+            _ => return None,
+        };
+        let (_, name) = qualified(&call.name).ok().filter(|(_, name)| name != crate::parse::ROWS_FROM)?;
+        let name = alias.as_ref().map_or(Some(name), |alias| alias_text(alias).map(|_| fold(&alias.name)))?;
+        let table = all.find_table(None, &name);
+        let columns: Vec<String> = all
+            .columns
+            .iter()
+            .filter(|column| column.table == table)
+            .map(|column| quote_identifier(&column.name))
+            .collect();
+        let is_lateral = self.scope(&[ast::TableWithJoins { relation: factor.clone(), joins: Vec::new() }]).is_none();
+        self.out.push(if is_lateral { "LATERAL " } else { "" });
+        self.printer(all).call(&call)?;
+        self.out.push(&format!(
+            "{} {}({})",
+            if *has_ordinality { " WITH ORDINALITY" } else { "" },
+            quote_identifier(&name),
+            columns.join(", ")
+        ));
+        Some(())
+    }
+
+    /// Prints a relation by the name that it has now. The one that the view knows it by becomes an alias.
+    fn table(&mut self, written: &ast::ObjectName, alias: Option<&ast::TableAlias>) -> Option<()> {
+        if alias.is_some_and(|alias| !alias.columns.is_empty()) {
+            return None;
+        }
+        let (schema, mut name) = qualified(written).ok()?;
+        let known_as = alias.map_or(name.clone(), |alias| fold(&alias.name));
+        let is_cte =
+            |name: &str| std::iter::successors(self.ctes.as_ref(), |cte| cte.up.as_ref()).any(|cte| cte.name == name);
+        if schema.is_some() || !is_cte(&name) {
+            let relation = self.binder.relation(written).ok()?;
+            name.clone_from(&relation.name);
+            if is_cte(&name) || self.binder.catalog.relation(None, &name).is_none_or(|found| found.id != relation.id) {
+                self.out.push(&format!("{}.", quote_identifier(&relation.schema)));
+            }
+        }
+        self.out.push(&quote_identifier(&name));
+        if alias.is_some() || known_as != name {
+            self.out.push(&format!(" {}", quote_identifier(&known_as)));
+        }
+        Some(())
+    }
+}
+
+struct SelectList<'s> {
+    select: &'s ast::Select,
+    items: Vec<output::SelectItem>,
+}
+
+impl SelectList<'_> {
+    /// Returns the expression of an item; `None` for a plain column.
+    fn computed(&self, item: &output::SelectItem) -> Option<&Syntax> {
+        let (SelectItem::UnnamedExpr(expr) | SelectItem::ExprWithAlias { expr, .. }) =
+            &self.select.projection[item.written?]
+        else {
+            return None;
+        };
+        Some(bare(expr)).filter(|expr| !matches!(expr, Syntax::Identifier(_) | Syntax::CompoundIdentifier(_)))
+    }
+
+    fn print(&self, printer: &mut ExprPrinter<'_>, outputs: &Outputs, shows_names: bool) -> Option<()> {
+        for (position, (item, (name, ty))) in self.items.iter().zip(outputs).enumerate() {
+            printer.word(if position == 0 { " " } else { "," })?;
+            if position > 0 && !matches!(self.computed(item), Some(Syntax::Case { .. })) {
+                printer.out.line(-4, "");
+            }
+            let is_named = match self.computed(item) {
+                Some(syntax) => output(printer, syntax, *ty).map(|()| !shows_names && name == "?column?")?,
+                None => printer.column(&item.expr)? == *name,
+            };
+            if !is_named {
+                printer.word(&format!(" AS {}", quote_identifier(name)))?;
+            }
+        }
+        Some(())
+    }
+
+    /// Prints keys that may be positions or names of items, each with the words behind it.
+    fn keys(&self, printer: &mut ExprPrinter<'_>, keys: &[(&Syntax, &str)], items_first: bool) -> Option<()> {
+        for (position, (key, words)) in keys.iter().enumerate() {
+            printer.out.separate(position);
+            let item = match key {
+                Syntax::Tuple(_) => return None,
+                Syntax::Identifier(name) if items_first || printer.bound(key).is_none() => {
+                    self.items.iter().find(|item| item.column.name == fold(name))
+                }
+                _ => ordinal(key, self.items.len(), "").ok()?.map(|at| &self.items[at]),
+            };
+            match item.map(|item| (item, self.computed(item))) {
+                Some((item, None)) => printer.column(&item.expr).map(drop)?,
+                Some((_, Some(syntax))) => printer.key(syntax)?,
+                None => printer.key(key)?,
+            }
+            printer.word(words)?;
+        }
+        Some(())
+    }
+}
+
+/// Prints an output column. Only a literal is shown with the type that it gets there.
+fn output(printer: &mut ExprPrinter<'_>, syntax: &Syntax, ty: DataType) -> Option<()> {
+    let is_unknown = printer.type_of(syntax)? == DataType::UNKNOWN;
+    printer.operand(syntax, if is_unknown { ty } else { DataType::ANY }, Binding::Loosest)
+}
+
+/// Returns true if the same columns have this name as when the view was made.
+fn is_unchanged(scope: &Scope, name: &str) -> bool {
+    scope.tables.iter().enumerate().all(|(at, table)| {
+        let then = scope.columns.iter().filter(|column| column.table == Some(at));
+        then.zip(table.relation.iter().flat_map(|relation| relation.columns()))
+            .all(|(then, now)| (then.name == name) == (now.name == name))
+    })
+}
+
+/// Returns `name(column, …)`; `None` if the columns have types.
+fn alias_text(alias: &ast::TableAlias) -> Option<String> {
+    let columns =
+        alias.columns.iter().map(|column| column.data_type.is_none().then(|| quote_identifier(&fold(&column.name))));
+    let (name, columns) = (quote_identifier(&fold(&alias.name)), columns.collect::<Option<Vec<_>>>()?);
+    Some(if columns.is_empty() { name } else { format!("{name}({})", columns.join(", ")) })
+}

@@ -1,0 +1,71 @@
+//! Calls that only the binder makes. No statement can spell their names.
+
+use crate::{
+    error::{Result, SqlError, SqlState},
+    expr::{
+        Expr, cast,
+        function::{self, Body, Call, Registry},
+    },
+    types::{DataType, Value, convert::CastContext},
+};
+
+pub(super) fn register(registry: &mut Registry) {
+    registry.add("<current row>(text, oid, text) record", Body::Three(find_current_row)).null_aware().stable().local();
+    registry.add("<variadic call>(int8, variadic any) any", Body::Many(spread)).null_aware().stable();
+}
+
+fn call(name: &str, args: Vec<Expr>, ty: DataType) -> Result<Expr> {
+    let function = *function::candidates(name, true).first().ok_or_else(|| SqlError::internal(name))?;
+    Ok(Expr::Call { function, args, ty })
+}
+
+/// Returns the values that identify the row of a table on which a cursor stands.
+pub fn current_row(cursor: Expr, table_oid: Expr, table_name: Expr) -> Result<Expr> {
+    call("<current row>", vec![cursor, table_oid, table_name], DataType::RECORD)
+}
+
+fn find_current_row(call: &Call<'_>, cursor: &Value, oid: &Value, table: &Value) -> Result<Value> {
+    let (Value::Text(cursor), Value::Text(table)) = (cursor, table) else {
+        return Err(SqlError::new(SqlState("22004"), "cursor variable is null"));
+    };
+    let refused = |state, problem: &str| Err(SqlError::new(SqlState(state), format!("cursor \"{cursor}\" {problem}")));
+    let hidden = match call.context.cursors.iter().find(|(name, _)| *name == **cursor) {
+        None => return refused("34000", "does not exist"),
+        Some((_, None)) => return refused("24000", "is not positioned on a row"),
+        Some((_, Some(hidden))) => hidden,
+    };
+    let mut found = hidden.chunks_exact(2).filter(|pair| pair[0] == *oid);
+    match (found.next(), found.next()) {
+        (Some(pair), None) => Ok(pair[1].clone()),
+        _ => refused("24000", &format!("is not a simply updatable scan of table \"{table}\"")),
+    }
+}
+
+/// Returns `name(…, VARIADIC array)`: the elements of the last argument are further arguments.
+pub fn variadic_call(name: &str, schema: Option<&str>, mut args: Vec<Expr>) -> Result<Expr> {
+    let no_array = || SqlError::new(SqlState::DATATYPE_MISMATCH, "VARIADIC argument must be an array");
+    let array = args.pop().ok_or_else(no_array)?;
+    args.push(Expr::null(array.ty().element().unwrap_or(DataType::UNKNOWN)));
+    match function::call(name, schema, args)? {
+        Expr::Call { function, mut args, ty } if function::get(function).variadic => {
+            let wanted = args.pop().and_then(|element| element.ty().array()).ok_or_else(no_array)?;
+            args.push(cast::coerce(array, wanted, -1, CastContext::Implicit)?);
+            args.insert(0, Expr::constant(Value::Int8(function::stable_id(function).cast_signed()), DataType::INT8));
+            call("<variadic call>", args, ty)
+        }
+        _ => Err(SqlError::new(SqlState::UNDEFINED_FUNCTION, format!("function {name} takes no VARIADIC argument"))),
+    }
+}
+
+fn spread(call: &Call<'_>, args: &[Value]) -> Result<Value> {
+    let [Value::Int8(id), fixed @ .., array] = args else { return Ok(Value::Null) };
+    let Some(function) = function::from_stable_id(id.cast_unsigned()) else { return Ok(Value::Null) };
+    let mut args: Vec<Expr> =
+        (1..).zip(fixed).map(|(at, value)| Expr::constant(value.clone(), call.arg_type(at))).collect();
+    match array {
+        Value::Array(array) => args.extend(array.items().map(|item| Expr::constant(item.clone(), array.element))),
+        _ if function::get(function).name == "format" => {}
+        _ => return Ok(Value::Null),
+    }
+    Expr::Call { function, args, ty: call.ty }.eval(&[], call.context)
+}
