@@ -29,6 +29,8 @@ pub struct Needs {
     schemas: BTreeSet<u32>,
     /// OIDs of functions that are called. Those of a view, too, are called by whoever reads it.
     routines: BTreeSet<u32>,
+    /// OIDs of the primary keys without which its GROUP BY would not suffice.
+    pub keys: Vec<u32>,
 }
 
 /// In whose name a relation is used: of whoever runs the statement, or of the owner of this view.

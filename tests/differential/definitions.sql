@@ -53,3 +53,16 @@ INSERT INTO orders (customer, pieces) VALUES (1, 2);
 SELECT definition FROM pg_views WHERE schemaname = 'public' ORDER BY viewname;
 SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE connamespace = 'public'::regnamespace ORDER BY conname;
 SELECT indexdef FROM pg_indexes WHERE schemaname = 'public' ORDER BY indexname;
+
+-- A dump has no search path, and must make each object before those that use it.
+CREATE EXTENSION citext;
+CREATE EXTENSION "uuid-ossp";
+CREATE SEQUENCE tickets;
+CREATE TABLE bills (id uuid DEFAULT uuid_generate_v4() PRIMARY KEY, number text DEFAULT 'B' || nextval('tickets'), mail citext CHECK (mail ~ '@'));
+CREATE VIEW by_key AS SELECT id, number, nextval('tickets'), mail IN ('a@b', 'c@d') AS known FROM bills GROUP BY id;
+CREATE VIEW framed AS
+    SELECT (home).*, grid[1:2], count(*) OVER (w ROWS 1 PRECEDING EXCLUDE CURRENT ROW) FROM customers WINDOW w AS (ORDER BY id);
+CREATE VIEW rolled AS SELECT state FROM orders GROUP BY GROUPING SETS ((state, price), ROLLUP (state), ());
+SET search_path = '';
+\d public.bills
+SELECT definition FROM pg_views WHERE viewname IN ('by_key', 'framed', 'rolled') ORDER BY viewname;

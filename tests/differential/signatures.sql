@@ -42,3 +42,9 @@ SELECT jsonb_to_tsvector('english', '{"a": "snow on the", "roof": [12, "falls"]}
 SELECT parse_ident('A."b""c"'), unistr('d\0061t\+01F600'), set_bit('\x00'::bytea, 1, 1), btrim('\x010201'::bytea, '\x01'), tand(45), acosd(0.5);
 SELECT extract(year FROM date '-infinity'), width_bucket(4, '{1,3,5}'::int[]), ARRAY(SELECT ARRAY[n] FROM generate_series(1, 2) n);
 SELECT * FROM jsonb_to_record('{"s": {"width": 2, "more": [3]}, "j": null}') AS r (s sized, j jsonb);
+SELECT * FROM json_to_record('{"n": 0}') AS r (n positive);
+DO $$ DECLARE a boxes.a%TYPE := '{0}'; BEGIN END $$;
+PREPARE given (positive) AS SELECT $1 + 1;
+EXECUTE given (1);
+EXECUTE given (0);
+SELECT substring('foobar' SIMILAR '%#"o_b#"%' ESCAPE '#'), substring('foobar' FROM 'f#"o%' FOR '#'), substring('ab' FROM '(a)b' FOR '#');

@@ -244,7 +244,8 @@ impl ExprBinder<'_> {
                 let message = "count(*) must be used to call a parameterless aggregate function";
                 return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message));
             }
-            let mut bound = aggregate::resolve(name, schema, args)?;
+            let mut bound =
+                aggregate::resolve(name, schema.filter(|schema| !this.binder.catalog.holds_extension(schema)), args)?;
             if let Some(list) = list {
                 bound.distinct = list.duplicate_treatment == Some(ast::DuplicateTreatment::Distinct);
                 for clause in &list.clauses {

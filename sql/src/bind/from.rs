@@ -268,9 +268,14 @@ impl Binder<'_> {
             columns.push(OutputColumn { name: "ordinality".into(), ty: DataType::INT8, typmod: -1, origin: None });
         }
         let mut plan = Plan::ProjectSet { input: Box::new(input), functions, ordinality };
-        if skip > 0 {
-            let kept = columns.iter().enumerate();
-            let expressions = kept.map(|(index, column)| Expr::Column { slot: skip + index, ty: column.ty }).collect();
+        if skip > 0 || defined.is_some() {
+            let mut expressions = plan.columns().split_off(skip);
+            for (expr, ty) in expressions
+                .iter_mut()
+                .zip(alias.iter().flat_map(|alias| &alias.columns).filter_map(|column| column.data_type.as_ref()))
+            {
+                *expr = self.checked(self.data_type(ty)?.0, expr.clone())?;
+            }
             plan = Plan::Project { input: Box::new(plan), expressions };
         }
         let name = alias.map_or(name, |alias| fold(&alias.name));

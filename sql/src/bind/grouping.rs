@@ -20,6 +20,8 @@ struct Groups<'s> {
     keys: Vec<Expr>,
     /// Not every row is grouped by all of them: no key of a table is sure to tell the other columns.
     in_sets: bool,
+    /// OIDs of the primary keys that have told other columns.
+    relied_on: Vec<u32>,
 }
 
 impl ExprBinder<'_> {
@@ -36,7 +38,8 @@ impl ExprBinder<'_> {
             before.extend(exprs_of(call));
         }
         let plan = self.collected.attach(plan, &mut before)?;
-        let mut state = Groups { scope: self.names.scope, exprs: groups, keys, in_sets: !sets.is_empty() };
+        let mut state =
+            Groups { scope: self.names.scope, exprs: groups, keys, in_sets: !sets.is_empty(), relied_on: Vec::new() };
         let mut failure = None;
         self.for_each_after(outputs, &mut |this, expr| {
             if let Err(error) = state.rewrite(expr, this)
@@ -60,6 +63,7 @@ impl ExprBinder<'_> {
         if let Some(error) = failure {
             return Err(error);
         }
+        self.binder.needs.borrow_mut().keys.extend(state.relied_on);
         let groups = state.keys;
         let offset = groups.len();
         self.for_each_after(outputs, &mut |_, expr| {
@@ -140,6 +144,7 @@ impl Groups<'_> {
         if !determined {
             return None;
         }
+        self.relied_on.push(primary.oid);
         self.exprs.push(column.expr.clone());
         self.keys.push(column.expr.clone());
         Some(self.exprs.len() - 1)

@@ -72,7 +72,7 @@ use crate::{
 
 pub use self::{
     computed::{bind_index_expression, routines_needed},
-    view::Mention,
+    view::{Mention, grouping_keys},
 };
 pub use self::{
     current::identify_rows,
@@ -556,7 +556,12 @@ impl<'a> Binder<'a> {
         if parameters.len() < number {
             parameters.resize(number, DataType::UNKNOWN);
         }
-        Ok(Expr::Parameter { index: number - 1, ty: parameters[number - 1] })
+        let declared = parameters[number - 1];
+        drop(parameters);
+        self.checked(
+            declared,
+            Expr::Parameter { index: number - 1, ty: catalog::types::base_type((declared, -1), self.catalog).0 },
+        )
     }
 
     /// Variables stand as parameters whose types are known.

@@ -11,7 +11,7 @@ use sqlparser::ast;
 use super::{Binder, from::Item, scope::Scope};
 use crate::{
     catalog::{
-        Relation, View,
+        CatalogView, Relation, View,
         descriptor::{Meanings, NamedRelation},
     },
     error::{Result, SqlError, SqlState},
@@ -146,4 +146,14 @@ pub(super) fn with_objects(expr: Expr, view: &Relation) -> Expr {
             .and_then(|(ty, text)| objects.iter().find(|object| object.ty == ty && object.name == text));
         known.map_or(part, |object| Expr::constant(Value::Oid(object.oid), object.ty))
     })
+}
+
+/// Returns the OIDs of the primary keys that the GROUP BY clauses of a view rely on.
+pub fn grouping_keys(view: &Arc<Relation>, catalog: &dyn CatalogView) -> Vec<u32> {
+    let binder = Binder::new(catalog, "", Vec::new());
+    binder.is_definition.set(true);
+    let bound = binder.in_view(view, || binder.settled_query(&query_of(view)?, None, &None));
+    let mut keys = bound.map_or(Vec::new(), |_| binder.needs.take().keys);
+    keys.dedup();
+    keys
 }

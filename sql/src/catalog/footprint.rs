@@ -162,7 +162,7 @@ fn user_object(ty: DataType) -> Option<u32> {
 }
 
 /// The OIDs in a kept expression, where relations stand as `'16385'::regclass` (`change::literal`).
-fn named_relations(text: &str) -> impl Iterator<Item = u32> {
+pub(crate) fn named_relations(text: &str) -> impl Iterator<Item = u32> {
     let mut parts: Vec<&str> = text.split("::regclass").collect();
     parts.pop();
     parts.into_iter().filter_map(|part| part.strip_suffix('\'')?.rsplit('\'').next()?.parse().ok())

@@ -126,7 +126,10 @@ fn type_of_column(name: &str, catalog: &dyn CatalogView) -> Result<(DataType, i3
         let message = format!("column \"{column}\" of relation \"{}\" does not exist", relation.name);
         SqlError::new(SqlState::UNDEFINED_COLUMN, message)
     })?;
-    Ok((found.ty, found.typmod))
+    Ok(relation
+        .table()
+        .and_then(|table| table.domains.get(&found.id))
+        .map_or((found.ty, found.typmod), |domain| (*domain, -1)))
 }
 
 impl Routine {

@@ -37,6 +37,16 @@ pub fn base_type((ty, typmod): (DataType, i32), catalog: &dyn CatalogView) -> (D
 }
 
 impl SessionCatalog {
+    /// Returns a relation's name, with its schema unless the search path finds it.
+    pub fn shown_name(&self, relation: &Relation) -> String {
+        let name = quote_identifier(&relation.name);
+        if self.relation(None, &relation.name).is_some_and(|found| found.id == relation.id) {
+            name
+        } else {
+            format!("{}.{name}", quote_identifier(&relation.schema))
+        }
+    }
+
     /// The type that a user has made under this name; the array type over one goes by `_name`.
     pub(super) fn user_type_named(&self, schema: Option<&str>, name: &str) -> Option<DataType> {
         let within = |schema: &str| {

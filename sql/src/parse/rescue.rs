@@ -50,6 +50,7 @@ const CLAUSES: &[Rewrite] = &[
     spellings::values_subquery,
     spellings::check_option,
     spellings::frame_offset,
+    spellings::qualified_quantifier,
     spellings::nested_sets,
     spellings::view_options,
     spellings::column_names,

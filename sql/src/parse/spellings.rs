@@ -15,6 +15,7 @@
 //! | `CREATE VIEW v AS … WITH CHECK OPTION` | `CREATE VIEW v WITH (check_option = cascaded) AS …` |
 //! | `'1 day'::interval PRECEDING` | `('1 day')::interval PRECEDING` |
 //! | `GROUPING SETS (a, GROUPING SETS (b, c))` | `GROUPING SETS (a, b, c)` |
+//! | `a OPERATOR(public.=) ANY (b)` | `a = ANY (b)` |
 //! | `RESET TIME ZONE` | `RESET timezone` |
 //! | `CREATE VIEW v WITH (security_barrier)` | `… WITH (security_barrier = TRUE)` |
 //! | `CREATE TABLE t (a, b) AS` | `CREATE TABLE t (a text, b text) AS`; the query decides the types |
@@ -161,6 +162,14 @@ pub(super) fn values_subquery(output: &mut Vec<TokenWithSpan>, rest: &[TokenWith
         close,
     ));
     Some(1)
+}
+
+pub(super) fn qualified_quantifier(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let [word, _, _, period, operator, _, quantifier, ..] = rest else { return None };
+    (is_word(word, "OPERATOR") && period.token == Token::Period && is_one_of(quantifier, &["ANY", "ALL"])).then(|| {
+        output.push(operator.clone());
+        6
+    })
 }
 
 pub(super) fn frame_offset(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {

@@ -1,5 +1,7 @@
 //! `pg_depend`: what rests on what. `pg_dump` orders its output by it.
 
+use std::sync::Arc;
+
 use base::TableId;
 
 use super::{
@@ -8,7 +10,8 @@ use super::{
     oid,
 };
 use crate::{
-    catalog::{ColumnId, Relation, Snapshot, Table, comment::class, extension, system},
+    bind,
+    catalog::{ColumnId, Relation, SessionCatalog, Snapshot, Table, comment::class, extension, footprint, system},
     names::always_quoted,
     types::DataType,
 };
@@ -16,7 +19,8 @@ use crate::{
 /// The OID of a catalog, the OID of an object in it, and the number of a column or 0.
 type Address = (u32, u32, u16);
 
-pub(super) fn pg_depend(snapshot: &Snapshot, output: &mut Output<'_>) {
+pub(super) fn pg_depend(catalog: &SessionCatalog, output: &mut Output<'_>) {
+    let snapshot = &*catalog.snapshot;
     let mut found = Dependencies { snapshot, output };
     let own = system::relations()
         .filter(|relation| relation.schema == system::LOCUS)
@@ -24,7 +28,7 @@ pub(super) fn pg_depend(snapshot: &Snapshot, output: &mut Output<'_>) {
     for object in own.chain([(class::SCHEMA, system::LOCUS_OID, 0)]) {
         found.add(object, (extension::CLASS, extension::LOCUS_OID, 0), 'e');
     }
-    snapshot.relations().for_each(|relation| found.relation(relation));
+    snapshot.relations().for_each(|relation| found.relation(relation, catalog));
     snapshot.routines.all().for_each(|routine| found.footprint((class::ROUTINE, routine.oid, 0)));
     for trigger in snapshot.routines.triggers() {
         found.add((class::TRIGGER, trigger.oid, 0), (class::RELATION, trigger.table.0, 0), 'a');
@@ -35,10 +39,10 @@ pub(super) fn pg_depend(snapshot: &Snapshot, output: &mut Output<'_>) {
         found.footprint(address);
         ty.oid.array().into_iter().for_each(|array| found.add((class::TYPE, array.0, 0), address, 'i'));
         let Some(domain) = ty.domain() else { continue };
-        domain.default.iter().for_each(|default| found.calls(address, default));
+        domain.default.iter().for_each(|default| found.text(address, default));
         for check in &domain.checks {
             found.add((class::CONSTRAINT, check.oid, 0), address, 'a');
-            found.calls((class::CONSTRAINT, check.oid, 0), &check.expression);
+            found.text((class::CONSTRAINT, check.oid, 0), &check.expression);
         }
     }
 }
@@ -73,8 +77,9 @@ impl Dependencies<'_, '_> {
         }
     }
 
-    /// Adds the functions that a kept text names. It has them in quotes, with their schemas.
-    fn calls(&mut self, object: Address, text: &str) {
+    /// Adds the relations and functions that a kept text names. It has functions in quotes, with their schemas.
+    fn text(&mut self, object: Address, text: &str) {
+        footprint::named_relations(text).for_each(|oid| self.add(object, (class::RELATION, oid, 0), 'n'));
         if !text.contains("\"(") {
             return;
         }
@@ -85,13 +90,21 @@ impl Dependencies<'_, '_> {
         }
     }
 
-    fn relation(&mut self, relation: &Relation) {
+    fn relation(&mut self, relation: &Arc<Relation>, catalog: &SessionCatalog) {
         let whole = (class::RELATION, relation.id.0, 0);
         self.add(whole, (class::SCHEMA, relation.schema_oid, 0), 'n');
         if let Some(view) = relation.view() {
             let rule = (REWRITE_OID, relation.id.0 ^ REWRITE_OID, 0);
             self.add(rule, whole, 'i');
-            self.calls(rule, &view.query);
+            self.text(rule, &view.query);
+            for named in view.meanings.objects.iter().filter(|named| named.ty == DataType::REGCLASS) {
+                self.add(rule, (class::RELATION, named.oid, 0), 'n');
+            }
+            if view.query.contains("GROUP BY") {
+                bind::grouping_keys(relation, catalog)
+                    .into_iter()
+                    .for_each(|key| self.add(rule, (class::CONSTRAINT, key, 0), 'n'));
+            }
             view.meanings.relations.iter().for_each(|read| self.add(rule, (class::RELATION, read.id.0, 0), 'n'));
         }
         for column in relation.columns() {
@@ -107,8 +120,11 @@ impl Dependencies<'_, '_> {
                 .for_each(|sequence| self.add(sequence, address, if column.identity.is_some() { 'i' } else { 'a' }));
             if let (Some(text), None) = (&column.default, column.identity) {
                 self.add(default, address, 'a');
-                self.calls(default, text);
-                sequence.into_iter().for_each(|sequence| self.add(default, sequence, 'n'));
+                self.text(default, text);
+                sequence
+                    .filter(|(_, owned, _)| footprint::named_relations(text).all(|named| named != *owned))
+                    .into_iter()
+                    .for_each(|sequence| self.add(default, sequence, 'n'));
             }
         }
         relation.table().into_iter().for_each(|table| self.constraints(relation.id, table));
@@ -125,7 +141,7 @@ impl Dependencies<'_, '_> {
         }
         for check in &table.checks {
             self.add((class::CONSTRAINT, check.oid, 0), (class::RELATION, id.0, 0), 'a');
-            self.calls((class::CONSTRAINT, check.oid, 0), &check.expression);
+            self.text((class::CONSTRAINT, check.oid, 0), &check.expression);
         }
         for key in &table.foreign_keys {
             let constraint = (class::CONSTRAINT, key.oid, 0);

@@ -138,7 +138,7 @@ impl SessionFunctions {
 
     fn foreign_key_definition(&self, table: &Table, key: &ForeignKey) -> String {
         let parent = self.snapshot().get(key.referenced_table);
-        let name = parent.map_or("?".to_owned(), |parent| self.shown_name(parent));
+        let name = parent.map_or("?".to_owned(), |parent| self.catalog.shown_name(parent));
         let parent_columns = parent
             .and_then(|parent| parent.table())
             .map_or(String::new(), |parent| column_list(parent, &key.referenced_columns));
@@ -154,12 +154,6 @@ impl SessionFunctions {
         }
         text.push_str(timing_text(table, key.oid));
         text
-    }
-
-    /// A relation's name, qualified unless the search path finds it.
-    fn shown_name(&self, relation: &Relation) -> String {
-        let name = quote_identifier(&relation.name);
-        if self.is_visible(relation) { name } else { format!("{}.{name}", quote_identifier(&relation.schema)) }
     }
 
     /// `pg_get_expr`: the catalog keeps expressions as text.
@@ -397,7 +391,7 @@ impl CatalogFunctions for SessionFunctions {
     fn object_name(&self, ty: DataType, oid: u32) -> Option<String> {
         match ty {
             DataType::REGCLASS => match self.catalog.relation_by_id(TableId(oid)) {
-                Some(relation) => Some(self.shown_name(&relation)),
+                Some(relation) => Some(self.catalog.shown_name(&relation)),
                 None => {
                     let (relation, index) = self.snapshot().index_by_oid(oid)?;
                     let name = quote_identifier(&index.name);

@@ -79,7 +79,7 @@ impl SystemViews {
             "pg_constraint" => self.pg_constraint(output),
             "pg_namespace" => self.pg_namespace(output),
             "pg_sequence" => self.pg_sequence(output),
-            "pg_depend" => dependencies::pg_depend(&self.catalog.snapshot, output),
+            "pg_depend" => dependencies::pg_depend(&self.catalog, output),
             "pg_extension" => self.pg_extension(output),
             "pg_available_extensions" => self.pg_available_extensions(output),
             "pg_description" => self.pg_description(output),

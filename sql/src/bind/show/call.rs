@@ -106,11 +106,10 @@ impl ExprPrinter<'_> {
             self.expr(filter)?;
         }
         match &call.over {
-            None => {}
-            Some(ast::WindowType::WindowSpec(window)) if window.window_name.is_none() => self.window(window)?,
-            Some(_) => return None,
+            None => self.word(")"),
+            Some(ast::WindowType::NamedWindow(name)) => self.word(&format!(") OVER {}", quote_identifier(&fold(name)))),
+            Some(ast::WindowType::WindowSpec(window)) => self.word(") OVER ").and_then(|()| self.window(window)),
         }
-        self.word(")")
     }
 
     /// Returns the name that a function is shown by, and the types of its parameters.
@@ -118,7 +117,7 @@ impl ExprPrinter<'_> {
         let ((schema, name), actual, catalog) =
             (qualified(&call.name).ok()?, self.types_of(args)?, self.expressions.binder.catalog);
         let (shown, routines) = (quote_identifier(&name), catalog.routines(schema.as_deref(), &name));
-        if let Some(schema) = schema.filter(|schema| schema != "pg_catalog") {
+        if let Some(schema) = schema.filter(|schema| schema != "pg_catalog" && !routines.is_empty()) {
             let declared: Vec<Vec<DataType>> = routines
                 .iter()
                 .map(|routine| routine.argument_types(catalog))
@@ -142,12 +141,38 @@ impl ExprPrinter<'_> {
             ("row" | "grouping" | "current_timestamp" | "current_time" | "localtimestamp" | "localtime", _) => {
                 (name.to_uppercase(), actual)
             }
-            _ => (shown, function::resolve(&name, None, &actual).map_or(actual, |resolved| resolved.arg_types)),
+            (
+                "replace"
+                | "strpos"
+                | "split_part"
+                | "translate"
+                | "regexp_match"
+                | "regexp_matches"
+                | "regexp_replace"
+                | "regexp_split_to_array"
+                | "regexp_split_to_table",
+                [DataType::CITEXT, DataType::CITEXT | DataType::UNKNOWN, ..],
+            ) => (self.out.catalog.extension_member("citext", &shown), actual),
+            _ => match function::resolve(&name, None, &actual) {
+                Ok(resolved) => {
+                    let extension = super::extension::of(function::get(resolved.id));
+                    (
+                        extension
+                            .map(|extension| self.out.catalog.extension_member(extension, &shown))
+                            .unwrap_or(shown),
+                        resolved.arg_types,
+                    )
+                }
+                Err(_) => (shown, actual),
+            },
         })
     }
 
-    fn window(&mut self, window: &ast::WindowSpec) -> Option<()> {
-        self.word(") OVER (")?;
+    pub fn window(&mut self, window: &ast::WindowSpec) -> Option<()> {
+        // An exclusion travels in the name of the window (`parse::exclusion`).
+        let name = window.window_name.as_ref().map(fold).unwrap_or_default();
+        let (name, exclusion) = name.split_at(name.find("EXCLUDE ").unwrap_or(name.len()));
+        self.word(&if name.is_empty() { "(".to_owned() } else { format!("({} ", quote_identifier(name.trim_end())) })?;
         if !window.partition_by.is_empty() {
             self.list("PARTITION BY ", &window.partition_by, DataType::ANY, " ")?;
         }
@@ -162,8 +187,9 @@ impl ExprPrinter<'_> {
                     .map_or(format!("{units} {start_bound}"), |end| format!("{units} BETWEEN {start_bound} AND {end}")),
             )?;
         }
+        self.word(&format!(" {exclusion}"))?;
         self.out.text.truncate(self.out.text.trim_end().len());
-        Some(())
+        self.word(")")
     }
 
     fn sort_keys(&mut self, head: &str, keys: &[ast::OrderByExpr]) -> Option<()> {
@@ -238,7 +264,11 @@ impl ExprPrinter<'_> {
             AccessExpr::Subscript(ast::Subscript::Index { index }) => {
                 self.list("[", std::slice::from_ref(index), DataType::ANY, "]")
             }
-            _ => None,
+            AccessExpr::Subscript(ast::Subscript::Slice { lower_bound, upper_bound, .. }) => {
+                self.list("[", lower_bound.as_slice(), DataType::ANY, ":")?;
+                self.list("", upper_bound.as_slice(), DataType::ANY, "]")
+            }
+            AccessExpr::Dot(_) => None,
         })
     }
 }

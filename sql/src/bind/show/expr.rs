@@ -1,5 +1,7 @@
 //! Columns, literals, casts and operators.
 
+use std::ops::ControlFlow;
+
 use sqlparser::ast::{self, BinaryOperator, Expr as Syntax, UnaryOperator};
 
 use super::{Text, query::QueryPrinter};
@@ -12,9 +14,11 @@ use crate::{
     },
     expr::{Expr, cast, function},
     interrupt,
-    names::quote_identifier,
+    names::{fold, quote_identifier},
+    parse::walk::{WalkerMut, walk_mut},
     types::{
         DataType, FormatOptions, Value, convert::CastContext, format_type, name::exact_type_name, registry, to_text,
+        user::UserTypes,
     },
 };
 
@@ -107,6 +111,32 @@ impl<'p> ExprPrinter<'p> {
     }
 
     pub fn expr(&mut self, syntax: &Syntax) -> Option<()> {
+        let (length, indent) = (self.out.text.len(), self.out.indent);
+        self.known_form(syntax).or_else(|| {
+            self.out.text.truncate(length);
+            self.out.indent = indent;
+            let printed = if self.out.has_failed { None } else { self.as_written(bare(syntax)) };
+            self.out.has_failed = printed.is_none();
+            printed
+        })
+    }
+
+    /// Prints an expression in the parser's words, and its parts in ours.
+    fn as_written(&mut self, syntax: &Syntax) -> Option<()> {
+        let (open, close) = match syntax {
+            Syntax::Identifier(table) if self.expressions.is_table(syntax) => {
+                return self.word(&quote_identifier(&fold(table)));
+            }
+            Syntax::Identifier(_) | Syntax::CompoundIdentifier(_) | Syntax::CompoundFieldAccess { .. } => return None,
+            Syntax::Function(_) | Syntax::QualifiedWildcard(..) => ("", ""),
+            _ => ("(", ")"),
+        };
+        let mut syntax = syntax.clone();
+        walk_mut(&mut syntax, &mut Parts { printer: self, is_within: false }).continue_value()?;
+        self.word(&format!("{open}{syntax}{close}"))
+    }
+
+    fn known_form(&mut self, syntax: &Syntax) -> Option<()> {
         match bare(syntax) {
             literal
                 if is_literal(literal)
@@ -220,7 +250,9 @@ impl<'p> ExprPrinter<'p> {
         let (ty, text) = match constant {
             Expr::Const { value: Value::Null, ty } => (*ty, None),
             Expr::Const { value, ty } => (*ty, Some(to_text(value, *ty, &FormatOptions::default()))),
-            unread => unread.unread_literal().map(|(ty, text)| (ty, Some(text.to_owned())))?,
+            unread => unread
+                .unread_literal()
+                .map(|(ty, text)| (ty, Some(self.object_name(ty, text).unwrap_or(text.to_owned()))))?,
         };
         let is_number = text.as_ref().is_some_and(|text| {
             text.starts_with(|c: char| c.is_ascii_digit())
@@ -235,8 +267,30 @@ impl<'p> ExprPrinter<'p> {
         if ty == DataType::UNKNOWN || is_number && typmod < 0 { Some(()) } else { self.type_suffix(ty, typmod) }
     }
 
+    /// Returns the name that the relation or type which a view means by a literal has now.
+    fn object_name(&self, ty: DataType, literal: &str) -> Option<String> {
+        let (view, catalog) = (self.expressions.binder.view.borrow().clone()?, &self.out.catalog);
+        let oid = view.view()?.meanings.objects.iter().find(|object| object.ty == ty && object.name == literal)?.oid;
+        match ty {
+            DataType::REGCLASS => Some(catalog.shown_name(catalog.snapshot.get(base::TableId(oid))?)),
+            DataType::REGTYPE => catalog.type_name(DataType(oid)),
+            _ => None,
+        }
+    }
+
+    /// Returns an operator as it is shown between operands of these types.
+    fn symbol(&self, name: &str, left: DataType, right: DataType) -> String {
+        let extension = registry::extension(left).or_else(|| {
+            super::extension::of(function::get(function::resolve_operator(name, Some(left), right).ok()?.id))
+        });
+        let qualified = extension
+            .map(|extension| self.out.catalog.extension_member(extension, name))
+            .filter(|shown| shown != name && name != DISTINCT);
+        qualified.map_or(name.to_owned(), |qualified| format!("OPERATOR({qualified})"))
+    }
+
     pub fn type_suffix(&mut self, ty: DataType, typmod: i32) -> Option<()> {
-        let name = self.expressions.binder.catalog.user_types().and_then(|types| types.type_name(ty));
+        let name = self.out.catalog.type_name(ty);
         self.word(&format!(
             "::{}",
             name.unwrap_or_else(|| if typmod < 0 { exact_type_name(ty) } else { format_type(ty, typmod) })
@@ -249,7 +303,8 @@ impl<'p> ExprPrinter<'p> {
             self.list("ARRAY[", &array.elem, element, "]")?;
             return if array.elem.is_empty() { self.type_suffix(to, -1) } else { Some(()) };
         }
-        if typmod < 0 {
+        // Without its cast a subquery would mean something else after ANY.
+        if typmod < 0 && !(to.is_array() && matches!(bare(inner), Syntax::Subquery(_))) {
             return self.operand(inner, to, Binding::Atom);
         }
         self.converted(inner, to, typmod)
@@ -320,7 +375,7 @@ impl<'p> ExprPrinter<'p> {
         };
         self.enclosed(&mut |this| {
             this.operand(left, left_type, left_place)?;
-            this.word(&format!(" {name} "))?;
+            this.word(&format!(" {} ", this.symbol(name, left_type, right_type)))?;
             this.operand(right, right_type, right_place)
         })
     }
@@ -335,7 +390,7 @@ impl<'p> ExprPrinter<'p> {
         let [left_type, element] = operand_types(name, types[0], common)?;
         self.enclosed(&mut |this| {
             this.operand(left, left_type, Binding::Atom)?;
-            this.word(&format!(" {name} {quantifier} ("))?;
+            this.word(&format!(" {} {quantifier} (", this.symbol(name, left_type, element)))?;
             if element == common {
                 return this.list("ARRAY[", list, common, "])");
             }
@@ -346,14 +401,16 @@ impl<'p> ExprPrinter<'p> {
     }
 
     fn quantified(&mut self, left: &Syntax, name: &str, quantifier: &str, array: &Syntax) -> Option<()> {
-        if matches!(bare(array), Syntax::Subquery(_)) {
-            return None;
+        if let Syntax::Subquery(query) = bare(array) {
+            self.word("(")?;
+            self.operand(left, DataType::ANY, Binding::Atom)?;
+            return self.subquery(&format!(" {name} {quantifier} ("), query, "))");
         }
         let [left_type, element] =
             operand_types(name, self.type_of(left)?, self.type_of(array)?.element().unwrap_or(DataType::UNKNOWN))?;
         self.enclosed(&mut |this| {
             this.operand(left, left_type, Binding::Atom)?;
-            this.word(&format!(" {name} {quantifier} ("))?;
+            this.word(&format!(" {} {quantifier} (", this.symbol(name, left_type, element)))?;
             this.operand(array, element.array()?, Binding::Atom)?;
             this.word(")")
         })
@@ -365,6 +422,28 @@ impl<'p> ExprPrinter<'p> {
         QueryPrinter { binder, up: Some(names), ctes: ctes.clone(), out: self.out, shows_names: false }
             .query(query, None)?;
         self.word(close)
+    }
+}
+
+/// Replaces the parts of an expression by their texts.
+struct Parts<'w, 'p> {
+    printer: &'w mut ExprPrinter<'p>,
+    is_within: bool,
+}
+
+impl WalkerMut for Parts<'_, '_> {
+    fn pre_visit_expr(&mut self, part: &mut Syntax) -> ControlFlow<()> {
+        if !std::mem::replace(&mut self.is_within, true) {
+            return ControlFlow::Continue(());
+        }
+        let before = std::mem::take(&mut self.printer.out.text);
+        let printed = self.printer.operand(part, DataType::ANY, Binding::Atom);
+        *part = Syntax::Identifier(ast::Ident::new(std::mem::replace(&mut self.printer.out.text, before)));
+        printed.map_or(ControlFlow::Break(()), ControlFlow::Continue)
+    }
+
+    fn pre_visit_query(&mut self, _: &mut ast::Query) -> ControlFlow<()> {
+        ControlFlow::Break(())
     }
 }
 
@@ -381,8 +460,11 @@ pub(super) fn operand_types(name: &str, left: DataType, right: DataType) -> Opti
     {
         return Some([left, right]);
     }
-    // Rows are compared field by field, and the operators of extensions would need their schemas.
-    if [left, right].iter().any(|ty| *ty == T::RECORD || registry::extension(*ty).is_some()) {
+    if left == T::CITEXT && name.contains('~') {
+        return Some([left, if right == T::UNKNOWN { left } else { right }]);
+    }
+    // Rows are compared field by field.
+    if [left, right].contains(&T::RECORD) {
         return None;
     }
     function::resolve_operator(name, Some(left), right).ok()?.arg_types.try_into().ok()

@@ -1,11 +1,13 @@
 //! Kept expressions and views as PostgreSQL shows them (`pg_get_expr`, `pg_get_viewdef` and their kin): literals with their types,
 //! implicit casts written out, columns with their tables, and its layout. Tools compare these texts with those that they expect.
 //!
-//! The printer follows the syntax and asks the binder for types. Where it meets a form that it does not know it gives up (`None`),
+//! The printer follows the syntax and asks the binder for types. An expression of a form that it does not know keeps that form
+//! around its parts. Where it cannot name a column, or does not know a clause, it gives up (`None`),
 //! and the caller shows the text as it is kept, which means the same.
 
 mod call;
 mod expr;
+mod extension;
 mod query;
 
 use std::sync::Arc;
@@ -17,7 +19,7 @@ use super::{
     view::query_of,
 };
 use crate::{
-    catalog::{CatalogView, Relation},
+    catalog::{Relation, SessionCatalog},
     parse,
     plan::OutputColumn,
     stack,
@@ -39,7 +41,7 @@ pub enum Subject<'s> {
 }
 
 /// Returns a kept expression as it is shown. `is_pretty`: with fewer parentheses.
-pub fn show_expression(text: &str, subject: Subject<'_>, is_pretty: bool, catalog: &dyn CatalogView) -> Option<String> {
+pub fn show_expression(text: &str, subject: Subject<'_>, is_pretty: bool, catalog: &SessionCatalog) -> Option<String> {
     let scope = match subject {
         Subject::Row(relation) => Scope::of_relation(relation, None, None),
         Subject::OldAndNew(relation) => Scope::of_trigger(relation),
@@ -47,7 +49,7 @@ pub fn show_expression(text: &str, subject: Subject<'_>, is_pretty: bool, catalo
             Scope::of_columns("", &[OutputColumn { name: "value".to_owned(), ty, typmod: -1, origin: None }])
         }
     };
-    let mut out = Text { is_pretty, is_qualified: matches!(subject, Subject::OldAndNew(_)), ..Text::default() };
+    let mut out = Text::new(catalog, is_pretty, matches!(subject, Subject::OldAndNew(_)));
     stack::with_all(|| {
         let syntax = parse::parse_expression(text).ok().filter(|_| text.len() <= TEXT_BYTES_MAX)?;
         let binder = Binder::new(catalog, "", Vec::new());
@@ -58,9 +60,9 @@ pub fn show_expression(text: &str, subject: Subject<'_>, is_pretty: bool, catalo
 }
 
 /// Returns the query of a view as it is shown, without the semicolon.
-pub fn show_view(view: &Arc<Relation>, is_pretty: bool, catalog: &dyn CatalogView) -> Option<String> {
+pub fn show_view(view: &Arc<Relation>, is_pretty: bool, catalog: &SessionCatalog) -> Option<String> {
     view.view().filter(|view| view.query.len() <= TEXT_BYTES_MAX)?;
-    let mut out = Text { is_pretty, is_qualified: true, ..Text::default() };
+    let mut out = Text::new(catalog, is_pretty, true);
     let outputs: Vec<_> = view.columns().iter().map(|column| (column.name.clone(), column.ty)).collect();
     stack::with_all(|| {
         let binder = Binder::new(catalog, "", Vec::new());
@@ -73,8 +75,11 @@ pub fn show_view(view: &Arc<Relation>, is_pretty: bool, catalog: &dyn CatalogVie
 }
 
 /// What has been printed.
-#[derive(Default)]
 struct Text {
+    /// Of whoever looks: the search path decides which names need their schemas.
+    catalog: SessionCatalog,
+    /// A part could not be printed in any way.
+    has_failed: bool,
     text: String,
     indent: usize,
     is_pretty: bool,
@@ -85,6 +90,10 @@ struct Text {
 impl Text {
     /// A query is indented by so much against what is around it.
     const STEP: usize = 8;
+
+    fn new(catalog: &SessionCatalog, is_pretty: bool, is_qualified: bool) -> Text {
+        Text { catalog: catalog.clone(), has_failed: false, text: String::new(), indent: 0, is_pretty, is_qualified }
+    }
 
     fn push(&mut self, text: &str) {
         self.text.push_str(text);

@@ -12,6 +12,7 @@ use super::{
 use crate::{
     bind::{
         Binder,
+        call::plain_args,
         clauses::ordinal,
         from::{Ctes, Surroundings, function_syntax, join_kind},
         output,
@@ -37,7 +38,7 @@ pub(super) struct QueryPrinter<'p> {
 
 impl QueryPrinter<'_> {
     pub fn query(&mut self, query: &ast::Query, outputs: Option<&Outputs>) -> Option<()> {
-        if !query.locks.is_empty() || query.fetch.is_some() {
+        if !query.locks.is_empty() {
             return None;
         }
         let (_, columns) = self.binder.settled_query(query, self.up, &self.ctes).ok()?;
@@ -58,6 +59,10 @@ impl QueryPrinter<'_> {
                 self.out.line(-8, word);
                 self.printer(&Scope::default()).expr(count)?;
             }
+        }
+        if let Some(fetch) = &query.fetch {
+            self.out
+                .line(-8, &format!(" LIMIT {}", fetch.quantity.as_ref().map_or("1".to_owned(), ToString::to_string)));
         }
         (self.out.indent, self.ctes) = (indent, ctes);
         Some(())
@@ -137,7 +142,8 @@ impl QueryPrinter<'_> {
         let ast::GroupByExpr::Expressions(groups, _) = &select.group_by else { return None };
         let (scope, shows_names) = (self.scope(&select.from)?, self.shows_names);
         let mut printer = self.printer(&scope);
-        let list = SelectList { items: printer.expressions.select_items(&select.projection).ok()?, select };
+        printer.expressions.windows = &select.named_window;
+        let list = SelectList::new(&mut printer, &select.projection)?;
         printer.out.indent += Text::STEP;
         printer.word(if matches!(select.distinct, Some(ast::Distinct::Distinct)) {
             " SELECT DISTINCT"
@@ -161,6 +167,7 @@ impl QueryPrinter<'_> {
             self.joins(table, &scope)?;
         }
         let mut printer = self.printer(&scope);
+        printer.expressions.windows = &select.named_window;
         if let Some(selection) = &select.selection {
             printer.out.line(-7, " WHERE ");
             printer.expr(selection)?;
@@ -172,6 +179,15 @@ impl QueryPrinter<'_> {
         if let Some(having) = &select.having {
             printer.out.line(-8, " HAVING ");
             printer.expr(having)?;
+        }
+        for (position, ast::NamedWindowDefinition(name, window)) in select.named_window.iter().enumerate() {
+            let ast::NamedWindowExpr::WindowSpec(window) = window else { return None };
+            if position == 0 {
+                printer.out.line(-7, " WINDOW ");
+            }
+            printer.out.separate(position);
+            printer.word(&format!("{} AS ", quote_identifier(&fold(name))))?;
+            printer.window(window)?;
         }
         if !order.is_empty() {
             printer.out.line(-7, " ORDER BY ");
@@ -312,29 +328,65 @@ impl QueryPrinter<'_> {
     }
 }
 
-struct SelectList<'s> {
-    select: &'s ast::Select,
-    items: Vec<output::SelectItem>,
+/// The output columns, each with its expression unless it is a plain column.
+struct SelectList {
+    items: Vec<(output::SelectItem, Option<Syntax>)>,
 }
 
-impl SelectList<'_> {
-    /// Returns the expression of an item; `None` for a plain column.
-    fn computed(&self, item: &output::SelectItem) -> Option<&Syntax> {
-        let (SelectItem::UnnamedExpr(expr) | SelectItem::ExprWithAlias { expr, .. }) =
-            &self.select.projection[item.written?]
-        else {
-            return None;
-        };
-        Some(bare(expr)).filter(|expr| !matches!(expr, Syntax::Identifier(_) | Syntax::CompoundIdentifier(_)))
+impl SelectList {
+    fn new(printer: &mut ExprPrinter<'_>, projection: &[SelectItem]) -> Option<SelectList> {
+        let mut items = Vec::new();
+        for written in projection {
+            for item in printer.expressions.select_items(std::slice::from_ref(written)).ok()? {
+                let mut syntax = match written {
+                    SelectItem::UnnamedExpr(expr) | SelectItem::ExprWithAlias { expr, .. } => Some(bare(expr).clone()),
+                    _ => None,
+                };
+                match &mut syntax {
+                    Some(name @ (Syntax::Identifier(_) | Syntax::CompoundIdentifier(_)))
+                        if !printer.expressions.is_table(name) =>
+                    {
+                        syntax = None
+                    }
+                    // One field of `(record).*`.
+                    Some(Syntax::CompoundFieldAccess { access_chain, .. }) if item.written.is_none() => {
+                        *access_chain.last_mut()? =
+                            ast::AccessExpr::Dot(Syntax::Identifier(ast::Ident::with_quote('"', &item.column.name)))
+                    }
+                    _ => {}
+                }
+                items.push((item, syntax));
+            }
+        }
+        Some(SelectList { items })
+    }
+
+    /// Prints GROUPING SETS, ROLLUP or CUBE.
+    fn sets(&self, printer: &mut ExprPrinter<'_>, head: &str, sets: &[Vec<Syntax>]) -> Option<()> {
+        printer.word(head)?;
+        for (position, set) in sets.iter().enumerate() {
+            printer.out.separate(position);
+            let (open, keys, close) = match &set[..] {
+                [Syntax::Function(call)] if ["rollup", "cube"].contains(&&*call.name.to_string().to_lowercase()) => {
+                    (call.name.to_string().to_uppercase() + "(", plain_args(call).ok()?, ")")
+                }
+                [key] if !head.starts_with("GROUPING") => (String::new(), vec![key], ""),
+                keys => ("(".to_owned(), keys.iter().collect(), ")"),
+            };
+            printer.word(&open)?;
+            self.keys(printer, &Vec::from_iter(keys.into_iter().map(|key| (key, ""))), false)?;
+            printer.word(close)?;
+        }
+        printer.word(")")
     }
 
     fn print(&self, printer: &mut ExprPrinter<'_>, outputs: &Outputs, shows_names: bool) -> Option<()> {
-        for (position, (item, (name, ty))) in self.items.iter().zip(outputs).enumerate() {
+        for (position, ((item, syntax), (name, ty))) in self.items.iter().zip(outputs).enumerate() {
             printer.word(if position == 0 { " " } else { "," })?;
-            if position > 0 && !matches!(self.computed(item), Some(Syntax::Case { .. })) {
+            if position > 0 && !matches!(syntax, Some(Syntax::Case { .. })) {
                 printer.out.line(-4, "");
             }
-            let is_named = match self.computed(item) {
+            let is_named = match syntax {
                 Some(syntax) => output(printer, syntax, *ty).map(|()| !shows_names && name == "?column?")?,
                 None => printer.column(&item.expr)? == *name,
             };
@@ -352,14 +404,19 @@ impl SelectList<'_> {
             let item = match key {
                 Syntax::Tuple(_) => return None,
                 Syntax::Identifier(name) if items_first || printer.bound(key).is_none() => {
-                    self.items.iter().find(|item| item.column.name == fold(name))
+                    self.items.iter().find(|(item, _)| item.column.name == fold(name))
                 }
                 _ => ordinal(key, self.items.len(), "").ok()?.map(|at| &self.items[at]),
             };
-            match item.map(|item| (item, self.computed(item))) {
+            match item {
                 Some((item, None)) => printer.column(&item.expr).map(drop)?,
                 Some((_, Some(syntax))) => printer.key(syntax)?,
-                None => printer.key(key)?,
+                None => match key {
+                    Syntax::GroupingSets(sets) => self.sets(printer, "GROUPING SETS (", sets)?,
+                    Syntax::Rollup(sets) => self.sets(printer, "ROLLUP(", sets)?,
+                    Syntax::Cube(sets) => self.sets(printer, "CUBE(", sets)?,
+                    key => printer.key(key)?,
+                },
             }
             printer.word(words)?;
         }

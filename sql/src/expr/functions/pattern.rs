@@ -135,11 +135,19 @@ fn similar_to(pattern: &str, escape: &str) -> Result<String> {
     let mut out = String::from("^(?:");
     let mut in_brackets = false;
     let mut rest = pattern.chars();
+    // Two escaped double quotes enclose the part that `substring` returns. The part before it is as short as can be.
+    let mut separators = ["){1,1}?(", "){1,1}(?:"].into_iter();
     while let Some(c) = rest.next() {
         if Some(c) == escape {
-            if let Some(literal) = rest.next() {
-                out.push('\\');
-                out.push(literal);
+            match rest.next() {
+                Some('"') if !in_brackets => out.push_str(separators.next().ok_or_else(|| {
+                    SqlError::new(
+                        SqlState("2200C"),
+                        "SQL regular expression may not contain more than two escape-double-quote separators",
+                    )
+                })?),
+                Some(literal) => out.extend(['\\', literal]),
+                None => {}
             }
             continue;
         }
