@@ -60,3 +60,7 @@ ALTER TABLE "Other".probe ALTER a TYPE int8 USING "Other".itself(a);
 PREPARE echo(int) AS SELECT $1;
 EXECUTE echo("Other".itself(1));
 RESET ROLE;
+-- A bracket in the first column is not the column list of CREATE TABLE AS.
+CREATE TABLE bracketed (code varchar(10) DEFAULT lower('X'), id int GENERATED ALWAYS AS IDENTITY);
+CREATE UNIQUE INDEX ON bracketed ((id % 1));
+INSERT INTO bracketed VALUES (DEFAULT), (DEFAULT);

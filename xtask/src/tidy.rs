@@ -1,6 +1,7 @@
 //! Rules that the compiler does not check.
 
 mod floors;
+mod spread;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -40,10 +41,12 @@ pub fn run() -> Result<()> {
     profiles(&root, &mut complaints)?;
     let mut files = Vec::new();
     rust_files(&root, &mut files)?;
+    let mut spread = spread::Spread::default();
     for file in &files {
         let text = fs::read_to_string(file).with_context(|| format!("{}", file.display()))?;
         let name = file.strip_prefix(&root).unwrap_or(file);
         complaints.extend(floors::check(name, &text));
+        spread.add(name, &text);
         let lines = text.lines().count();
         if lines > LINES_MAX {
             complaints.push(format!("{}: {lines} lines; above {LINES_MAX} it holds two ideas", name.display()));
@@ -55,6 +58,7 @@ pub fn run() -> Result<()> {
             }
         }
     }
+    complaints.extend(spread.complaints());
     if complaints.is_empty() {
         println!("tidy: {} files, {} crates, nothing to complain about", files.len(), ARROWS.len());
         return Ok(());

@@ -20,7 +20,7 @@ pub fn identify_rows(query: &mut ast::Query) {
     query.settings = Some(Vec::new());
 }
 
-pub(super) fn identifies_rows(query: &ast::Query) -> bool {
+pub fn identifies_rows(query: &ast::Query) -> bool {
     query.settings.is_some()
 }
 

@@ -75,7 +75,7 @@ pub use self::{
     view::{Mention, grouping_keys},
 };
 pub use self::{
-    current::identify_rows,
+    current::{identifies_rows, identify_rows},
     domain::{domain_checks, result_checks},
     names::Variables,
     routine::{Arguments, bind_argument, bind_call, body_text, result_columns},

@@ -133,10 +133,14 @@ pub struct IndexExpression {
 }
 
 impl IndexExpression {
-    /// As a definition shows it: in parentheses unless it is a call.
+    pub fn is_call(&self) -> bool {
+        self.text.ends_with(')') && !self.text.starts_with('(') && self.name != "expr"
+    }
+
+    /// As a part of a key is shown: in parentheses unless it is a call.
     pub fn shown(&self) -> String {
-        let is_call = self.text.ends_with(')') && !self.text.starts_with('(') && self.name != "expr";
-        if is_call { self.text.clone() } else { format!("({})", self.text) }
+        let is_enclosed = self.text.starts_with('(') && self.text.ends_with(')');
+        if self.is_call() || is_enclosed { self.text.clone() } else { format!("({})", self.text) }
     }
 }
 

@@ -6,12 +6,26 @@ use base::TableId;
 use sqlparser::ast::{self, AlterColumnOperation, AlterTableOperation as Op};
 
 use super::{
-    Change,
-    backfill::Rebuild,
-    column::ColumnType,
-    constraint::{Constraint, install_key},
-    drop::{Dependent, still_needed},
-    identity, no_column, no_relation, table_mut, table_of,
+    SchemaChange,
+    backfill::{Rebuild, fill_index, rebuild_table},
+    callers::must_be_callable,
+    column::{ColumnType, column_spec, column_type},
+    constraint::{Constraint, add_check, install_key, key_index, verify_check, verify_not_null, verify_unique},
+    create::{add_column_sequence, check_defaults, hidden_primary},
+    domain::verify_domain_column,
+    drop::{Dependent, drop_all, drop_sequence, remove_foreign_key, remove_index, still_needed, users_of_index},
+    foreign::{add_foreign_key, stored},
+    identity::{self, alter_identity_sequence},
+    index::rename_index,
+    index_key::{check_generated, generated_from, indexes_computing, retype_expressions},
+    no_column, no_relation,
+    online::{add_constraint, is_for_job, set_not_null_by_job, validate_constraint, verify_now},
+    owner::{give_relation, must_own_relation},
+    rename::{rename_column, rename_constraint, rename_relation},
+    table::must_be_settled,
+    table_mut, table_of,
+    trigger::enable_triggers,
+    view::{alter_view, views_reading},
 };
 use crate::{
     bind,
@@ -22,450 +36,474 @@ use crate::{
     types::Value,
 };
 
-impl Change<'_> {
-    pub(super) async fn alter_table(&mut self, alter: &ast::AlterTable) -> Result<()> {
-        // ALTER TABLE renames indexes too.
-        if let [Op::RenameTable { table_name }] = &alter.operations[..] {
-            let (schema, name) = object_name(&alter.name)?;
-            if let Some(Named::Index { table, oid }) = self.catalog.named(schema.as_deref(), &name) {
-                return self.rename_index(table, oid, &new_table_name(table_name)?);
-            }
+pub(super) async fn alter_table(change: &mut SchemaChange<'_>, alter: &ast::AlterTable) -> Result<()> {
+    // ALTER TABLE renames indexes too.
+    if let [Op::RenameTable { table_name }] = &alter.operations[..] {
+        let (schema, name) = object_name(&alter.name)?;
+        if let Some(Named::Index { table, oid }) = change.catalog.named(schema.as_deref(), &name) {
+            return rename_index(change, table, oid, &new_table_name(table_name)?);
         }
-        let Some(id) = self.find_to_alter(&alter.name, alter.if_exists)? else { return Ok(()) };
-        for operation in &alter.operations {
-            self.alter(id, operation).await?;
-        }
-        Ok(())
     }
-
-    /// The relation to alter, which belongs to whoever wants that; `None`: there is none, and that is no error.
-    pub(super) fn find_to_alter(&mut self, name: &ast::ObjectName, if_exists: bool) -> Result<Option<TableId>> {
-        let (schema, name) = object_name(name)?;
-        let Some(relation) = self.catalog.relation(schema.as_deref(), &name) else {
-            if if_exists {
-                self.notice(SqlState("00000"), format!("relation \"{name}\" does not exist, skipping"));
-                return Ok(None);
-            }
-            return Err(no_relation(schema.as_deref(), &name));
-        };
-        let relation = self.find_parts(Some(&relation.schema), &relation.name)?;
-        self.must_own_relation(&relation)?;
-        Ok(Some(relation.id))
+    let Some(id) = find_to_alter(change, &alter.name, alter.if_exists)? else { return Ok(()) };
+    for operation in &alter.operations {
+        apply_operation(change, id, operation).await?;
     }
+    Ok(())
+}
 
-    pub(super) async fn alter(&mut self, id: TableId, operation: &Op) -> Result<()> {
-        let relation = self.stored(id)?;
-        match operation {
-            Op::RenameTable { table_name } => return self.rename_relation(relation, &new_table_name(table_name)?),
-            Op::OwnerTo { .. } => return self.change_owner(relation, operation),
-            _ if relation.view().is_some() => return self.alter_view(relation, operation),
-            _ => {}
+/// The relation to alter, which belongs to whoever wants that; `None`: there is none, and that is no error.
+pub(super) fn find_to_alter(
+    change: &mut SchemaChange<'_>,
+    name: &ast::ObjectName,
+    if_exists: bool,
+) -> Result<Option<TableId>> {
+    let (schema, name) = object_name(name)?;
+    let Some(relation) = change.catalog.relation(schema.as_deref(), &name) else {
+        if if_exists {
+            change.notice(SqlState("00000"), format!("relation \"{name}\" does not exist, skipping"));
+            return Ok(None);
         }
-        if relation.table().is_none() {
-            let message = format!("\"{}\" is not a table", relation.name);
-            return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message));
+        return Err(no_relation(schema.as_deref(), &name));
+    };
+    let relation = change.find_parts(Some(&relation.schema), &relation.name)?;
+    must_own_relation(change, &relation)?;
+    Ok(Some(relation.id))
+}
+
+pub(super) async fn apply_operation(change: &mut SchemaChange<'_>, id: TableId, operation: &Op) -> Result<()> {
+    let relation = stored(change, id)?;
+    match operation {
+        Op::RenameTable { table_name } => return rename_relation(change, relation, &new_table_name(table_name)?),
+        Op::OwnerTo { .. } => return change_owner(change, relation, operation),
+        _ if relation.view().is_some() => return alter_view(change, relation, operation),
+        _ => {}
+    }
+    if relation.table().is_none() {
+        let message = format!("\"{}\" is not a table", relation.name);
+        return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message));
+    }
+    must_be_settled(change, &relation, "ALTER TABLE")?;
+    match operation {
+        Op::AddColumn { column_def, if_not_exists, .. } => {
+            add_column(change, relation, column_def, *if_not_exists).await
         }
-        self.must_be_settled(&relation, "ALTER TABLE")?;
-        match operation {
-            Op::AddColumn { column_def, if_not_exists, .. } => {
-                self.add_column(relation, column_def, *if_not_exists).await
+        Op::DropColumn { column_names, if_exists, drop_behavior, .. } => {
+            let cascade = matches!(drop_behavior, Some(ast::DropBehavior::Cascade));
+            for name in column_names {
+                drop_column(change, id, &fold(name), *if_exists, cascade).await?;
             }
-            Op::DropColumn { column_names, if_exists, drop_behavior, .. } => {
-                let cascade = matches!(drop_behavior, Some(ast::DropBehavior::Cascade));
-                for name in column_names {
-                    self.drop_column(id, &fold(name), *if_exists, cascade).await?;
+            Ok(())
+        }
+        Op::AlterColumn { column_name, op } => alter_column(change, relation, &fold(column_name), op).await,
+        Op::AddConstraint { constraint, not_valid } => add_constraint(change, relation, constraint, *not_valid).await,
+        Op::ValidateConstraint { name } => validate_constraint(change, &relation, &fold(name)).await,
+        Op::DropConstraint { name, if_exists, drop_behavior } => {
+            let cascade = matches!(drop_behavior, Some(ast::DropBehavior::Cascade));
+            drop_constraint(change, relation, &fold(name), *if_exists, cascade).await
+        }
+        Op::RenameColumn { old_column_name, new_column_name } => {
+            rename_column(change, relation, &fold(old_column_name), &fold(new_column_name))
+        }
+        Op::RenameConstraint { old_name, new_name } => {
+            rename_constraint(change, relation, &fold(old_name), &fold(new_name))
+        }
+        // Every change is logged by key.
+        Op::ReplicaIdentity { .. } => Ok(()),
+        // Nothing is lost of an unlogged table either.
+        Op::SetLogged | Op::SetUnlogged => Ok(()),
+        Op::EnableTrigger { .. }
+        | Op::EnableAlwaysTrigger { .. }
+        | Op::EnableReplicaTrigger { .. }
+        | Op::DisableTrigger { .. } => enable_triggers(change, &relation, operation),
+        other => Err(SqlError::unsupported(format!("ALTER TABLE … {other}"))),
+    }
+}
+
+async fn add_column(
+    change: &mut SchemaChange<'_>,
+    old: Relation,
+    definition: &ast::ColumnDef,
+    if_not_exists: bool,
+) -> Result<()> {
+    let name = fold(&definition.name);
+    let id = old.id;
+    if old.columns().iter().any(|column| column.name == name) {
+        let message = format!("column \"{name}\" of relation \"{}\" already exists", old.name);
+        if if_not_exists {
+            change.notice(SqlState::DUPLICATE_COLUMN, format!("{message}, skipping"));
+            return Ok(());
+        }
+        return Err(SqlError::new(SqlState::DUPLICATE_COLUMN, message));
+    }
+    let mut constraints = Vec::new();
+    let column_id = ColumnId(table_of(&old)?.next_column_id);
+    let mut spec = column_spec(change, &old.name, definition, column_id, &mut constraints)?;
+    let mut new = old.clone();
+    let table = table_mut(&mut new)?;
+    table.next_column_id += 1;
+    let not_null = std::mem::take(&mut spec.column.not_null);
+    table.columns.push(spec.column.clone());
+    table.domains.extend(spec.domain.map(|domain| (column_id, domain)));
+    table.details.generated.extend(spec.generated.clone().map(|text| (column_id, text)));
+    check_generated(change, &Arc::new(new.clone()))?;
+    if let Some(wanted) = &spec.sequence {
+        add_column_sequence(change, &mut new, column_id, wanted).await?;
+    }
+    let filler = match spec.generated {
+        Some(_) => Some(Filler::EachRow),
+        None => filler(change, &new, column_id)?,
+    };
+    match filler {
+        Some(Filler::Constant(value)) => {
+            // Rows written before have this value without being touched.
+            if let Some(column) = table_mut(&mut new)?.columns.last_mut() {
+                column.missing = Some(value).filter(|value| !value.is_null());
+            }
+            change.put(new)?;
+        }
+        Some(Filler::EachRow) => {
+            let rebuild = Rebuild { fill_default: Some(column_id), ..Rebuild::default() };
+            for index in &mut table_mut(&mut new)?.indexes {
+                index.id = change.key_space().await?;
+            }
+            rebuild_table(change, &old, new, rebuild).await?;
+        }
+        None => {
+            change.put(new)?;
+        }
+    }
+    verify_domain_column(change, id, &name).await?;
+    if not_null {
+        set_not_null(change, stored(change, id)?, &name).await?;
+    }
+    for constraint in constraints {
+        match constraint {
+            Constraint::Foreign(_) => {
+                let key = add_foreign_key(change, id, constraint).await?;
+                verify_now(change, id, key).await?;
+            }
+            Constraint::Check { name, text, column } => {
+                let mut relation = stored(change, id)?;
+                add_check(change, &mut relation, name, text, column.as_deref()).await?;
+                if let Some(check) = table_of(&relation)?.checks.last().cloned() {
+                    verify_check(change, &relation, &check).await?;
                 }
-                Ok(())
+                change.put(relation)?;
             }
-            Op::AlterColumn { column_name, op } => self.alter_column(relation, &fold(column_name), op).await,
-            Op::AddConstraint { constraint, not_valid } => self.add_constraint(relation, constraint, *not_valid).await,
-            Op::ValidateConstraint { name } => self.validate_constraint(&relation, &fold(name)).await,
-            Op::DropConstraint { name, if_exists, drop_behavior } => {
-                let cascade = matches!(drop_behavior, Some(ast::DropBehavior::Cascade));
-                self.drop_constraint(relation, &fold(name), *if_exists, cascade).await
-            }
-            Op::RenameColumn { old_column_name, new_column_name } => {
-                self.rename_column(relation, &fold(old_column_name), &fold(new_column_name))
-            }
-            Op::RenameConstraint { old_name, new_name } => {
-                self.rename_constraint(relation, &fold(old_name), &fold(new_name))
-            }
-            // Every change is logged by key.
-            Op::ReplicaIdentity { .. } => Ok(()),
-            // Nothing is lost of an unlogged table either.
-            Op::SetLogged | Op::SetUnlogged => Ok(()),
-            Op::EnableTrigger { .. }
-            | Op::EnableAlwaysTrigger { .. }
-            | Op::EnableReplicaTrigger { .. }
-            | Op::DisableTrigger { .. } => self.enable_triggers(&relation, operation),
-            other => Err(SqlError::unsupported(format!("ALTER TABLE … {other}"))),
-        }
-    }
-
-    async fn add_column(&mut self, old: Relation, definition: &ast::ColumnDef, if_not_exists: bool) -> Result<()> {
-        let name = fold(&definition.name);
-        let id = old.id;
-        if old.columns().iter().any(|column| column.name == name) {
-            let message = format!("column \"{name}\" of relation \"{}\" already exists", old.name);
-            if if_not_exists {
-                self.notice(SqlState::DUPLICATE_COLUMN, format!("{message}, skipping"));
-                return Ok(());
-            }
-            return Err(SqlError::new(SqlState::DUPLICATE_COLUMN, message));
-        }
-        let mut constraints = Vec::new();
-        let column_id = ColumnId(table_of(&old)?.next_column_id);
-        let mut spec = self.column_spec(&old.name, definition, column_id, &mut constraints)?;
-        let mut new = old.clone();
-        let table = table_mut(&mut new)?;
-        table.next_column_id += 1;
-        let not_null = std::mem::take(&mut spec.column.not_null);
-        table.columns.push(spec.column.clone());
-        table.domains.extend(spec.domain.map(|domain| (column_id, domain)));
-        table.details.generated.extend(spec.generated.clone().map(|text| (column_id, text)));
-        self.check_generated(&Arc::new(new.clone()))?;
-        if let Some(wanted) = &spec.sequence {
-            self.add_column_sequence(&mut new, column_id, wanted).await?;
-        }
-        let filler = match spec.generated {
-            Some(_) => Some(Filler::EachRow),
-            None => self.filler(&new, column_id)?,
-        };
-        match filler {
-            Some(Filler::Constant(value)) => {
-                // Rows written before have this value without being touched.
-                if let Some(column) = table_mut(&mut new)?.columns.last_mut() {
-                    column.missing = Some(value).filter(|value| !value.is_null());
+            Constraint::Key(spec) => {
+                let old = stored(change, id)?;
+                let mut new = old.clone();
+                let index = key_index(change, &mut new, &spec).await?;
+                if spec.primary {
+                    verify_not_null(change, &old, &spec.columns[0]).await?;
                 }
-                self.put(new)?;
-            }
-            Some(Filler::EachRow) => {
-                let rebuild = Rebuild { fill_default: Some(column_id), ..Rebuild::default() };
-                for index in &mut table_mut(&mut new)?.indexes {
-                    index.id = self.key_space().await?;
-                }
-                self.rebuild(&old, new, rebuild).await?;
-            }
-            None => {
-                self.put(new)?;
-            }
-        }
-        self.verify_domain_column(id, &name).await?;
-        if not_null {
-            self.set_not_null(self.stored(id)?, &name).await?;
-        }
-        for constraint in constraints {
-            match constraint {
-                Constraint::Foreign(_) => {
-                    let key = self.add_foreign_key(id, constraint).await?;
-                    self.verify_now(id, key).await?;
-                }
-                Constraint::Check { name, text, column } => {
-                    let mut relation = self.stored(id)?;
-                    self.add_check(&mut relation, name, text, column.as_deref()).await?;
-                    if let Some(check) = table_of(&relation)?.checks.last().cloned() {
-                        self.verify_check(&relation, &check).await?;
-                    }
-                    self.put(relation)?;
-                }
-                Constraint::Key(spec) => {
-                    let old = self.stored(id)?;
-                    let mut new = old.clone();
-                    let index = self.key_index(&mut new, &spec).await?;
-                    if spec.primary {
-                        self.verify_not_null(&old, &spec.columns[0]).await?;
-                    }
-                    install_key(table_mut(&mut new)?, index.clone());
-                    if index.kind == IndexKind::Primary {
-                        self.rebuild(&old, new, Rebuild::default()).await?;
-                    } else {
-                        let new = self.put(new)?;
-                        self.fill_index(&new, &index).await?;
-                        self.verify_unique(&new, &index).await?;
-                    }
+                install_key(table_mut(&mut new)?, index.clone());
+                if index.kind == IndexKind::Primary {
+                    rebuild_table(change, &old, new, Rebuild::default()).await?;
+                } else {
+                    let new = change.put(new)?;
+                    fill_index(change, &new, &index).await?;
+                    verify_unique(change, &new, &index).await?;
                 }
             }
         }
-        Ok(())
     }
+    Ok(())
+}
 
-    /// How the rows that are there get a value for a new column; `None`: they have NULL.
-    fn filler(&self, relation: &Relation, id: ColumnId) -> Result<Option<Filler>> {
-        let Some(column) = relation.columns().iter().find(|column| column.id == id) else { return Ok(None) };
-        let Column { ty, typmod, owned_sequence, .. } = column;
-        let of_domain = || {
-            let domain = relation.table()?.domains.get(&id)?;
-            self.catalog.snapshot.user_type(*domain)?.domain()?.default.as_ref()
-        };
-        let Some(default) = column.default.as_ref().or_else(of_domain) else { return Ok(None) };
-        if owned_sequence.is_some() {
-            return Ok(Some(Filler::EachRow));
-        }
-        self.must_be_callable(default, None)?;
-        let bound = bind::bind_expression(default, None, Some((*ty, *typmod)), &self.catalog)?;
-        if bound.is_volatile() {
-            return Ok(Some(Filler::EachRow));
-        }
-        Ok(Some(Filler::Constant(bound.eval(&[], &self.environment.eval)?)))
+/// How the rows that are there get a value for a new column; `None`: they have NULL.
+fn filler(change: &SchemaChange<'_>, relation: &Relation, id: ColumnId) -> Result<Option<Filler>> {
+    let Some(column) = relation.columns().iter().find(|column| column.id == id) else { return Ok(None) };
+    let Column { ty, typmod, owned_sequence, .. } = column;
+    let of_domain = || {
+        let domain = relation.table()?.domains.get(&id)?;
+        change.catalog.snapshot.user_type(*domain)?.domain()?.default.as_ref()
+    };
+    let Some(default) = column.default.as_ref().or_else(of_domain) else { return Ok(None) };
+    if owned_sequence.is_some() {
+        return Ok(Some(Filler::EachRow));
     }
+    must_be_callable(change, default, None)?;
+    let bound = bind::bind_expression(default, None, Some((*ty, *typmod)), &change.catalog)?;
+    if bound.is_volatile() {
+        return Ok(Some(Filler::EachRow));
+    }
+    Ok(Some(Filler::Constant(bound.eval(&[], &change.environment.eval)?)))
+}
 
-    pub(super) async fn drop_column(&mut self, id: TableId, name: &str, if_exists: bool, cascade: bool) -> Result<()> {
-        let relation = self.stored(id)?;
-        let table = table_of(&relation)?;
-        let Some(column) = table.columns.iter().find(|column| column.name == name).cloned() else {
-            let message = format!("column \"{name}\" of relation \"{}\" does not exist", relation.name);
-            if if_exists {
-                self.notice(SqlState("00000"), format!("{message}, skipping"));
-                return Ok(());
-            }
-            return Err(SqlError::new(SqlState::UNDEFINED_COLUMN, message));
-        };
-        let what = format!("column {name} of table {}", relation.name);
-        for generated in self.generated_from(&relation, column.id)? {
-            if !cascade {
-                let message = format!("cannot drop {what} because other objects depend on it");
-                return Err(SqlError::new(SqlState::DEPENDENT_OBJECTS_STILL_EXIST, message)
-                    .detail(format!("column {generated} of table {} depends on {what}", relation.name))
-                    .hint("Use DROP ... CASCADE to drop the dependent objects too."));
-            }
-            self.notice(SqlState("00000"), format!("drop cascades to column {generated} of table {}", relation.name));
-            Box::pin(self.drop_column(id, &generated, false, true)).await?;
+pub(super) async fn drop_column(
+    change: &mut SchemaChange<'_>,
+    id: TableId,
+    name: &str,
+    if_exists: bool,
+    cascade: bool,
+) -> Result<()> {
+    let relation = stored(change, id)?;
+    let table = table_of(&relation)?;
+    let Some(column) = table.columns.iter().find(|column| column.name == name).cloned() else {
+        let message = format!("column \"{name}\" of relation \"{}\" does not exist", relation.name);
+        if if_exists {
+            change.notice(SqlState("00000"), format!("{message}, skipping"));
+            return Ok(());
         }
-        let relation = self.stored(id)?;
-        let table = table_of(&relation)?;
-        let computing = self.indexes_computing(&relation, column.id)?;
-        let touches = |index: &crate::catalog::Index| {
-            index.columns.iter().any(|key| key.column == column.id)
-                || index.include.contains(&column.id)
-                || computing.contains(&index.oid)
-        };
-        let views = self.views_reading(id, column.id);
-        let mut dependents: Vec<Dependent> =
-            views.iter().cloned().map(|view| Dependent::View { view, on: what.clone() }).collect();
-        let affected: Vec<_> = table.indexes.iter().filter(|index| touches(index)).cloned().collect();
-        for index in &affected {
-            dependents.extend(self.users_of_index(id, index.oid, &what));
+        return Err(SqlError::new(SqlState::UNDEFINED_COLUMN, message));
+    };
+    let what = format!("column {name} of table {}", relation.name);
+    for generated in generated_from(change, &relation, column.id)? {
+        if !cascade {
+            let message = format!("cannot drop {what} because other objects depend on it");
+            return Err(SqlError::new(SqlState::DEPENDENT_OBJECTS_STILL_EXIST, message)
+                .detail(format!("column {generated} of table {} depends on {what}", relation.name))
+                .hint("Use DROP ... CASCADE to drop the dependent objects too."));
         }
-        dependents.retain(|dependent| !matches!(dependent, Dependent::ForeignKey { table, .. } if table.id == id));
-        if !cascade && !dependents.is_empty() {
-            return Err(still_needed(&what, &dependents));
-        }
-        for dependent in dependents {
-            self.notice(SqlState("00000"), format!("drop cascades to {}", dependent.describe().0));
-            if let Dependent::ForeignKey { table, name, .. } = dependent {
-                self.remove_foreign_key(table.id, &name)?;
-            }
-        }
-        self.drop_all(views, true).await?;
-        let keys: Vec<String> = table
-            .foreign_keys
-            .iter()
-            .filter(|key| {
-                key.columns.contains(&column.id)
-                    || (key.referenced_table == id && key.referenced_columns.contains(&column.id))
-            })
-            .map(|key| key.name.clone())
-            .collect();
-        for key in keys {
-            self.remove_foreign_key(id, &key)?;
-        }
-        for index in affected.iter().filter(|index| index.kind != IndexKind::Primary) {
-            self.remove_index(id, index, &what, true).await?;
-        }
-        if affected.iter().any(|index| index.kind == IndexKind::Primary) {
-            self.drop_primary_key(id).await?;
-        }
-        let mut relation = self.stored(id)?;
-        let checks = self.checks_using(&relation, column.id)?;
-        let table = table_mut(&mut relation)?;
-        table.checks.retain(|check| !checks.contains(&check.oid));
-        table.columns.retain(|other| other.id != column.id);
-        table.domains.remove(&column.id);
-        self.put(relation)?;
-        match column.owned_sequence {
-            Some(sequence) => self.drop_sequence(sequence).await,
-            None => Ok(()),
+        change.notice(SqlState("00000"), format!("drop cascades to column {generated} of table {}", relation.name));
+        Box::pin(drop_column(change, id, &generated, false, true)).await?;
+    }
+    let relation = stored(change, id)?;
+    let table = table_of(&relation)?;
+    let computing = indexes_computing(change, &relation, column.id)?;
+    let touches = |index: &crate::catalog::Index| {
+        index.columns.iter().any(|key| key.column == column.id)
+            || index.include.contains(&column.id)
+            || computing.contains(&index.oid)
+    };
+    let views = views_reading(change, id, column.id);
+    let mut dependents: Vec<Dependent> =
+        views.iter().cloned().map(|view| Dependent::View { view, on: what.clone() }).collect();
+    let affected: Vec<_> = table.indexes.iter().filter(|index| touches(index)).cloned().collect();
+    for index in &affected {
+        dependents.extend(users_of_index(change, id, index.oid, &what));
+    }
+    dependents.retain(|dependent| !matches!(dependent, Dependent::ForeignKey { table, .. } if table.id == id));
+    if !cascade && !dependents.is_empty() {
+        return Err(still_needed(&what, &dependents));
+    }
+    for dependent in dependents {
+        change.notice(SqlState("00000"), format!("drop cascades to {}", dependent.describe().0));
+        if let Dependent::ForeignKey { table, name, .. } = dependent {
+            remove_foreign_key(change, table.id, &name)?;
         }
     }
-
-    /// The checks that mention a column.
-    pub(super) fn checks_using(&self, relation: &Relation, id: ColumnId) -> Result<Vec<u32>> {
-        let table = table_of(relation)?;
-        let slot = table.slot(id);
-        let shared = Arc::new(relation.clone());
-        let mut using = Vec::new();
-        for check in &table.checks {
-            let bound = bind::bind_expression(&check.expression, Some(&shared), None, &self.catalog)?;
-            if slot.is_some_and(|slot| bound.columns().contains(&slot)) {
-                using.push(check.oid);
-            }
-        }
-        Ok(using)
+    drop_all(change, views, true).await?;
+    let keys: Vec<String> = table
+        .foreign_keys
+        .iter()
+        .filter(|key| {
+            key.columns.contains(&column.id)
+                || (key.referenced_table == id && key.referenced_columns.contains(&column.id))
+        })
+        .map(|key| key.name.clone())
+        .collect();
+    for key in keys {
+        remove_foreign_key(change, id, &key)?;
     }
-
-    /// The rows get a hidden row id for a key again.
-    async fn drop_primary_key(&mut self, id: TableId) -> Result<()> {
-        let old = self.stored(id)?;
-        let mut new = old.clone();
-        let hidden = self.hidden_primary().await?;
-        table_mut(&mut new)?.indexes[0] = hidden;
-        self.rebuild(&old, new, Rebuild::default()).await
+    for index in affected.iter().filter(|index| index.kind != IndexKind::Primary) {
+        remove_index(change, id, index, &what, true).await?;
     }
+    if affected.iter().any(|index| index.kind == IndexKind::Primary) {
+        drop_primary_key(change, id).await?;
+    }
+    let mut relation = stored(change, id)?;
+    let checks = checks_using(change, &relation, column.id)?;
+    let table = table_mut(&mut relation)?;
+    table.checks.retain(|check| !checks.contains(&check.oid));
+    table.columns.retain(|other| other.id != column.id);
+    table.domains.remove(&column.id);
+    change.put(relation)?;
+    match column.owned_sequence {
+        Some(sequence) => drop_sequence(change, sequence).await,
+        None => Ok(()),
+    }
+}
 
-    async fn drop_constraint(&mut self, relation: Relation, name: &str, if_exists: bool, cascade: bool) -> Result<()> {
-        let id = relation.id;
-        let table = table_of(&relation)?;
-        if table.foreign_keys.iter().any(|key| key.name == name) {
-            return self.remove_foreign_key(id, name);
+/// The checks that mention a column.
+pub(super) fn checks_using(change: &SchemaChange<'_>, relation: &Relation, id: ColumnId) -> Result<Vec<u32>> {
+    let table = table_of(relation)?;
+    let slot = table.slot(id);
+    let shared = Arc::new(relation.clone());
+    let mut using = Vec::new();
+    for check in &table.checks {
+        let bound = bind::bind_expression(&check.expression, Some(&shared), None, &change.catalog)?;
+        if slot.is_some_and(|slot| bound.columns().contains(&slot)) {
+            using.push(check.oid);
         }
-        if table.checks.iter().any(|check| check.name == name) {
+    }
+    Ok(using)
+}
+
+/// The rows get a hidden row id for a key again.
+async fn drop_primary_key(change: &mut SchemaChange<'_>, id: TableId) -> Result<()> {
+    let old = stored(change, id)?;
+    let mut new = old.clone();
+    let hidden = hidden_primary(change).await?;
+    table_mut(&mut new)?.indexes[0] = hidden;
+    rebuild_table(change, &old, new, Rebuild::default()).await
+}
+
+async fn drop_constraint(
+    change: &mut SchemaChange<'_>,
+    relation: Relation,
+    name: &str,
+    if_exists: bool,
+    cascade: bool,
+) -> Result<()> {
+    let id = relation.id;
+    let table = table_of(&relation)?;
+    if table.foreign_keys.iter().any(|key| key.name == name) {
+        return remove_foreign_key(change, id, name);
+    }
+    if table.checks.iter().any(|check| check.name == name) {
+        let mut relation = relation;
+        table_mut(&mut relation)?.checks.retain(|check| check.name != name);
+        return change.put(relation).map(|_| ());
+    }
+    let Some(index) = table.indexes.iter().find(|index| index.constraint && index.name == name).cloned() else {
+        let message = format!("constraint \"{name}\" of relation \"{}\" does not exist", relation.name);
+        if if_exists {
+            change.notice(SqlState("00000"), format!("{message}, skipping"));
+            return Ok(());
+        }
+        return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, message));
+    };
+    let what = format!("constraint {name} on table {}", relation.name);
+    if index.kind != IndexKind::Primary {
+        return remove_index(change, id, &index, &what, cascade).await;
+    }
+    let users = users_of_index(change, id, index.oid, &what);
+    if let (false, Some(_)) = (cascade, users.first()) {
+        return Err(still_needed(&what, &users));
+    }
+    for user in users {
+        if let Dependent::ForeignKey { table, name, .. } = user {
+            change.notice(SqlState("00000"), format!("drop cascades to constraint {name} on table {}", table.name));
+            remove_foreign_key(change, table.id, &name)?;
+        }
+    }
+    drop_primary_key(change, id).await
+}
+
+async fn alter_column(
+    change: &mut SchemaChange<'_>,
+    relation: Relation,
+    name: &str,
+    operation: &AlterColumnOperation,
+) -> Result<()> {
+    let Some(position) = relation.columns().iter().position(|column| column.name == name) else {
+        return Err(no_column(&relation, name));
+    };
+    identity::check_operation(&relation, &relation.columns()[position], operation)?;
+    match operation {
+        AlterColumnOperation::SetNotNull if is_for_job(change, &relation).await? => {
+            set_not_null_by_job(change, relation, name).await
+        }
+        AlterColumnOperation::SetNotNull => set_not_null(change, relation, name).await,
+        AlterColumnOperation::DropNotNull => {
             let mut relation = relation;
-            table_mut(&mut relation)?.checks.retain(|check| check.name != name);
-            return self.put(relation).map(|_| ());
-        }
-        let Some(index) = table.indexes.iter().find(|index| index.constraint && index.name == name).cloned() else {
-            let message = format!("constraint \"{name}\" of relation \"{}\" does not exist", relation.name);
-            if if_exists {
-                self.notice(SqlState("00000"), format!("{message}, skipping"));
-                return Ok(());
+            let table = table_mut(&mut relation)?;
+            let id = table.columns[position].id;
+            if table.primary_key().is_some_and(|index| index.columns.iter().any(|key| key.column == id)) {
+                let message = format!("column \"{name}\" is in a primary key");
+                return Err(SqlError::new(SqlState::INVALID_TABLE_DEFINITION, message));
             }
-            return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, message));
-        };
-        let what = format!("constraint {name} on table {}", relation.name);
-        if index.kind != IndexKind::Primary {
-            return self.remove_index(id, &index, &what, cascade).await;
+            table.columns[position].not_null = false;
+            change.put(relation).map(|_| ())
         }
-        let users = self.users_of_index(id, index.oid, &what);
-        if let (false, Some(_)) = (cascade, users.first()) {
-            return Err(still_needed(&what, &users));
+        AlterColumnOperation::SetDefault { value } => {
+            let mut relation = relation;
+            let column = &mut table_mut(&mut relation)?.columns[position];
+            column.default = deparse::default_text(value, column.ty);
+            let relation = change.put(relation)?;
+            check_defaults(change, &relation)
         }
-        for user in users {
-            if let Dependent::ForeignKey { table, name, .. } = user {
-                self.notice(SqlState("00000"), format!("drop cascades to constraint {name} on table {}", table.name));
-                self.remove_foreign_key(table.id, &name)?;
-            }
+        AlterColumnOperation::DropDefault => {
+            let mut relation = relation;
+            table_mut(&mut relation)?.columns[position].default = None;
+            change.put(relation).map(|_| ())
         }
-        self.drop_primary_key(id).await
+        AlterColumnOperation::SetDataType { data_type, using, .. } => {
+            change_type(change, relation, position, data_type, using.as_ref()).await
+        }
+        AlterColumnOperation::AddGenerated { .. } => Err(SqlError::internal("an identity column, read otherwise")),
     }
+}
 
-    async fn alter_column(&mut self, relation: Relation, name: &str, operation: &AlterColumnOperation) -> Result<()> {
-        let Some(position) = relation.columns().iter().position(|column| column.name == name) else {
-            return Err(no_column(&relation, name));
-        };
-        identity::check_operation(&relation, &relation.columns()[position], operation)?;
-        match operation {
-            AlterColumnOperation::SetNotNull if self.is_for_job(&relation).await? => {
-                self.set_not_null_by_job(relation, name).await
-            }
-            AlterColumnOperation::SetNotNull => self.set_not_null(relation, name).await,
-            AlterColumnOperation::DropNotNull => {
-                let mut relation = relation;
-                let table = table_mut(&mut relation)?;
-                let id = table.columns[position].id;
-                if table.primary_key().is_some_and(|index| index.columns.iter().any(|key| key.column == id)) {
-                    let message = format!("column \"{name}\" is in a primary key");
-                    return Err(SqlError::new(SqlState::INVALID_TABLE_DEFINITION, message));
-                }
-                table.columns[position].not_null = false;
-                self.put(relation).map(|_| ())
-            }
-            AlterColumnOperation::SetDefault { value } => {
-                let mut relation = relation;
-                let column = &mut table_mut(&mut relation)?.columns[position];
-                column.default = deparse::default_text(value, column.ty);
-                let relation = self.put(relation)?;
-                self.check_defaults(&relation)
-            }
-            AlterColumnOperation::DropDefault => {
-                let mut relation = relation;
-                table_mut(&mut relation)?.columns[position].default = None;
-                self.put(relation).map(|_| ())
-            }
-            AlterColumnOperation::SetDataType { data_type, using, .. } => {
-                self.change_type(relation, position, data_type, using.as_ref()).await
-            }
-            AlterColumnOperation::AddGenerated { .. } => Err(SqlError::internal("an identity column, read otherwise")),
-        }
+async fn set_not_null(change: &mut SchemaChange<'_>, mut relation: Relation, name: &str) -> Result<()> {
+    verify_not_null(change, &relation, name).await?;
+    for column in &mut table_mut(&mut relation)?.columns {
+        column.not_null |= column.name == name;
     }
+    change.put(relation).map(|_| ())
+}
 
-    async fn set_not_null(&mut self, mut relation: Relation, name: &str) -> Result<()> {
-        self.verify_not_null(&relation, name).await?;
-        for column in &mut table_mut(&mut relation)?.columns {
-            column.not_null |= column.name == name;
-        }
-        self.put(relation).map(|_| ())
+async fn change_type(
+    change: &mut SchemaChange<'_>,
+    old: Relation,
+    position: usize,
+    data_type: &ast::DataType,
+    using: Option<&ast::Expr>,
+) -> Result<()> {
+    let column = &old.columns()[position];
+    let name = column.name.clone();
+    let ColumnType { ty, typmod, domain, serial } = column_type(change, &name, data_type)?;
+    if serial {
+        let message = format!("type \"{data_type}\" does not exist");
+        return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, message));
     }
+    if column.identity.is_some() {
+        identity::check_type(ty)?;
+    }
+    if let Some(view) = views_reading(change, old.id, column.id).first() {
+        let message = "cannot alter type of a column used by a view or rule";
+        return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message)
+            .detail(format!("rule _RETURN on view {} depends on column \"{name}\"", view.name)));
+    }
+    if let Some(default) = &column.default
+        && let Err(error) = bind::bind_expression(default, None, Some((ty, typmod)), &change.catalog)
+        && error.state() == SqlState::DATATYPE_MISMATCH
+    {
+        let message = format!("default for column \"{name}\" cannot be cast automatically to type {ty}");
+        return Err(SqlError::new(SqlState::DATATYPE_MISMATCH, message));
+    }
+    let text = using.map_or_else(|| quote_identifier(&name), deparse::expression);
+    must_be_callable(change, &text, Some(&old))?;
+    let bound = bind::bind_expression(&text, Some(&Arc::new(old.clone())), Some((ty, typmod)), &change.catalog)
+        .map_err(|error| match using {
+            None if error.state() == SqlState::DATATYPE_MISMATCH => {
+                let shown = crate::types::format_type(ty, typmod);
+                let message = format!("column \"{name}\" cannot be cast automatically to type {shown}");
+                SqlError::new(SqlState::DATATYPE_MISMATCH, message)
+                    .hint(format!("You might need to specify \"USING {name}::{shown}\"."))
+            }
+            _ => error,
+        })?;
+    let mut new = old.clone();
+    let table = table_mut(&mut new)?;
+    let changed = &mut table.columns[position];
+    (changed.ty, changed.typmod, changed.missing) = (ty, typmod, None);
+    let id = changed.id;
+    table.domains.remove(&id);
+    table.domains.extend(domain.map(|domain| (id, domain)));
+    for index in &mut table.indexes {
+        index.id = change.key_space().await?;
+    }
+    retype_expressions(change, &mut new)?;
+    let rebuild = Rebuild { convert: Some((position, bound)), ..Rebuild::default() };
+    rebuild_table(change, &old, new, rebuild).await?;
+    verify_domain_column(change, old.id, &name).await?;
+    if column.identity.is_some() {
+        alter_identity_sequence(change, column, Vec::new(), None, Some(data_type.clone())).await?;
+    }
+    check_defaults(change, &stored(change, old.id)?)
+}
 
-    async fn change_type(
-        &mut self,
-        old: Relation,
-        position: usize,
-        data_type: &ast::DataType,
-        using: Option<&ast::Expr>,
-    ) -> Result<()> {
-        let column = &old.columns()[position];
-        let name = column.name.clone();
-        let ColumnType { ty, typmod, domain, serial } = self.column_type(&name, data_type)?;
-        if serial {
-            let message = format!("type \"{data_type}\" does not exist");
-            return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, message));
-        }
-        if column.identity.is_some() {
-            identity::check_type(ty)?;
-        }
-        if let Some(view) = self.views_reading(old.id, column.id).first() {
-            let message = "cannot alter type of a column used by a view or rule";
-            return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message)
-                .detail(format!("rule _RETURN on view {} depends on column \"{name}\"", view.name)));
-        }
-        if let Some(default) = &column.default
-            && let Err(error) = bind::bind_expression(default, None, Some((ty, typmod)), &self.catalog)
-            && error.state() == SqlState::DATATYPE_MISMATCH
-        {
-            let message = format!("default for column \"{name}\" cannot be cast automatically to type {ty}");
-            return Err(SqlError::new(SqlState::DATATYPE_MISMATCH, message));
-        }
-        let text = using.map_or_else(|| quote_identifier(&name), deparse::expression);
-        self.must_be_callable(&text, Some(&old))?;
-        let bound = bind::bind_expression(&text, Some(&Arc::new(old.clone())), Some((ty, typmod)), &self.catalog)
-            .map_err(|error| match using {
-                None if error.state() == SqlState::DATATYPE_MISMATCH => {
-                    let shown = crate::types::format_type(ty, typmod);
-                    let message = format!("column \"{name}\" cannot be cast automatically to type {shown}");
-                    SqlError::new(SqlState::DATATYPE_MISMATCH, message)
-                        .hint(format!("You might need to specify \"USING {name}::{shown}\"."))
-                }
-                _ => error,
-            })?;
-        let mut new = old.clone();
-        let table = table_mut(&mut new)?;
-        let changed = &mut table.columns[position];
-        (changed.ty, changed.typmod, changed.missing) = (ty, typmod, None);
-        let id = changed.id;
-        table.domains.remove(&id);
-        table.domains.extend(domain.map(|domain| (id, domain)));
-        for index in &mut table.indexes {
-            index.id = self.key_space().await?;
-        }
-        self.retype_expressions(&mut new)?;
-        let rebuild = Rebuild { convert: Some((position, bound)), ..Rebuild::default() };
-        self.rebuild(&old, new, rebuild).await?;
-        self.verify_domain_column(old.id, &name).await?;
-        if column.identity.is_some() {
-            self.alter_identity_sequence(column, Vec::new(), None, Some(data_type.clone())).await?;
-        }
-        self.check_defaults(&self.stored(old.id)?)
-    }
-
-    fn change_owner(&mut self, relation: Relation, operation: &Op) -> Result<()> {
-        let Op::OwnerTo { new_owner } = operation else { return Ok(()) };
-        let name = match new_owner {
-            ast::Owner::Ident(owner) => RoleName::Named(fold(owner)),
-            ast::Owner::CurrentRole | ast::Owner::CurrentUser => RoleName::CurrentRole,
-            ast::Owner::SessionUser => RoleName::SessionUser,
-        };
-        self.give_relation(relation, &name)
-    }
+fn change_owner(change: &mut SchemaChange<'_>, relation: Relation, operation: &Op) -> Result<()> {
+    let Op::OwnerTo { new_owner } = operation else { return Ok(()) };
+    let name = match new_owner {
+        ast::Owner::Ident(owner) => RoleName::Named(fold(owner)),
+        ast::Owner::CurrentRole | ast::Owner::CurrentUser => RoleName::CurrentRole,
+        ast::Owner::SessionUser => RoleName::SessionUser,
+    };
+    give_relation(change, relation, &name)
 }
 
 enum Filler {

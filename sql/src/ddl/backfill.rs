@@ -10,7 +10,10 @@ use base::{IndexId, Span, TableId};
 use bytes::Bytes;
 use txn::{LockMode, ScanRequest, Txn, WaitPolicy};
 
-use super::{Change, ChangeState, pass::Pass, table_mut, table_of};
+use super::{
+    ChangeState, SchemaChange, callers::must_be_callable, constraint::verify_check, drop::discard, pass::Pass,
+    table_mut, table_of,
+};
 use crate::{
     bind,
     catalog::{
@@ -64,148 +67,148 @@ pub async fn prepare_bulk(
     Ok(())
 }
 
-impl Change<'_> {
-    /// Builds a new index of a stored table.
-    pub(super) async fn fill_index(&mut self, relation: &Relation, index: &Index) -> Result<()> {
-        self.settle().await?;
-        prepare_bulk(self.database, self.txn, self.state, relation.id, [index.id]).await?;
-        let target = bind::bind_target(&Arc::new(relation.clone()), &self.catalog)?;
-        let mut pass = Pass::new(&target, &[index.oid], &self.environment.eval)?;
-        pass.run_to_end(self.txn, &*self.database.client.runtime).await
-    }
+/// Builds a new index of a stored table.
+pub(super) async fn fill_index(change: &mut SchemaChange<'_>, relation: &Relation, index: &Index) -> Result<()> {
+    change.settle().await?;
+    prepare_bulk(change.database, change.txn, change.state, relation.id, [index.id]).await?;
+    let target = bind::bind_target(&Arc::new(relation.clone()), &change.catalog)?;
+    let mut pass = Pass::new(&target, &[index.oid], &change.environment.eval)?;
+    pass.run_to_end(change.txn, &*change.database.client.runtime).await
+}
 
-    /// Rewrites a table into new key spaces, and stores the new descriptor.
-    pub(super) async fn rebuild(&mut self, old: &Relation, mut new: Relation, how: Rebuild) -> Result<()> {
-        let old_table = table_of(old)?;
-        let kept: Vec<IndexId> = old_table.indexes.iter().map(|index| index.id).collect();
-        for position in 0..table_of(&new)?.indexes.len() {
-            // Every index holds the key of the rows, or lies where the old rows are.
-            if kept.contains(&table_of(&new)?.indexes[position].id) {
-                let space = self.key_space().await?;
-                table_mut(&mut new)?.indexes[position].id = space;
-            }
+/// Rewrites a table into new key spaces, and stores the new descriptor.
+pub(super) async fn rebuild_table(
+    change: &mut SchemaChange<'_>,
+    old: &Relation,
+    mut new: Relation,
+    how: Rebuild,
+) -> Result<()> {
+    let old_table = table_of(old)?;
+    let kept: Vec<IndexId> = old_table.indexes.iter().map(|index| index.id).collect();
+    for position in 0..table_of(&new)?.indexes.len() {
+        // Every index holds the key of the rows, or lies where the old rows are.
+        if kept.contains(&table_of(&new)?.indexes[position].id) {
+            let space = change.key_space().await?;
+            table_mut(&mut new)?.indexes[position].id = space;
         }
-        let spaces: Vec<IndexId> = table_of(&new)?.indexes.iter().map(|index| index.id).collect();
-        prepare_bulk(self.database, self.txn, self.state, new.id, spaces).await?;
-        let new = self.put(new)?;
-        self.settle().await?;
-        let table = table_of(&new)?;
-        let source = IndexLayout::new(old.id, old_table, old_table.primary())?;
-        let targets = table
-            .indexes
-            .iter()
-            .map(|index| IndexLayout::new(new.id, table, index))
-            .collect::<Result<Vec<IndexLayout>>>()?;
-        let filler = self.default_of(&new, how.fill_default)?;
-        let computing = bind::bind_target(&new, &self.catalog)?;
-        let (mut loader, eval) = (Loader::unseen(self.txn, &targets).await?, self.environment.eval.clone());
-        let worded =
-            |error: LoadError| error.worded(|at, row| duplicated(table, &table.indexes[at], row, eval.format()));
-        let (mut rest, mut pace) = (Some(source.span()), Pace::default());
-        while let Some(span) = rest {
-            let (old_rows, resume) = read_page(self.txn, &source, span).await?;
-            let mut rows = Vec::with_capacity(old_rows.len());
-            for row in &old_rows {
-                pace.step(&*self.database.client.runtime).await;
-                rows.push(self.convert_row(old_table, &new, row, &how, filler.as_ref()).await?);
-            }
-            self.add_row_ids(&source, &targets[0], &old_rows, &mut rows).await?;
-            for row in &mut rows {
-                pace.step(&*self.database.client.runtime).await;
-                computing.generate(row, &self.environment.eval)?;
-                computing.complete(row, &self.environment.eval)?;
-                loader.insert(row)?;
-            }
-            loader.make_room(self.txn).await.map_err(worded)?;
-            rest = resume;
-        }
-        loader.finish(self.txn).await.map_err(worded)?;
-        for space in kept {
-            self.discard(old.id, space).await?;
-        }
-        if how.convert.is_some() {
-            for check in table.checks.iter().filter(|check| table.is_validated(check.oid)) {
-                self.verify_check(&new, check).await?;
-            }
-        }
-        Ok(())
     }
+    let spaces: Vec<IndexId> = table_of(&new)?.indexes.iter().map(|index| index.id).collect();
+    prepare_bulk(change.database, change.txn, change.state, new.id, spaces).await?;
+    let new = change.put(new)?;
+    change.settle().await?;
+    let table = table_of(&new)?;
+    let source = IndexLayout::new(old.id, old_table, old_table.primary())?;
+    let targets = table
+        .indexes
+        .iter()
+        .map(|index| IndexLayout::new(new.id, table, index))
+        .collect::<Result<Vec<IndexLayout>>>()?;
+    let filler = default_of(change, &new, how.fill_default)?;
+    let computing = bind::bind_target(&new, &change.catalog)?;
+    let (mut loader, eval) = (Loader::unseen(change.txn, &targets).await?, change.environment.eval.clone());
+    let worded = |error: LoadError| error.worded(|at, row| duplicated(table, &table.indexes[at], row, eval.format()));
+    let (mut rest, mut pace) = (Some(source.span()), Pace::default());
+    while let Some(span) = rest {
+        let (old_rows, resume) = read_page(change.txn, &source, span).await?;
+        let mut rows = Vec::with_capacity(old_rows.len());
+        for row in &old_rows {
+            pace.step(&*change.database.client.runtime).await;
+            rows.push(convert_row(change, old_table, &new, row, &how, filler.as_ref()).await?);
+        }
+        add_row_ids(change, &source, &targets[0], &old_rows, &mut rows).await?;
+        for row in &mut rows {
+            pace.step(&*change.database.client.runtime).await;
+            computing.generate(row, &change.environment.eval)?;
+            computing.complete(row, &change.environment.eval)?;
+            loader.insert(row)?;
+        }
+        loader.make_room(change.txn).await.map_err(worded)?;
+        rest = resume;
+    }
+    loader.finish(change.txn).await.map_err(worded)?;
+    for space in kept {
+        discard(change, old.id, space).await?;
+    }
+    if how.convert.is_some() {
+        for check in table.checks.iter().filter(|check| table.is_validated(check.oid)) {
+            verify_check(change, &new, check).await?;
+        }
+    }
+    Ok(())
+}
 
-    /// The default of the column to be filled: an expression, or the sequence that it draws from.
-    fn default_of(&self, relation: &Relation, id: Option<ColumnId>) -> Result<Option<Default>> {
-        let Some(column) = id.and_then(|id| relation.columns().iter().find(|column| column.id == id)) else {
-            return Ok(None);
+/// The default of the column to be filled: an expression, or the sequence that it draws from.
+fn default_of(change: &SchemaChange<'_>, relation: &Relation, id: Option<ColumnId>) -> Result<Option<Default>> {
+    let Some(column) = id.and_then(|id| relation.columns().iter().find(|column| column.id == id)) else {
+        return Ok(None);
+    };
+    if let Some(sequence) = column.owned_sequence {
+        return Ok(Some(Default::Sequence(sequence)));
+    }
+    let Some(text) = &column.default else { return Ok(None) };
+    let target = Some((column.ty, column.typmod));
+    must_be_callable(change, text, None)?;
+    Ok(Some(Default::Expr(bind::bind_expression(text, None, target, &change.catalog)?)))
+}
+
+/// A row of the new table, without its hidden row id.
+async fn convert_row(
+    change: &mut SchemaChange<'_>,
+    old: &Table,
+    new: &Relation,
+    row: &Row,
+    how: &Rebuild,
+    filler: Option<&Default>,
+) -> Result<Row> {
+    let mut result = Vec::with_capacity(row.len() + 1);
+    for column in new.columns() {
+        let value = match (old.slot(column.id), &how.convert) {
+            (Some(slot), Some((converted, expr))) if slot == *converted => expr.eval(row, &change.environment.eval)?,
+            (Some(slot), _) => row[slot].clone(),
+            (None, _) => match filler {
+                Some(Default::Sequence(sequence)) => {
+                    change.environment.sequences.catalog = change.catalog.clone();
+                    change.environment.sequences.own = change.state.own_sequences.clone();
+                    let number = change.environment.sequences.next_value(*sequence, change.txn).await?;
+                    integer(column.ty, number)?
+                }
+                Some(Default::Expr(expr)) => expr.eval(&[], &change.environment.eval)?,
+                None => Value::Null,
+            },
         };
-        if let Some(sequence) = column.owned_sequence {
-            return Ok(Some(Default::Sequence(sequence)));
+        if value.is_null() && column.not_null {
+            return Err(super::constraint::contains_nulls(new, &column.name));
         }
-        let Some(text) = &column.default else { return Ok(None) };
-        let target = Some((column.ty, column.typmod));
-        self.must_be_callable(text, None)?;
-        Ok(Some(Default::Expr(bind::bind_expression(text, None, target, &self.catalog)?)))
+        result.push(value);
     }
+    Ok(result)
+}
 
-    /// A row of the new table, without its hidden row id.
-    async fn convert_row(
-        &mut self,
-        old: &Table,
-        new: &Relation,
-        row: &Row,
-        how: &Rebuild,
-        filler: Option<&Default>,
-    ) -> Result<Row> {
-        let mut result = Vec::with_capacity(row.len() + 1);
-        for column in new.columns() {
-            let value = match (old.slot(column.id), &how.convert) {
-                (Some(slot), Some((converted, expr))) if slot == *converted => {
-                    expr.eval(row, &self.environment.eval)?
-                }
-                (Some(slot), _) => row[slot].clone(),
-                (None, _) => match filler {
-                    Some(Default::Sequence(sequence)) => {
-                        self.environment.sequences.catalog = self.catalog.clone();
-                        self.environment.sequences.own = self.state.own_sequences.clone();
-                        let number = self.environment.sequences.next_value(*sequence, self.txn).await?;
-                        integer(column.ty, number)?
-                    }
-                    Some(Default::Expr(expr)) => expr.eval(&[], &self.environment.eval)?,
-                    None => Value::Null,
-                },
-            };
-            if value.is_null() && column.not_null {
-                return Err(super::constraint::contains_nulls(new, &column.name));
-            }
-            result.push(value);
-        }
-        Ok(result)
+/// Appends hidden row ids where the new table is keyed by them: the old ones, or fresh ones.
+async fn add_row_ids(
+    change: &SchemaChange<'_>,
+    source: &IndexLayout,
+    target: &IndexLayout,
+    old: &[Row],
+    rows: &mut [Row],
+) -> Result<()> {
+    if target.hidden_slot().is_none() || rows.is_empty() {
+        return Ok(());
     }
-
-    /// Appends hidden row ids where the new table is keyed by them: the old ones, or fresh ones.
-    async fn add_row_ids(
-        &self,
-        source: &IndexLayout,
-        target: &IndexLayout,
-        old: &[Row],
-        rows: &mut [Row],
-    ) -> Result<()> {
-        if target.hidden_slot().is_none() || rows.is_empty() {
-            return Ok(());
-        }
-        match source.hidden_slot() {
-            Some(slot) => {
-                for (row, old) in rows.iter_mut().zip(old) {
-                    row.push(old[slot].clone());
-                }
-            }
-            None => {
-                let first = fresh_row_ids(&self.database.sequences, rows.len()).await?;
-                for (id, row) in (first..).zip(rows) {
-                    row.push(Value::Int8(id));
-                }
+    match source.hidden_slot() {
+        Some(slot) => {
+            for (row, old) in rows.iter_mut().zip(old) {
+                row.push(old[slot].clone());
             }
         }
-        Ok(())
+        None => {
+            let first = fresh_row_ids(&change.database.sequences, rows.len()).await?;
+            for (id, row) in (first..).zip(rows) {
+                row.push(Value::Int8(id));
+            }
+        }
     }
+    Ok(())
 }
 
 enum Default {

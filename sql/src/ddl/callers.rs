@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 
 use sqlparser::ast::{self, TableFactor, VisitMut};
 
-use super::Change;
+use super::{SchemaChange, role::acting};
 use crate::{
     bind,
     catalog::{CatalogView, Relation, Routine, SessionCatalog},
@@ -17,63 +17,61 @@ use crate::{
     },
 };
 
-impl Change<'_> {
-    /// Defaults, constraints, indexes and views that call a routine.
-    pub(super) fn users_of(&self, routine: &Routine) -> Vec<String> {
-        let mut users = Vec::new();
-        let calls = |text: &str| {
-            text.contains(&routine.name) && {
-                let mut finder = Names { catalog: &self.catalog, wanted: Some(routine), found: false };
-                match parse::parse_expression(text) {
-                    Ok(mut expression) => drop(walk_mut(&mut expression, &mut finder)),
-                    Err(_) => {
-                        for parsed in parse::parse(text).into_iter().flatten() {
-                            if let Body::Sql(mut statement) = parsed.body {
-                                let _ = walk_mut(&mut statement, &mut finder);
-                            }
+/// Defaults, constraints, indexes and views that call a routine.
+pub(super) fn users_of(change: &SchemaChange<'_>, routine: &Routine) -> Vec<String> {
+    let mut users = Vec::new();
+    let calls = |text: &str| {
+        text.contains(&routine.name) && {
+            let mut finder = Names { catalog: &change.catalog, wanted: Some(routine), found: false };
+            match parse::parse_expression(text) {
+                Ok(mut expression) => drop(walk_mut(&mut expression, &mut finder)),
+                Err(_) => {
+                    for parsed in parse::parse(text).into_iter().flatten() {
+                        if let Body::Sql(mut statement) = parsed.body {
+                            let _ = walk_mut(&mut statement, &mut finder);
                         }
                     }
                 }
-                finder.found
             }
-        };
-        for relation in self.catalog.snapshot.relations() {
-            for column in relation.columns() {
-                if column.default.as_deref().is_some_and(calls) {
-                    users.push(format!("default value for column {} of table {}", column.name, relation.name));
-                }
-            }
-            for check in relation.table().into_iter().flat_map(|table| &table.checks) {
-                if calls(&check.expression) {
-                    users.push(format!("constraint {} on table {}", check.name, relation.name));
-                }
-            }
-            if let Some(table) = relation.table() {
-                let computed = table.computed();
-                let uses = |oid| computed.iter().any(|part| part.index == oid && calls(part.text));
-                let indexes = table.indexes.iter().filter(|index| uses(index.oid));
-                users.extend(indexes.map(|index| format!("index {}", index.name)));
-                let generated = table.details.generated.iter().filter(|(_, text)| calls(text));
-                let columns = generated.filter_map(|(id, _)| table.column(*id));
-                users.extend(columns.map(|column| format!("column {} of table {}", column.name, relation.name)));
-            }
-            if relation.view().is_some_and(|view| calls(&view.query)) {
-                users.push(format!("view {}", relation.name));
+            finder.found
+        }
+    };
+    for relation in change.catalog.snapshot.relations() {
+        for column in relation.columns() {
+            if column.default.as_deref().is_some_and(calls) {
+                users.push(format!("default value for column {} of table {}", column.name, relation.name));
             }
         }
-        users
-    }
-
-    /// Fails with 42501 unless this session may execute the functions of an expression that the change is about to evaluate.
-    pub(super) fn must_be_callable(&self, text: &str, relation: Option<&Relation>) -> Result<()> {
-        bind::routines_needed(text, relation, &self.catalog).check(&self.catalog.snapshot, self.acting())
-    }
-
-    /// Functions in a text that is kept are named with their schemas, so that they mean the same whatever the search path.
-    pub(super) fn qualify_routines<T: VisitMut>(&self, tree: &mut T) {
-        if !self.catalog.snapshot.routines.is_empty() {
-            let _ = walk_mut(tree, &mut Names { catalog: &self.catalog, wanted: None, found: false });
+        for check in relation.table().into_iter().flat_map(|table| &table.checks) {
+            if calls(&check.expression) {
+                users.push(format!("constraint {} on table {}", check.name, relation.name));
+            }
         }
+        if let Some(table) = relation.table() {
+            let computed = table.computed();
+            let uses = |oid| computed.iter().any(|part| part.index == oid && calls(part.text));
+            let indexes = table.indexes.iter().filter(|index| uses(index.oid));
+            users.extend(indexes.map(|index| format!("index {}", index.name)));
+            let generated = table.details.generated.iter().filter(|(_, text)| calls(text));
+            let columns = generated.filter_map(|(id, _)| table.column(*id));
+            users.extend(columns.map(|column| format!("column {} of table {}", column.name, relation.name)));
+        }
+        if relation.view().is_some_and(|view| calls(&view.query)) {
+            users.push(format!("view {}", relation.name));
+        }
+    }
+    users
+}
+
+/// Fails with 42501 unless this session may execute the functions of an expression that the change is about to evaluate.
+pub(super) fn must_be_callable(change: &SchemaChange<'_>, text: &str, relation: Option<&Relation>) -> Result<()> {
+    bind::routines_needed(text, relation, &change.catalog).check(&change.catalog.snapshot, acting(change))
+}
+
+/// Functions in a text that is kept are named with their schemas, so that they mean the same whatever the search path.
+pub(super) fn qualify_routines<T: VisitMut>(change: &SchemaChange<'_>, tree: &mut T) {
+    if !change.catalog.snapshot.routines.is_empty() {
+        let _ = walk_mut(tree, &mut Names { catalog: &change.catalog, wanted: None, found: false });
     }
 }
 
@@ -91,8 +89,8 @@ impl Names<'_> {
             Some(wanted) => {
                 self.found |= plain == wanted.name && schema.is_none_or(|schema| schema == wanted.schema);
             }
-            None if schema.is_none() && !function::exists(&plain) => {
-                if let Some(routine) = self.catalog.routines(None, &plain).first() {
+            None if schema.is_some() || !function::exists(&plain) => {
+                if let Some(routine) = self.catalog.routines(schema.as_deref(), &plain).first() {
                     let parts = [&routine.schema, &routine.name].map(|part| ast::Ident::with_quote('"', part.as_str()));
                     *name = ast::ObjectName::from(parts.to_vec());
                 }

@@ -3,9 +3,11 @@
 use sqlparser::ast::{self, ColumnOption, GeneratedAs, SequenceOptions};
 
 use super::{
-    Change,
+    SchemaChange,
     constraint::{Constraint, ForeignSpec, KeySpec},
+    domain::base_of,
     identity,
+    types::may_use_type,
 };
 use crate::{
     catalog::{Column, ColumnId, deparse, descriptor::Identity, types::data_type},
@@ -41,74 +43,72 @@ pub struct WantedSequence {
     pub options: Vec<SequenceOptions>,
 }
 
-impl Change<'_> {
-    /// Reads a column definition; its constraints are appended to `constraints`.
-    pub(super) fn column_spec(
-        &self,
-        table: &str,
-        definition: &ast::ColumnDef,
-        id: ColumnId,
-        constraints: &mut Vec<Constraint>,
-    ) -> Result<ColumnSpec> {
-        let name = fold(&definition.name);
-        let ColumnType { ty, typmod, domain, serial } = self.column_type(&name, &definition.data_type)?;
-        let mut spec = ColumnSpec {
-            column: Column {
-                id,
-                name: name.clone(),
-                ty,
-                typmod,
-                not_null: serial,
-                default: None,
-                owned_sequence: None,
-                missing: None,
-                identity: None,
-            },
-            domain,
-            sequence: serial.then(|| WantedSequence { ty, name: None, options: Vec::new() }),
-            generated: None,
-        };
-        let mut null = false;
-        for option in &definition.options {
-            match &option.option {
-                ColumnOption::Null => null = true,
-                _ => spec.option(table, option, constraints)?,
-            }
+/// Reads a column definition; its constraints are appended to `constraints`.
+pub(super) fn column_spec(
+    change: &SchemaChange<'_>,
+    table: &str,
+    definition: &ast::ColumnDef,
+    id: ColumnId,
+    constraints: &mut Vec<Constraint>,
+) -> Result<ColumnSpec> {
+    let name = fold(&definition.name);
+    let ColumnType { ty, typmod, domain, serial } = column_type(change, &name, &definition.data_type)?;
+    let mut spec = ColumnSpec {
+        column: Column {
+            id,
+            name: name.clone(),
+            ty,
+            typmod,
+            not_null: serial,
+            default: None,
+            owned_sequence: None,
+            missing: None,
+            identity: None,
+        },
+        domain,
+        sequence: serial.then(|| WantedSequence { ty, name: None, options: Vec::new() }),
+        generated: None,
+    };
+    let mut null = false;
+    for option in &definition.options {
+        match &option.option {
+            ColumnOption::Null => null = true,
+            _ => spec.option(table, option, constraints)?,
         }
-        let has_default = spec.column.default.is_some() || spec.sequence.is_some();
-        if spec.generated.is_some() && has_default {
-            let what = if spec.column.identity.is_some() { "identity" } else { "default" };
-            let message =
-                format!("both {what} and generation expression specified for column \"{name}\" of table \"{table}\"");
-            return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
-        }
-        if null && spec.column.not_null {
-            let message = format!("conflicting NULL/NOT NULL declarations for column \"{name}\" of table \"{table}\"");
-            return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
-        }
-        Ok(spec)
     }
+    let has_default = spec.column.default.is_some() || spec.sequence.is_some();
+    if spec.generated.is_some() && has_default {
+        let what = if spec.column.identity.is_some() { "identity" } else { "default" };
+        let message =
+            format!("both {what} and generation expression specified for column \"{name}\" of table \"{table}\"");
+        return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
+    }
+    if null && spec.column.not_null {
+        let message = format!("conflicting NULL/NOT NULL declarations for column \"{name}\" of table \"{table}\"");
+        return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
+    }
+    Ok(spec)
+}
 
-    pub(super) fn column_type(&self, column: &str, written: &ast::DataType) -> Result<ColumnType> {
-        let name = written.to_string();
-        let serial = match name.to_ascii_lowercase().as_str() {
-            "serial" | "serial4" => Some(DataType::INT4),
-            "bigserial" | "serial8" => Some(DataType::INT8),
-            "smallserial" | "serial2" => Some(DataType::INT2),
-            _ => None,
-        };
-        if let Some(ty) = serial {
-            return Ok(ColumnType { ty, typmod: -1, domain: None, serial: true });
-        }
-        let (ty, typmod) = data_type(&name, &self.catalog)?;
-        if registry::get(ty).is_some_and(|info| info.kind == 'p') {
-            let message = format!("column \"{column}\" has pseudo-type {name}");
-            return Err(SqlError::new(SqlState::INVALID_TABLE_DEFINITION, message));
-        }
-        self.may_use_type(ty)?;
-        let (domain, ty, typmod) = self.base_of((ty, typmod))?;
-        Ok(ColumnType { ty, typmod, domain, serial: false })
+pub(super) fn column_type(change: &SchemaChange<'_>, column: &str, written: &ast::DataType) -> Result<ColumnType> {
+    let name = written.to_string();
+    let serial = match name.to_ascii_lowercase().as_str() {
+        "serial" | "serial4" => Some(DataType::INT4),
+        "bigserial" | "serial8" => Some(DataType::INT8),
+        "smallserial" | "serial2" => Some(DataType::INT2),
+        _ => None,
+    };
+    if let Some(ty) = serial {
+        return Ok(ColumnType { ty, typmod: -1, domain: None, serial: true });
     }
+    let (ty, typmod) = data_type(&name, &change.catalog)?;
+    if registry::get(ty).is_some_and(|info| info.kind == 'p') {
+        let message = format!("column \"{column}\" has pseudo-type {name}");
+        return Err(SqlError::new(SqlState::INVALID_TABLE_DEFINITION, message));
+    }
+    may_use_type(change, ty)?;
+    let (domain, ty, typmod) = base_of(change, (ty, typmod))?;
+    Ok(ColumnType { ty, typmod, domain, serial: false })
 }
 
 impl ColumnSpec {

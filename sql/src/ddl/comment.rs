@@ -2,7 +2,15 @@
 
 use sqlparser::ast;
 
-use super::{Change, no_column, no_schema, role::DENIED};
+use super::{
+    SchemaChange,
+    foreign::stored,
+    no_column, no_schema,
+    owner::{must_own, must_own_relation},
+    role::{DENIED, find_role, is_superuser, may_create_roles},
+    routine::find_routine,
+    trigger::find_trigger,
+};
 use crate::{
     catalog::{
         CatalogView, RelationKind, Snapshot,
@@ -31,155 +39,153 @@ const BUILT_IN: [(&str, &str, u32, u32); 9] = [
     ("access method", "btree", class::ACCESS_METHOD, 403),
 ];
 
-impl Change<'_> {
-    /// With what the statement has removed since `before`, its comments go.
-    pub(super) fn remove_orphaned_comments(&mut self, before: &Snapshot) -> Result<()> {
-        let changed: Vec<u32> = self.state.changed.iter().copied().collect();
-        for oid in changed {
-            let left = self.catalog.snapshot.subjects_in(oid);
-            for subject in before.subjects_in(oid).into_iter().filter(|subject| !left.contains(subject)) {
-                self.remove_comment(subject)?;
-            }
-        }
-        Ok(())
-    }
-
-    pub(super) async fn comment_on(&mut self, comment: &parse::Comment) -> Result<()> {
-        let Some(subject) = self.subject(&comment.object)? else { return Ok(()) };
-        let Some(text) = comment.text.clone() else { return self.remove_comment(subject) };
-        let oid = match self.catalog.snapshot.comments.get(subject) {
-            Some(earlier) => earlier.oid,
-            None => self.oid().await?,
-        };
-        self.store(Stored::Comment(Comment { oid, subject, text }))
-    }
-
-    fn remove_comment(&mut self, subject: Subject) -> Result<()> {
-        match self.catalog.snapshot.comments.get(subject).map(|comment| comment.oid) {
-            Some(oid) => self.remove(oid),
-            None => Ok(()),
+/// With what the statement has removed since `before`, its comments go.
+pub(super) fn remove_orphaned_comments(change: &mut SchemaChange<'_>, before: &Snapshot) -> Result<()> {
+    let changed: Vec<u32> = change.state.changed.iter().copied().collect();
+    for oid in changed {
+        let left = change.catalog.snapshot.subjects_in(oid);
+        for subject in before.subjects_in(oid).into_iter().filter(|subject| !left.contains(subject)) {
+            remove_comment(change, subject)?;
         }
     }
+    Ok(())
+}
 
-    /// What the comment is about; `None` where there is no such thing and that is no error.
-    fn subject(&mut self, object: &Commented) -> Result<Option<Subject>> {
-        Ok(Some(match object {
-            Commented::Relation { kind, name } => self.commented_relation(kind, name)?,
-            Commented::Column(name) => self.commented_column(name)?,
-            Commented::Constraint { name, table } => {
-                let relation = self.find(table)?;
-                let oid = relation.table().and_then(|table| table.constraint_oid(name)).ok_or_else(|| {
-                    let message = format!("constraint \"{name}\" for table \"{}\" does not exist", relation.name);
-                    SqlError::new(SqlState::UNDEFINED_OBJECT, message)
-                })?;
-                self.must_own(&relation.owner, "relation", &relation.name)?;
-                Subject::whole(class::CONSTRAINT, oid)
-            }
-            Commented::Schema(name) => {
-                let schemas = self.catalog.schemas();
-                let schema = schemas.iter().find(|schema| schema.name == *name).ok_or_else(|| no_schema(name))?;
-                self.must_own(&schema.owner, "schema", name)?;
-                Subject::whole(class::SCHEMA, schema.oid)
-            }
-            Commented::Database(name) => {
-                let Some(database) = self.catalog.snapshot.databases.named(name).cloned() else {
-                    self.warning(SqlState::INVALID_CATALOG_NAME, format!("database \"{name}\" does not exist"));
-                    return Ok(None);
-                };
-                self.must_own(&database.owner, "database", name)?;
-                Subject::whole(class::DATABASE, database.oid)
-            }
-            Commented::Role(name) => {
-                let role = self.role(&RoleName::Named(name.clone()))?;
-                match role.superuser {
-                    true if !self.is_superuser() => return Err(SqlError::new(DENIED, "must be superuser")),
-                    false if !self.may_create_roles() => {
-                        return Err(SqlError::new(DENIED, "must have CREATEROLE privilege"));
-                    }
-                    _ => Subject::whole(class::ROLE, role.oid),
+pub(super) async fn comment_on(change: &mut SchemaChange<'_>, comment: &parse::Comment) -> Result<()> {
+    let Some(subject) = subject(change, &comment.object)? else { return Ok(()) };
+    let Some(text) = comment.text.clone() else { return remove_comment(change, subject) };
+    let oid = match change.catalog.snapshot.comments.get(subject) {
+        Some(earlier) => earlier.oid,
+        None => change.oid().await?,
+    };
+    change.store(Stored::Comment(Comment { oid, subject, text }))
+}
+
+fn remove_comment(change: &mut SchemaChange<'_>, subject: Subject) -> Result<()> {
+    match change.catalog.snapshot.comments.get(subject).map(|comment| comment.oid) {
+        Some(oid) => change.remove(oid),
+        None => Ok(()),
+    }
+}
+
+/// What the comment is about; `None` where there is no such thing and that is no error.
+fn subject(change: &mut SchemaChange<'_>, object: &Commented) -> Result<Option<Subject>> {
+    Ok(Some(match object {
+        Commented::Relation { kind, name } => commented_relation(change, kind, name)?,
+        Commented::Column(name) => commented_column(change, name)?,
+        Commented::Constraint { name, table } => {
+            let relation = change.find(table)?;
+            let oid = relation.table().and_then(|table| table.constraint_oid(name)).ok_or_else(|| {
+                let message = format!("constraint \"{name}\" for table \"{}\" does not exist", relation.name);
+                SqlError::new(SqlState::UNDEFINED_OBJECT, message)
+            })?;
+            must_own(change, &relation.owner, "relation", &relation.name)?;
+            Subject::whole(class::CONSTRAINT, oid)
+        }
+        Commented::Schema(name) => {
+            let schemas = change.catalog.schemas();
+            let schema = schemas.iter().find(|schema| schema.name == *name).ok_or_else(|| no_schema(name))?;
+            must_own(change, &schema.owner, "schema", name)?;
+            Subject::whole(class::SCHEMA, schema.oid)
+        }
+        Commented::Database(name) => {
+            let Some(database) = change.catalog.snapshot.databases.named(name).cloned() else {
+                change.warning(SqlState::INVALID_CATALOG_NAME, format!("database \"{name}\" does not exist"));
+                return Ok(None);
+            };
+            must_own(change, &database.owner, "database", name)?;
+            Subject::whole(class::DATABASE, database.oid)
+        }
+        Commented::Role(name) => {
+            let role = find_role(change, &RoleName::Named(name.clone()))?;
+            match role.superuser {
+                true if !is_superuser(change) => return Err(SqlError::new(DENIED, "must be superuser")),
+                false if !may_create_roles(change) => {
+                    return Err(SqlError::new(DENIED, "must have CREATEROLE privilege"));
                 }
+                _ => Subject::whole(class::ROLE, role.oid),
             }
-            Commented::Type(ty) => {
-                let eval = &self.environment.eval;
-                let found = eval
-                    .catalog
-                    .as_ref()
-                    .and_then(|catalog| catalog.object_id(DataType::REGTYPE, &ty.to_string(), &eval.session));
-                let message = format!("type \"{ty}\" does not exist");
-                let oid = found.ok_or_else(|| SqlError::new(SqlState::UNDEFINED_OBJECT, message))?;
-                match self.catalog.snapshot.user_type(DataType(oid)) {
-                    Some(found) => self.must_own(&found.owner, "type", &found.name)?,
-                    None => self.must_be_superuser_for("type", &ty.to_string())?,
-                }
-                Subject::whole(class::TYPE, oid)
-            }
-            Commented::Routine { kind, signature } => {
-                let routine = self.find_routine(*kind, signature)?;
-                self.must_own(&routine.owner, routine.kind(), &routine.name)?;
-                Subject::whole(class::ROUTINE, routine.oid)
-            }
-            Commented::Trigger { name, table } => Subject::whole(class::TRIGGER, self.find_trigger(name, table)?.oid),
-            Commented::BuiltIn { kind: "extension", name } => {
-                let found = self.catalog.snapshot.extensions().into_iter().find(|known| known.name == *name);
-                let message = format!("extension \"{name}\" does not exist");
-                let found = found.ok_or_else(|| SqlError::new(SqlState::UNDEFINED_OBJECT, message))?;
-                self.must_own(&self.catalog.snapshot.roles.name(found.owner), "extension", name)?;
-                Subject::whole(extension::CLASS, found.oid)
-            }
-            Commented::BuiltIn { kind, name } => {
-                let found = BUILT_IN.iter().find(|(known, object, ..)| (known, object) == (kind, &name.as_str()));
-                let message = format!("{kind} \"{name}\" does not exist");
-                let (.., class, oid) = found.ok_or_else(|| SqlError::new(SqlState::UNDEFINED_OBJECT, message))?;
-                self.must_be_superuser_for(kind, name)?;
-                Subject::whole(*class, *oid)
-            }
-            Commented::Other(kind) => return Err(SqlError::unsupported(format!("COMMENT ON {kind}"))),
-        }))
-    }
-
-    /// What is built in belongs to the system.
-    fn must_be_superuser_for(&self, kind: &str, name: &str) -> Result<()> {
-        if self.is_superuser() {
-            return Ok(());
         }
-        Err(SqlError::new(DENIED, format!("must be owner of {kind} {name}")))
-    }
-
-    fn commented_relation(&self, kind: &str, name: &ast::ObjectName) -> Result<Subject> {
-        let (schema, short) = object_name(name)?;
-        let wrong = || {
-            let article = if kind == "index" { "an" } else { "a" };
-            SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("\"{short}\" is not {article} {kind}"))
-        };
-        if let Some(Named::Index { table, oid }) = self.catalog.named(schema.as_deref(), &short) {
-            if kind != "index" {
-                return Err(wrong());
+        Commented::Type(ty) => {
+            let eval = &change.environment.eval;
+            let found = eval
+                .catalog
+                .as_ref()
+                .and_then(|catalog| catalog.object_id(DataType::REGTYPE, &ty.to_string(), &eval.session));
+            let message = format!("type \"{ty}\" does not exist");
+            let oid = found.ok_or_else(|| SqlError::new(SqlState::UNDEFINED_OBJECT, message))?;
+            match change.catalog.snapshot.user_type(DataType(oid)) {
+                Some(found) => must_own(change, &found.owner, "type", &found.name)?,
+                None => must_be_superuser_for(change, "type", &ty.to_string())?,
             }
-            self.must_own(&self.stored(table)?.owner, "index", &short)?;
-            return Ok(Subject::whole(class::RELATION, oid));
+            Subject::whole(class::TYPE, oid)
         }
-        let relation = self.find(name)?;
-        if kind_word(&relation) != kind {
+        Commented::Routine { kind, signature } => {
+            let routine = find_routine(change, *kind, signature)?;
+            must_own(change, &routine.owner, routine.kind(), &routine.name)?;
+            Subject::whole(class::ROUTINE, routine.oid)
+        }
+        Commented::Trigger { name, table } => Subject::whole(class::TRIGGER, find_trigger(change, name, table)?.oid),
+        Commented::BuiltIn { kind: "extension", name } => {
+            let found = change.catalog.snapshot.extensions().into_iter().find(|known| known.name == *name);
+            let message = format!("extension \"{name}\" does not exist");
+            let found = found.ok_or_else(|| SqlError::new(SqlState::UNDEFINED_OBJECT, message))?;
+            must_own(change, &change.catalog.snapshot.roles.name(found.owner), "extension", name)?;
+            Subject::whole(extension::CLASS, found.oid)
+        }
+        Commented::BuiltIn { kind, name } => {
+            let found = BUILT_IN.iter().find(|(known, object, ..)| (known, object) == (kind, &name.as_str()));
+            let message = format!("{kind} \"{name}\" does not exist");
+            let (.., class, oid) = found.ok_or_else(|| SqlError::new(SqlState::UNDEFINED_OBJECT, message))?;
+            must_be_superuser_for(change, kind, name)?;
+            Subject::whole(*class, *oid)
+        }
+        Commented::Other(kind) => return Err(SqlError::unsupported(format!("COMMENT ON {kind}"))),
+    }))
+}
+
+/// What is built in belongs to the system.
+fn must_be_superuser_for(change: &SchemaChange<'_>, kind: &str, name: &str) -> Result<()> {
+    if is_superuser(change) {
+        return Ok(());
+    }
+    Err(SqlError::new(DENIED, format!("must be owner of {kind} {name}")))
+}
+
+fn commented_relation(change: &SchemaChange<'_>, kind: &str, name: &ast::ObjectName) -> Result<Subject> {
+    let (schema, short) = object_name(name)?;
+    let wrong = || {
+        let article = if kind == "index" { "an" } else { "a" };
+        SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("\"{short}\" is not {article} {kind}"))
+    };
+    if let Some(Named::Index { table, oid }) = change.catalog.named(schema.as_deref(), &short) {
+        if kind != "index" {
             return Err(wrong());
         }
-        self.must_own_relation(&relation)?;
-        Ok(Subject::whole(class::RELATION, relation.id.0))
+        must_own(change, &stored(change, table)?.owner, "index", &short)?;
+        return Ok(Subject::whole(class::RELATION, oid));
     }
+    let relation = change.find(name)?;
+    if kind_word(&relation) != kind {
+        return Err(wrong());
+    }
+    must_own_relation(change, &relation)?;
+    Ok(Subject::whole(class::RELATION, relation.id.0))
+}
 
-    fn commented_column(&self, name: &ast::ObjectName) -> Result<Subject> {
-        let mut table = name.clone();
-        let column = table.0.pop().filter(|_| !table.0.is_empty());
-        let column = column.ok_or_else(|| SqlError::new(SqlState::SYNTAX_ERROR, "column name must be qualified"))?;
-        let (_, column) = object_name(&ast::ObjectName(vec![column]))?;
-        let relation = self.find(&table)?;
-        if let RelationKind::Sequence(_) = relation.kind {
-            let message = format!("cannot set comment on relation \"{}\"", relation.name);
-            return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message)
-                .detail("This operation is not supported for sequences."));
-        }
-        let found = relation.columns().iter().find(|known| known.name == column);
-        let found = found.ok_or_else(|| no_column(&relation, &column))?;
-        self.must_own(&relation.owner, "relation", &relation.name)?;
-        Ok(Subject { class: class::RELATION, object: relation.id.0, column: found.id.0 })
+fn commented_column(change: &SchemaChange<'_>, name: &ast::ObjectName) -> Result<Subject> {
+    let mut table = name.clone();
+    let column = table.0.pop().filter(|_| !table.0.is_empty());
+    let column = column.ok_or_else(|| SqlError::new(SqlState::SYNTAX_ERROR, "column name must be qualified"))?;
+    let (_, column) = object_name(&ast::ObjectName(vec![column]))?;
+    let relation = change.find(&table)?;
+    if let RelationKind::Sequence(_) = relation.kind {
+        let message = format!("cannot set comment on relation \"{}\"", relation.name);
+        return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message)
+            .detail("This operation is not supported for sequences."));
     }
+    let found = relation.columns().iter().find(|known| known.name == column);
+    let found = found.ok_or_else(|| no_column(&relation, &column))?;
+    must_own(change, &relation.owner, "relation", &relation.name)?;
+    Ok(Subject { class: class::RELATION, object: relation.id.0, column: found.id.0 })
 }

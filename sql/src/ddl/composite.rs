@@ -7,7 +7,10 @@ use std::sync::Arc;
 
 use sqlparser::ast;
 
-use super::Change;
+use super::{
+    SchemaChange,
+    types::{may_use_type, put_type},
+};
 use crate::{
     catalog::{Column, Relation, types::data_type},
     error::{Result, SqlError, SqlState},
@@ -19,141 +22,148 @@ use crate::{
     },
 };
 
-impl Change<'_> {
-    pub(super) fn attributes(&self, new: &[NewAttribute]) -> Result<Vec<Attribute>> {
-        if new.len() > FIELDS_MAX {
-            return Err(too_many());
-        }
-        let mut attributes: Vec<Attribute> = Vec::with_capacity(new.len());
-        for (name, ty) in new {
-            if attributes.iter().any(|known| known.name == *name) {
-                let message = format!("column \"{name}\" specified more than once");
-                return Err(SqlError::new(SqlState::DUPLICATE_COLUMN, message));
-            }
-            attributes.push(self.attribute(name, ty)?);
-        }
-        Ok(attributes)
+pub(super) fn new_attributes(change: &SchemaChange<'_>, new: &[NewAttribute]) -> Result<Vec<Attribute>> {
+    if new.len() > FIELDS_MAX {
+        return Err(too_many());
     }
-
-    fn attribute(&self, name: &str, written: &ast::DataType) -> Result<Attribute> {
-        let (ty, typmod) = data_type(&written.to_string(), &self.catalog)?;
-
-        if ty.relation().is_some() {
-            return Err(SqlError::unsupported("the type of a table's rows within a composite type"));
+    let mut attributes: Vec<Attribute> = Vec::with_capacity(new.len());
+    for (name, ty) in new {
+        if attributes.iter().any(|known| known.name == *name) {
+            let message = format!("column \"{name}\" specified more than once");
+            return Err(SqlError::new(SqlState::DUPLICATE_COLUMN, message));
         }
-        if crate::types::registry::get(ty).is_some_and(|info| info.kind == 'p') {
-            let message = format!("column \"{name}\" has pseudo-type {ty}");
-            return Err(SqlError::new(SqlState::INVALID_TABLE_DEFINITION, message));
-        }
-        self.may_use_type(ty)?;
-        Ok(Attribute { name: name.to_owned(), ty, typmod })
+        attributes.push(attribute(change, name, ty)?);
     }
+    Ok(attributes)
+}
 
-    pub(super) fn alter_attributes(&mut self, mut ty: UserType, changes: &[AttributeChange]) -> Result<()> {
-        for change in changes {
-            self.alter_attribute(&mut ty, change)?;
-        }
-        self.put_type(ty)
+fn attribute(change: &SchemaChange<'_>, name: &str, written: &ast::DataType) -> Result<Attribute> {
+    let (ty, typmod) = data_type(&written.to_string(), &change.catalog)?;
+
+    if ty.relation().is_some() {
+        return Err(SqlError::unsupported("the type of a table's rows within a composite type"));
     }
-
-    fn alter_attribute(&mut self, ty: &mut UserType, change: &AttributeChange) -> Result<()> {
-        let (oid, type_name) = (ty.oid, ty.name.clone());
-        let Definition::Composite(attributes) = &mut ty.definition else {
-            return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("\"{type_name}\" is not a composite type")));
-        };
-        let find = |attributes: &[Attribute], name: &str| {
-            attributes.iter().position(|attribute| attribute.name == name).ok_or_else(|| {
-                let message = format!("column \"{name}\" of relation \"{type_name}\" does not exist");
-                SqlError::new(SqlState::UNDEFINED_COLUMN, message)
-            })
-        };
-        let check_free = |attributes: &[Attribute], name: &str| {
-            if attributes.iter().all(|attribute| attribute.name != name) {
-                return Ok(());
-            }
-            let message = format!("column \"{name}\" of relation \"{type_name}\" already exists");
-            Err(SqlError::new(SqlState::DUPLICATE_COLUMN, message))
-        };
-        let holders = self.types_holding(oid);
-        let must_not_contain = |attribute: &Attribute| {
-            let message = format!("composite type {type_name} cannot be made a member of itself");
-            if is_among(attribute.ty, &holders) {
-                Err(SqlError::new(SqlState::INVALID_TABLE_DEFINITION, message))
-            } else {
-                Ok(())
-            }
-        };
-        match change {
-            AttributeChange::Add((name, written)) => {
-                check_free(attributes, name)?;
-                let attribute = self.attribute(name, written)?;
-                must_not_contain(&attribute)?;
-                if attributes.len() >= FIELDS_MAX {
-                    return Err(too_many());
-                }
-                attributes.push(attribute);
-            }
-            AttributeChange::Drop { name, if_exists } => match find(attributes, name) {
-                Ok(position) => {
-                    self.check_unused(oid, &type_name, &[])?;
-                    attributes.remove(position);
-                }
-                Err(error) if *if_exists => {
-                    self.notice(SqlState("00000"), format!("{}, skipping", error.fields().message));
-                }
-                Err(error) => return Err(error),
-            },
-            AttributeChange::Type((name, written)) => {
-                let position = find(attributes, name)?;
-                self.check_unused(oid, &type_name, &[])?;
-                attributes[position] = self.attribute(name, written)?;
-                must_not_contain(&attributes[position])?;
-            }
-            AttributeChange::Rename { from, to } => {
-                let position = find(attributes, from)?;
-                check_free(attributes, to)?;
-                attributes[position].name.clone_from(to);
-            }
-        }
-        Ok(())
+    if crate::types::registry::get(ty).is_some_and(|info| info.kind == 'p') {
+        let message = format!("column \"{name}\" has pseudo-type {ty}");
+        return Err(SqlError::new(SqlState::INVALID_TABLE_DEFINITION, message));
     }
+    may_use_type(change, ty)?;
+    Ok(Attribute { name: name.to_owned(), ty, typmod })
+}
 
-    /// Returns `inner` and all types whose values have one of it in them.
-    fn types_holding(&self, inner: DataType) -> Vec<DataType> {
-        let mut holders = vec![inner];
-        let holds = |ty: &UserType, known: &[DataType]| {
-            let fields = ty.attributes().into_iter().flatten().map(|field| field.ty);
-            !known.contains(&ty.oid)
-                && fields
-                    .chain(ty.domain().map(|domain| domain.over.unwrap_or(domain.base)))
-                    .any(|part| is_among(part, known))
-        };
-        while let Some(next) = self.catalog.snapshot.types().find(|ty| holds(ty, &holders)) {
-            holders.push(next.oid);
-        }
-        holders
+pub(super) fn alter_attributes(
+    change: &mut SchemaChange<'_>,
+    mut ty: UserType,
+    changes: &[AttributeChange],
+) -> Result<()> {
+    for alteration in changes {
+        alter_attribute(change, &mut ty, alteration)?;
     }
+    put_type(change, ty)
+}
 
-    /// Fails when a table stores values of the type, other than in the columns that are `excused`.
-    pub(super) fn check_unused(&self, ty: DataType, name: &str, excused: &[(Arc<Relation>, Column)]) -> Result<()> {
-        let holders = self.types_holding(ty);
-        let tables = self.catalog.snapshot.relations().filter(|relation| relation.table().is_some());
-        let uses = |relation: &Arc<Relation>| {
-            let (table, id) = (relation.table()?, relation.id);
-            let mut columns = table
-                .columns
-                .iter()
-                .filter(|column| !excused.iter().any(|(of, other)| (of.id, other.id) == (id, column.id)));
-            let column = columns
-                .find(|column| is_among(table.domains.get(&column.id).copied().unwrap_or(column.ty), &holders))?;
-            Some(format!("column \"{}.{}\" uses it", relation.name, column.name))
-        };
-        match tables.filter_map(uses).next() {
-            None => Ok(()),
-            Some(user) => {
-                let message = format!("cannot alter type \"{name}\" because {user}");
-                Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message))
+fn alter_attribute(change: &mut SchemaChange<'_>, ty: &mut UserType, alteration: &AttributeChange) -> Result<()> {
+    let (oid, type_name) = (ty.oid, ty.name.clone());
+    let Definition::Composite(attributes) = &mut ty.definition else {
+        return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("\"{type_name}\" is not a composite type")));
+    };
+    let find = |attributes: &[Attribute], name: &str| {
+        attributes.iter().position(|attribute| attribute.name == name).ok_or_else(|| {
+            let message = format!("column \"{name}\" of relation \"{type_name}\" does not exist");
+            SqlError::new(SqlState::UNDEFINED_COLUMN, message)
+        })
+    };
+    let check_free = |attributes: &[Attribute], name: &str| {
+        if attributes.iter().all(|attribute| attribute.name != name) {
+            return Ok(());
+        }
+        let message = format!("column \"{name}\" of relation \"{type_name}\" already exists");
+        Err(SqlError::new(SqlState::DUPLICATE_COLUMN, message))
+    };
+    let holders = types_holding(change, oid);
+    let must_not_contain = |attribute: &Attribute| {
+        let message = format!("composite type {type_name} cannot be made a member of itself");
+        if is_among(attribute.ty, &holders) {
+            Err(SqlError::new(SqlState::INVALID_TABLE_DEFINITION, message))
+        } else {
+            Ok(())
+        }
+    };
+    match alteration {
+        AttributeChange::Add((name, written)) => {
+            check_free(attributes, name)?;
+            let attribute = attribute(change, name, written)?;
+            must_not_contain(&attribute)?;
+            if attributes.len() >= FIELDS_MAX {
+                return Err(too_many());
             }
+            attributes.push(attribute);
+        }
+        AttributeChange::Drop { name, if_exists } => match find(attributes, name) {
+            Ok(position) => {
+                check_unused(change, oid, &type_name, &[])?;
+                attributes.remove(position);
+            }
+            Err(error) if *if_exists => {
+                change.notice(SqlState("00000"), format!("{}, skipping", error.fields().message));
+            }
+            Err(error) => return Err(error),
+        },
+        AttributeChange::Type((name, written)) => {
+            let position = find(attributes, name)?;
+            check_unused(change, oid, &type_name, &[])?;
+            attributes[position] = attribute(change, name, written)?;
+            must_not_contain(&attributes[position])?;
+        }
+        AttributeChange::Rename { from, to } => {
+            let position = find(attributes, from)?;
+            check_free(attributes, to)?;
+            attributes[position].name.clone_from(to);
+        }
+    }
+    Ok(())
+}
+
+/// Returns `inner` and all types whose values have one of it in them.
+fn types_holding(change: &SchemaChange<'_>, inner: DataType) -> Vec<DataType> {
+    let mut holders = vec![inner];
+    let holds = |ty: &UserType, known: &[DataType]| {
+        let fields = ty.attributes().into_iter().flatten().map(|field| field.ty);
+        !known.contains(&ty.oid)
+            && fields
+                .chain(ty.domain().map(|domain| domain.over.unwrap_or(domain.base)))
+                .any(|part| is_among(part, known))
+    };
+    while let Some(next) = change.catalog.snapshot.types().find(|ty| holds(ty, &holders)) {
+        holders.push(next.oid);
+    }
+    holders
+}
+
+/// Fails when a table stores values of the type, other than in the columns that are `excused`.
+pub(super) fn check_unused(
+    change: &SchemaChange<'_>,
+    ty: DataType,
+    name: &str,
+    excused: &[(Arc<Relation>, Column)],
+) -> Result<()> {
+    let holders = types_holding(change, ty);
+    let tables = change.catalog.snapshot.relations().filter(|relation| relation.table().is_some());
+    let uses = |relation: &Arc<Relation>| {
+        let (table, id) = (relation.table()?, relation.id);
+        let mut columns = table
+            .columns
+            .iter()
+            .filter(|column| !excused.iter().any(|(of, other)| (of.id, other.id) == (id, column.id)));
+        let column =
+            columns.find(|column| is_among(table.domains.get(&column.id).copied().unwrap_or(column.ty), &holders))?;
+        Some(format!("column \"{}.{}\" uses it", relation.name, column.name))
+    };
+    match tables.filter_map(uses).next() {
+        None => Ok(()),
+        Some(user) => {
+            let message = format!("cannot alter type \"{name}\" because {user}");
+            Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message))
         }
     }
 }

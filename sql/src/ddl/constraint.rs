@@ -5,7 +5,12 @@ use std::sync::Arc;
 use sqlparser::ast::{self, TableConstraint};
 use txn::SpanMode;
 
-use super::{Change, names, qualified, table_mut, table_of};
+use super::{
+    SchemaChange,
+    callers::must_be_callable,
+    names::{self, free_name},
+    qualified, table_mut, table_of,
+};
 use crate::{
     bind,
     catalog::{
@@ -126,173 +131,176 @@ fn key_columns(columns: &[ast::IndexColumn]) -> Result<Vec<String>> {
     columns.iter().map(name).collect()
 }
 
-impl Change<'_> {
-    /// Adds a key or a check to a table without rows.
-    pub(super) async fn add_plain_constraint(&mut self, relation: &mut Relation, constraint: Constraint) -> Result<()> {
-        match constraint {
-            Constraint::Key(spec) => {
-                let index = self.key_index(relation, &spec).await?;
-                install_key(table_mut(relation)?, index);
-                Ok(())
-            }
-            Constraint::Check { name, text, column } => {
-                self.add_check(relation, name, text, column.as_deref()).await.map(drop)
-            }
-            Constraint::Foreign(_) => Err(SqlError::internal("foreign keys come last")),
+/// Adds a key or a check to a table without rows.
+pub(super) async fn add_plain_constraint(
+    change: &mut SchemaChange<'_>,
+    relation: &mut Relation,
+    constraint: Constraint,
+) -> Result<()> {
+    match constraint {
+        Constraint::Key(spec) => {
+            let index = key_index(change, relation, &spec).await?;
+            install_key(table_mut(relation)?, index);
+            Ok(())
+        }
+        Constraint::Check { name, text, column } => {
+            add_check(change, relation, name, text, column.as_deref()).await.map(drop)
+        }
+        Constraint::Foreign(_) => Err(SqlError::internal("foreign keys come last")),
+    }
+}
+
+/// The index of a new key, in a new key space. For a primary key, makes its columns NOT NULL.
+pub(super) async fn key_index(change: &mut SchemaChange<'_>, relation: &mut Relation, spec: &KeySpec) -> Result<Index> {
+    let (schema, table_name) = (relation.schema.clone(), relation.name.clone());
+    if spec.primary && table_of(relation)?.primary_key().is_some() {
+        let message = format!("multiple primary keys for table \"{table_name}\" are not allowed");
+        return Err(SqlError::new(SqlState::INVALID_TABLE_DEFINITION, message));
+    }
+    let mut columns = Vec::new();
+    for name in &spec.columns {
+        let table = table_of(relation)?;
+        let Some(column) = table.columns.iter().find(|column| column.name == *name) else {
+            let message = format!("column \"{name}\" named in key does not exist");
+            return Err(SqlError::new(SqlState::UNDEFINED_COLUMN, message));
+        };
+        if columns.iter().any(|other: &IndexColumn| other.column == column.id) {
+            let which = if spec.primary { "primary key" } else { "unique" };
+            let message = format!("column \"{name}\" appears twice in {which} constraint");
+            return Err(SqlError::new(SqlState::DUPLICATE_COLUMN, message));
+        }
+        refuse_unordered(column.ty)?;
+        columns.push(IndexColumn { column: column.id, descending: false, nulls_first: false });
+    }
+    let include = include_columns(table_of(relation)?, &spec.include)?;
+    if spec.primary {
+        let table = table_mut(relation)?;
+        for column in &mut table.columns {
+            column.not_null |= columns.iter().any(|key| key.column == column.id);
         }
     }
-
-    /// The index of a new key, in a new key space. For a primary key, makes its columns NOT NULL.
-    pub(super) async fn key_index(&mut self, relation: &mut Relation, spec: &KeySpec) -> Result<Index> {
-        let (schema, table_name) = (relation.schema.clone(), relation.name.clone());
-        if spec.primary && table_of(relation)?.primary_key().is_some() {
-            let message = format!("multiple primary keys for table \"{table_name}\" are not allowed");
-            return Err(SqlError::new(SqlState::INVALID_TABLE_DEFINITION, message));
+    let table = table_of(relation)?;
+    let mut taken: Vec<String> = table.indexes.iter().map(|index| index.name.clone()).collect();
+    taken.push(table_name.clone());
+    let name = match &spec.name {
+        Some(name) => {
+            if change.catalog.snapshot.named(&schema, name).is_some() || taken.contains(name) {
+                let message = format!("relation \"{name}\" already exists");
+                return Err(SqlError::new(SqlState::DUPLICATE_TABLE, message));
+            }
+            name.clone()
         }
-        let mut columns = Vec::new();
-        for name in &spec.columns {
-            let table = table_of(relation)?;
-            let Some(column) = table.columns.iter().find(|column| column.name == *name) else {
-                let message = format!("column \"{name}\" named in key does not exist");
-                return Err(SqlError::new(SqlState::UNDEFINED_COLUMN, message));
+        None if spec.primary => free_name(change, &schema, &table_name, None, "pkey", &taken),
+        None => free_name(change, &schema, &table_name, Some(&spec.columns.join("_")), "key", &taken),
+    };
+    let id = change.key_space().await?;
+    if spec.nulls_are_equal {
+        table_mut(relation)?.details.indexes.entry(id.0).or_default().nulls_are_equal = true;
+    }
+    if let Some(deferred) = spec.deferrable {
+        let details = &mut table_mut(relation)?.details;
+        details.deferrable.insert(id.0, deferred);
+        details.primary_key = details.primary_key.or(spec.primary.then_some(id.0));
+    }
+    let immediate = spec.deferrable.is_none();
+    Ok(Index {
+        id,
+        oid: id.0,
+        name,
+        kind: if spec.primary && immediate { IndexKind::Primary } else { IndexKind::Secondary },
+        unique: immediate,
+        constraint: true,
+        columns,
+        include,
+        hidden_row_id: false,
+    })
+}
+
+/// Adds a check constraint to the descriptor, after binding it once. Rows are not looked at. Returns its OID.
+pub(super) async fn add_check(
+    change: &mut SchemaChange<'_>,
+    relation: &mut Relation,
+    name: Option<String>,
+    text: String,
+    column: Option<&str>,
+) -> Result<u32> {
+    let bound = bind::bind_expression(&text, Some(&Arc::new(relation.clone())), None, &change.catalog)?;
+    must_be_callable(change, &text, Some(relation))?;
+    let table = table_of(relation)?;
+    let taken = constraint_names(table);
+    let name = match name {
+        Some(name) if taken.contains(&name) => {
+            let message = format!("constraint \"{name}\" for relation \"{}\" already exists", relation.name);
+            return Err(SqlError::new(SqlState::DUPLICATE_OBJECT, message));
+        }
+        Some(name) => name,
+        None => {
+            // Named after the column when there is only one in it.
+            let slots = bound.columns();
+            let only = match &slots[..] {
+                [slot] => table.columns.get(*slot).map(|column| column.name.clone()),
+                _ => column.map(str::to_owned),
             };
-            if columns.iter().any(|other: &IndexColumn| other.column == column.id) {
-                let which = if spec.primary { "primary key" } else { "unique" };
-                let message = format!("column \"{name}\" appears twice in {which} constraint");
-                return Err(SqlError::new(SqlState::DUPLICATE_COLUMN, message));
-            }
-            refuse_unordered(column.ty)?;
-            columns.push(IndexColumn { column: column.id, descending: false, nulls_first: false });
+            names::free_among(&relation.name, only.as_deref(), "check", &taken)
         }
-        let include = include_columns(table_of(relation)?, &spec.include)?;
-        if spec.primary {
-            let table = table_mut(relation)?;
-            for column in &mut table.columns {
-                column.not_null |= columns.iter().any(|key| key.column == column.id);
-            }
-        }
-        let table = table_of(relation)?;
-        let mut taken: Vec<String> = table.indexes.iter().map(|index| index.name.clone()).collect();
-        taken.push(table_name.clone());
-        let name = match &spec.name {
-            Some(name) => {
-                if self.catalog.snapshot.named(&schema, name).is_some() || taken.contains(name) {
-                    let message = format!("relation \"{name}\" already exists");
-                    return Err(SqlError::new(SqlState::DUPLICATE_TABLE, message));
-                }
-                name.clone()
-            }
-            None if spec.primary => self.free_name(&schema, &table_name, None, "pkey", &taken),
-            None => self.free_name(&schema, &table_name, Some(&spec.columns.join("_")), "key", &taken),
-        };
-        let id = self.key_space().await?;
-        if spec.nulls_are_equal {
-            table_mut(relation)?.details.indexes.entry(id.0).or_default().nulls_are_equal = true;
-        }
-        if let Some(deferred) = spec.deferrable {
-            let details = &mut table_mut(relation)?.details;
-            details.deferrable.insert(id.0, deferred);
-            details.primary_key = details.primary_key.or(spec.primary.then_some(id.0));
-        }
-        let immediate = spec.deferrable.is_none();
-        Ok(Index {
-            id,
-            oid: id.0,
-            name,
-            kind: if spec.primary && immediate { IndexKind::Primary } else { IndexKind::Secondary },
-            unique: immediate,
-            constraint: true,
-            columns,
-            include,
-            hidden_row_id: false,
-        })
-    }
+    };
+    let oid = change.oid().await?;
+    table_mut(relation)?.checks.push(CheckConstraint { oid, name, expression: text });
+    Ok(oid)
+}
 
-    /// Adds a check constraint to the descriptor, after binding it once. Rows are not looked at. Returns its OID.
-    pub(super) async fn add_check(
-        &mut self,
-        relation: &mut Relation,
-        name: Option<String>,
-        text: String,
-        column: Option<&str>,
-    ) -> Result<u32> {
-        let bound = bind::bind_expression(&text, Some(&Arc::new(relation.clone())), None, &self.catalog)?;
-        self.must_be_callable(&text, Some(relation))?;
-        let table = table_of(relation)?;
-        let taken = constraint_names(table);
-        let name = match name {
-            Some(name) if taken.contains(&name) => {
-                let message = format!("constraint \"{name}\" for relation \"{}\" already exists", relation.name);
-                return Err(SqlError::new(SqlState::DUPLICATE_OBJECT, message));
-            }
-            Some(name) => name,
-            None => {
-                // Named after the column when there is only one in it.
-                let slots = bound.columns();
-                let only = match &slots[..] {
-                    [slot] => table.columns.get(*slot).map(|column| column.name.clone()),
-                    _ => column.map(str::to_owned),
-                };
-                names::free_among(&relation.name, only.as_deref(), "check", &taken)
-            }
-        };
-        let oid = self.oid().await?;
-        table_mut(relation)?.checks.push(CheckConstraint { oid, name, expression: text });
-        Ok(oid)
-    }
+pub(super) fn calls_routine(change: &SchemaChange<'_>, relation: &Relation, check: &CheckConstraint) -> Result<bool> {
+    Ok(bind::bind_expression(&check.expression, Some(&Arc::new(relation.clone())), None, &change.catalog)?
+        .calls_routine())
+}
 
-    pub(super) fn calls_routine(&self, relation: &Relation, check: &CheckConstraint) -> Result<bool> {
-        Ok(bind::bind_expression(&check.expression, Some(&Arc::new(relation.clone())), None, &self.catalog)?
-            .calls_routine())
+/// Fails when a row violates the check.
+pub(super) async fn verify_check(
+    change: &mut SchemaChange<'_>,
+    relation: &Relation,
+    check: &CheckConstraint,
+) -> Result<()> {
+    change.hold(relation.id, SpanMode::Redefinition).await?;
+    let text = format!("SELECT 1 FROM {} WHERE NOT ({}) LIMIT 1", qualified(relation), check.expression);
+    if calls_routine(change, relation, check)? {
+        change.state.sequels.push(super::Sequel::Forbid(text, violated(relation, &check.name, &[])));
+        return Ok(());
     }
+    let rows = change.query_for_good(&text).await?;
+    if rows.is_empty() { Ok(()) } else { Err(violated(relation, &check.name, &[])) }
+}
 
-    /// Fails when a row violates the check.
-    pub(super) async fn verify_check(&mut self, relation: &Relation, check: &CheckConstraint) -> Result<()> {
-        self.hold(relation.id, SpanMode::Redefinition).await?;
-        let text = format!("SELECT 1 FROM {} WHERE NOT ({}) LIMIT 1", qualified(relation), check.expression);
-        if self.calls_routine(relation, check)? {
-            self.state.sequels.push(super::Sequel::Forbid(text, violated(relation, &check.name, &[])));
-            return Ok(());
-        }
-        let rows = self.query_for_good(&text).await?;
-        if rows.is_empty() { Ok(()) } else { Err(violated(relation, &check.name, &[])) }
-    }
+/// Fails when a row has NULL in the column.
+pub(super) async fn verify_not_null(change: &mut SchemaChange<'_>, relation: &Relation, column: &str) -> Result<()> {
+    change.hold(relation.id, SpanMode::Redefinition).await?;
+    let text = format!("SELECT 1 FROM {} WHERE {} IS NULL LIMIT 1", qualified(relation), super::always_quoted(column));
+    let rows = change.query_for_good(&text).await?;
+    if rows.is_empty() { Ok(()) } else { Err(contains_nulls(relation, column)) }
+}
 
-    /// Fails when a row has NULL in the column.
-    pub(super) async fn verify_not_null(&mut self, relation: &Relation, column: &str) -> Result<()> {
-        self.hold(relation.id, SpanMode::Redefinition).await?;
-        let text =
-            format!("SELECT 1 FROM {} WHERE {} IS NULL LIMIT 1", qualified(relation), super::always_quoted(column));
-        let rows = self.query_for_good(&text).await?;
-        if rows.is_empty() { Ok(()) } else { Err(contains_nulls(relation, column)) }
+/// Fails when rows share a key that a deferrable constraint is to keep unique: building its index does not tell.
+pub(super) async fn verify_unique(change: &mut SchemaChange<'_>, relation: &Relation, index: &Index) -> Result<()> {
+    if !index.is_deferrable_key() {
+        return Ok(());
     }
-
-    /// Fails when rows share a key that a deferrable constraint is to keep unique: building its index does not tell.
-    pub(super) async fn verify_unique(&mut self, relation: &Relation, index: &Index) -> Result<()> {
-        if !index.is_deferrable_key() {
-            return Ok(());
-        }
-        let table = table_of(relation)?;
-        let names: Vec<String> = index
-            .columns
-            .iter()
-            .filter_map(|key| table.column(key.column))
-            .map(|column| super::always_quoted(&column.name))
-            .collect();
-        let present: Vec<String> = names.iter().map(|name| format!("{name} IS NOT NULL")).collect();
-        let text = format!(
-            "SELECT 1 FROM {} WHERE {} GROUP BY {} HAVING count(*) > 1 LIMIT 1",
-            qualified(relation),
-            present.join(" AND "),
-            names.join(", ")
-        );
-        if self.query(&text).await?.0.is_empty() {
-            return Ok(());
-        }
-        Err(super::backfill::not_unique(index)
-            .detail("Rows have the same key.")
-            .table(&relation.schema, &relation.name))
+    let table = table_of(relation)?;
+    let names: Vec<String> = index
+        .columns
+        .iter()
+        .filter_map(|key| table.column(key.column))
+        .map(|column| super::always_quoted(&column.name))
+        .collect();
+    let present: Vec<String> = names.iter().map(|name| format!("{name} IS NOT NULL")).collect();
+    let text = format!(
+        "SELECT 1 FROM {} WHERE {} GROUP BY {} HAVING count(*) > 1 LIMIT 1",
+        qualified(relation),
+        present.join(" AND "),
+        names.join(", ")
+    );
+    if change.query(&text).await?.0.is_empty() {
+        return Ok(());
     }
+    Err(super::backfill::not_unique(index).detail("Rows have the same key.").table(&relation.schema, &relation.name))
 }
 
 /// Puts the index of a key where it belongs; the hidden primary index that it replaces.

@@ -6,9 +6,12 @@ use auth::privilege;
 use txn::{LockMode, WaitPolicy};
 
 use super::{
-    Change,
+    SchemaChange,
+    copy::copy_database,
+    drop::drop_relation,
     names::NAME_BYTES_MAX,
-    role::{DENIED, OBJECT_IN_USE},
+    owner::{must_own, new_owner},
+    role::{DENIED, OBJECT_IN_USE, acting, acts_as, audit, find_role, is_superuser},
 };
 use crate::{
     catalog::{
@@ -30,219 +33,221 @@ const DUPLICATE_DATABASE: SqlState = SqlState("42P04");
 const PATIENCE: Duration = Duration::from_secs(2);
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 
-impl Change<'_> {
-    pub(super) async fn database_statement(&mut self, statement: &DatabaseStatement) -> Result<()> {
-        match statement {
-            DatabaseStatement::Create { name, options } => self.create_database(name, options).await,
-            DatabaseStatement::Alter { name, options } => self.alter_database(name, options),
-            DatabaseStatement::Rename { name, to } => self.rename_database(name, to).await,
-            DatabaseStatement::Set { name, setting, value } => {
-                self.set_database_setting(name, setting.as_deref(), value.as_deref())
+pub(super) async fn database_statement(change: &mut SchemaChange<'_>, statement: &DatabaseStatement) -> Result<()> {
+    match statement {
+        DatabaseStatement::Create { name, options } => create_database(change, name, options).await,
+        DatabaseStatement::Alter { name, options } => alter_database(change, name, options),
+        DatabaseStatement::Rename { name, to } => rename_database(change, name, to).await,
+        DatabaseStatement::Set { name, setting, value } => {
+            set_database_setting(change, name, setting.as_deref(), value.as_deref())
+        }
+        DatabaseStatement::Drop { name, if_exists, force } => drop_database(change, name, *if_exists, *force).await,
+    }
+}
+
+pub(super) fn find_database(change: &SchemaChange<'_>, name: &str) -> Result<DatabaseInfo> {
+    let found = change.catalog.snapshot.databases.named(name);
+    found.map(|found| DatabaseInfo::clone(found)).ok_or_else(|| no_database(name))
+}
+
+fn own_database(change: &SchemaChange<'_>, name: &str) -> Result<DatabaseInfo> {
+    let found = find_database(change, name)?;
+    must_own(change, &found.owner, "database", name)?;
+    Ok(found)
+}
+
+pub(super) fn may_create_databases(change: &SchemaChange<'_>) -> bool {
+    let acting = change.catalog.snapshot.roles.get(acting(change));
+    acting.is_some_and(|role| role.superuser || role.create_database)
+}
+
+/// From here on `catalog` is as another database sees it; the one that saw it so far.
+pub(super) fn turn_to(change: &mut SchemaChange<'_>, database: u32) -> Result<u32> {
+    let home = change.catalog.snapshot.database().oid;
+    let turned = change.catalog.snapshot.seen_from(database);
+    change.catalog.snapshot = turned.ok_or_else(|| SqlError::internal("a database got lost"))?;
+    Ok(home)
+}
+
+async fn create_database(change: &mut SchemaChange<'_>, name: &str, options: &[DatabaseOption]) -> Result<()> {
+    let wanted = Wanted::read(options, true)?;
+    let session = Arc::clone(&change.environment.eval.session);
+    let owner = wanted.owner.map(RoleName::Named);
+    let owner = owner.map(|owner| find_role(change, &owner).map(|_| owner)).transpose()?;
+    if !may_create_databases(change) {
+        return Err(SqlError::new(DENIED, "permission denied to create database"));
+    }
+    let owner = owner.map_or_else(|| Ok(session.user.clone()), |owner| new_owner(change, &owner))?;
+    let template = wanted.template.unwrap_or_else(|| "template1".to_owned());
+    let template = change.catalog.snapshot.databases.named(&template).cloned().ok_or_else(|| {
+        SqlError::new(SqlState::INVALID_CATALOG_NAME, format!("template database \"{template}\" does not exist"))
+    })?;
+    if !template.is_template && !acts_as(change, &template.owner) {
+        let message = format!("permission denied to copy database \"{}\"", template.name);
+        return Err(SqlError::new(DENIED, message));
+    }
+    new_database_name(change, name)?;
+    let plain = DatabaseInfo::new(change.oid().await?, name);
+    let database = DatabaseInfo {
+        owner: owner.clone(),
+        is_template: wanted.is_template.unwrap_or(false),
+        allows_connections: wanted.allows_connections.unwrap_or(true),
+        connection_limit: wanted.connection_limit.unwrap_or(-1),
+        collate: wanted.collate.unwrap_or_else(|| template.collate.clone()),
+        ctype: wanted.ctype.unwrap_or_else(|| template.ctype.clone()),
+        ..plain
+    };
+    if database.ctype != LOCALE {
+        let message = format!("letters beyond ASCII are as in {LOCALE} everywhere");
+        change.notice(SqlState("00000"), message);
+    }
+    let oid = database.oid;
+    change.store(Stored::Database(database))?;
+    copy_database(change, &template, oid, &owner).await?;
+    audit(change, "database", name, format!("created after {}", template.name));
+    Ok(())
+}
+
+fn new_database_name(change: &SchemaChange<'_>, name: &str) -> Result<()> {
+    // A client could not name it: start-up packets are cut there, as PostgreSQL does.
+    if name.len() > NAME_BYTES_MAX {
+        return Err(SqlError::new(SqlState("42622"), format!("database name \"{name}\" is too long"))
+            .detail(format!("Names of databases have at most {NAME_BYTES_MAX} bytes.")));
+    }
+    if change.catalog.snapshot.databases.named(name).is_some() {
+        return Err(SqlError::new(DUPLICATE_DATABASE, format!("database \"{name}\" already exists")));
+    }
+    Ok(())
+}
+
+fn alter_database(change: &mut SchemaChange<'_>, name: &str, options: &[DatabaseOption]) -> Result<()> {
+    let wanted = Wanted::read(options, false)?;
+    let mut database = own_database(change, name)?;
+    if wanted.allows_connections == Some(false) && database.oid == change.catalog.snapshot.database().oid {
+        let message = "cannot disallow connections for current database";
+        return Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message));
+    }
+    database.is_template = wanted.is_template.unwrap_or(database.is_template);
+    database.allows_connections = wanted.allows_connections.unwrap_or(database.allows_connections);
+    database.connection_limit = wanted.connection_limit.unwrap_or(database.connection_limit);
+    change.store(Stored::Database(database))?;
+    audit(change, "database", name, "attributes changed");
+    Ok(())
+}
+
+async fn rename_database(change: &mut SchemaChange<'_>, name: &str, to: &str) -> Result<()> {
+    let mut database = own_database(change, name)?;
+    if !may_create_databases(change) {
+        return Err(SqlError::new(DENIED, "permission denied to rename database"));
+    }
+    new_database_name(change, to)?;
+    if database.oid == change.catalog.snapshot.database().oid {
+        return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "current database cannot be renamed"));
+    }
+    if database.is_required() {
+        let message = format!("database \"{name}\" cannot be renamed");
+        return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message)
+            .detail("It is required by the database system under this name."));
+    }
+    vacate(change, &database).await?;
+    to.clone_into(&mut database.name);
+    change.store(Stored::Database(database))?;
+    audit(change, "database", to, format!("renamed from {name}"));
+    Ok(())
+}
+
+fn set_database_setting(
+    change: &mut SchemaChange<'_>,
+    name: &str,
+    setting: Option<&str>,
+    value: Option<&str>,
+) -> Result<()> {
+    let mut database = own_database(change, name)?;
+    match setting {
+        None => database.settings.clear(),
+        Some(setting) => {
+            settings::check_rights(setting, is_superuser(change))?;
+            Settings::new(&change.environment.eval.session.user).set(setting, value, false)?;
+            database.settings.retain(|(known, _)| !known.eq_ignore_ascii_case(setting));
+            database.settings.extend(value.map(|value| (setting.to_owned(), value.to_owned())));
+        }
+    }
+    change.store(Stored::Database(database))?;
+    audit(change, "setting", name, format!("setting {} changed", setting.unwrap_or("(all)")));
+    Ok(())
+}
+
+async fn drop_database(change: &mut SchemaChange<'_>, name: &str, if_exists: bool, force: bool) -> Result<()> {
+    if if_exists && change.catalog.snapshot.databases.named(name).is_none() {
+        change.notice(SqlState("00000"), format!("database \"{name}\" does not exist, skipping"));
+        return Ok(());
+    }
+    let database = own_database(change, name)?;
+    if database.oid == change.catalog.snapshot.database().oid {
+        return Err(SqlError::new(OBJECT_IN_USE, "cannot drop the currently open database"));
+    }
+    if database.is_template {
+        return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, "cannot drop a template database"));
+    }
+    if database.is_required() {
+        let message = format!("cannot drop database {name} because it is required by the database system");
+        return Err(SqlError::new(SqlState::DEPENDENT_OBJECTS_STILL_EXIST, message));
+    }
+    if force {
+        turn_out(change, &database)?
+    } else {
+        vacate(change, &database).await?
+    }
+    let home = turn_to(change, database.oid)?;
+    let relations: Vec<_> = change.catalog.snapshot.relations().map(|relation| relation.id).collect();
+    for relation in relations {
+        drop_relation(change, relation).await?;
+    }
+    for object in change.catalog.snapshot.objects() {
+        change.remove(object.oid())?;
+    }
+    change.settle().await?;
+    turn_to(change, home)?;
+    change.remove(database.oid)?;
+    audit(change, "database", name, "dropped");
+    Ok(())
+}
+
+/// Waits a moment until nobody is in a database, and keeps others out of it.
+async fn vacate(change: &mut SchemaChange<'_>, database: &DatabaseInfo) -> Result<()> {
+    let runtime = Arc::clone(&change.database.client.runtime);
+    let until = runtime.now() + PATIENCE;
+    let key = store::presence_key(database.oid);
+    loop {
+        let sessions = change.database.sessions_in(database.oid).len();
+        if sessions == 0 {
+            let lock = change.txn.lock_latest(slice::from_ref(&key), LockMode::Update, WaitPolicy::SkipLocked);
+            if lock.await?.iter().all(|lock| lock.granted) {
+                return Ok(());
             }
-            DatabaseStatement::Drop { name, if_exists, force } => self.drop_database(name, *if_exists, *force).await,
         }
+        if runtime.now() >= until {
+            let message = format!("database \"{}\" is being accessed by other users", database.name);
+            return Err(SqlError::new(OBJECT_IN_USE, message).detail(match sessions {
+                0 => "There are sessions of other gateways using the database.".to_owned(),
+                1 => "There is 1 other session using the database.".to_owned(),
+                sessions => format!("There are {sessions} other sessions using the database."),
+            }));
+        }
+        runtime.sleep(LOOK_EVERY).await;
     }
+}
 
-    pub(super) fn find_database(&self, name: &str) -> Result<DatabaseInfo> {
-        let found = self.catalog.snapshot.databases.named(name);
-        found.map(|found| DatabaseInfo::clone(found)).ok_or_else(|| no_database(name))
+/// Ends the sessions in a database. Those of other gateways end when these learn that it is gone.
+fn turn_out(change: &SchemaChange<'_>, database: &DatabaseInfo) -> Result<()> {
+    let sessions = change.database.sessions_in(database.oid);
+    let facts = change.catalog.snapshot.roles.facts();
+    if sessions.iter().any(|session| !privilege::acts_as(facts, acting(change), session.role)) {
+        let message = "must be a member of the role whose process is being terminated or member of pg_signal_backend";
+        return Err(SqlError::new(DENIED, message));
     }
-
-    fn own_database(&self, name: &str) -> Result<DatabaseInfo> {
-        let found = self.find_database(name)?;
-        self.must_own(&found.owner, "database", name)?;
-        Ok(found)
-    }
-
-    pub(super) fn may_create_databases(&self) -> bool {
-        let acting = self.catalog.snapshot.roles.get(self.acting());
-        acting.is_some_and(|role| role.superuser || role.create_database)
-    }
-
-    /// From here on `catalog` is as another database sees it; the one that saw it so far.
-    pub(super) fn turn_to(&mut self, database: u32) -> Result<u32> {
-        let home = self.catalog.snapshot.database().oid;
-        let turned = self.catalog.snapshot.seen_from(database);
-        self.catalog.snapshot = turned.ok_or_else(|| SqlError::internal("a database got lost"))?;
-        Ok(home)
-    }
-
-    async fn create_database(&mut self, name: &str, options: &[DatabaseOption]) -> Result<()> {
-        let wanted = Wanted::read(options, true)?;
-        let session = Arc::clone(&self.environment.eval.session);
-        let owner = wanted.owner.map(RoleName::Named);
-        let owner = owner.map(|owner| self.role(&owner).map(|_| owner)).transpose()?;
-        if !self.may_create_databases() {
-            return Err(SqlError::new(DENIED, "permission denied to create database"));
-        }
-        let owner = owner.map_or_else(|| Ok(session.user.clone()), |owner| self.new_owner(&owner))?;
-        let template = wanted.template.unwrap_or_else(|| "template1".to_owned());
-        let template = self.catalog.snapshot.databases.named(&template).cloned().ok_or_else(|| {
-            SqlError::new(SqlState::INVALID_CATALOG_NAME, format!("template database \"{template}\" does not exist"))
-        })?;
-        if !template.is_template && !self.acts_as(&template.owner) {
-            let message = format!("permission denied to copy database \"{}\"", template.name);
-            return Err(SqlError::new(DENIED, message));
-        }
-        self.new_database_name(name)?;
-        let plain = DatabaseInfo::new(self.oid().await?, name);
-        let database = DatabaseInfo {
-            owner: owner.clone(),
-            is_template: wanted.is_template.unwrap_or(false),
-            allows_connections: wanted.allows_connections.unwrap_or(true),
-            connection_limit: wanted.connection_limit.unwrap_or(-1),
-            collate: wanted.collate.unwrap_or_else(|| template.collate.clone()),
-            ctype: wanted.ctype.unwrap_or_else(|| template.ctype.clone()),
-            ..plain
-        };
-        if database.ctype != LOCALE {
-            let message = format!("letters beyond ASCII are as in {LOCALE} everywhere");
-            self.notice(SqlState("00000"), message);
-        }
-        let oid = database.oid;
-        self.store(Stored::Database(database))?;
-        self.copy_database(&template, oid, &owner).await?;
-        self.audit("database", name, format!("created after {}", template.name));
-        Ok(())
-    }
-
-    fn new_database_name(&self, name: &str) -> Result<()> {
-        // A client could not name it: start-up packets are cut there, as PostgreSQL does.
-        if name.len() > NAME_BYTES_MAX {
-            return Err(SqlError::new(SqlState("42622"), format!("database name \"{name}\" is too long"))
-                .detail(format!("Names of databases have at most {NAME_BYTES_MAX} bytes.")));
-        }
-        if self.catalog.snapshot.databases.named(name).is_some() {
-            return Err(SqlError::new(DUPLICATE_DATABASE, format!("database \"{name}\" already exists")));
-        }
-        Ok(())
-    }
-
-    fn alter_database(&mut self, name: &str, options: &[DatabaseOption]) -> Result<()> {
-        let wanted = Wanted::read(options, false)?;
-        let mut database = self.own_database(name)?;
-        if wanted.allows_connections == Some(false) && database.oid == self.catalog.snapshot.database().oid {
-            let message = "cannot disallow connections for current database";
-            return Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message));
-        }
-        database.is_template = wanted.is_template.unwrap_or(database.is_template);
-        database.allows_connections = wanted.allows_connections.unwrap_or(database.allows_connections);
-        database.connection_limit = wanted.connection_limit.unwrap_or(database.connection_limit);
-        self.store(Stored::Database(database))?;
-        self.audit("database", name, "attributes changed");
-        Ok(())
-    }
-
-    async fn rename_database(&mut self, name: &str, to: &str) -> Result<()> {
-        let mut database = self.own_database(name)?;
-        if !self.may_create_databases() {
-            return Err(SqlError::new(DENIED, "permission denied to rename database"));
-        }
-        self.new_database_name(to)?;
-        if database.oid == self.catalog.snapshot.database().oid {
-            return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "current database cannot be renamed"));
-        }
-        if database.is_required() {
-            let message = format!("database \"{name}\" cannot be renamed");
-            return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message)
-                .detail("It is required by the database system under this name."));
-        }
-        self.vacate(&database).await?;
-        to.clone_into(&mut database.name);
-        self.store(Stored::Database(database))?;
-        self.audit("database", to, format!("renamed from {name}"));
-        Ok(())
-    }
-
-    fn set_database_setting(&mut self, name: &str, setting: Option<&str>, value: Option<&str>) -> Result<()> {
-        let mut database = self.own_database(name)?;
-        match setting {
-            None => database.settings.clear(),
-            Some(setting) => {
-                settings::check_rights(setting, self.is_superuser())?;
-                Settings::new(&self.environment.eval.session.user).set(setting, value, false)?;
-                database.settings.retain(|(known, _)| !known.eq_ignore_ascii_case(setting));
-                database.settings.extend(value.map(|value| (setting.to_owned(), value.to_owned())));
-            }
-        }
-        self.store(Stored::Database(database))?;
-        self.audit("setting", name, format!("setting {} changed", setting.unwrap_or("(all)")));
-        Ok(())
-    }
-
-    async fn drop_database(&mut self, name: &str, if_exists: bool, force: bool) -> Result<()> {
-        if if_exists && self.catalog.snapshot.databases.named(name).is_none() {
-            self.notice(SqlState("00000"), format!("database \"{name}\" does not exist, skipping"));
-            return Ok(());
-        }
-        let database = self.own_database(name)?;
-        if database.oid == self.catalog.snapshot.database().oid {
-            return Err(SqlError::new(OBJECT_IN_USE, "cannot drop the currently open database"));
-        }
-        if database.is_template {
-            return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, "cannot drop a template database"));
-        }
-        if database.is_required() {
-            let message = format!("cannot drop database {name} because it is required by the database system");
-            return Err(SqlError::new(SqlState::DEPENDENT_OBJECTS_STILL_EXIST, message));
-        }
-        if force {
-            self.turn_out(&database)?
-        } else {
-            self.vacate(&database).await?
-        }
-        let home = self.turn_to(database.oid)?;
-        let relations: Vec<_> = self.catalog.snapshot.relations().map(|relation| relation.id).collect();
-        for relation in relations {
-            self.drop_relation(relation).await?;
-        }
-        for object in self.catalog.snapshot.objects() {
-            self.remove(object.oid())?;
-        }
-        self.settle().await?;
-        self.turn_to(home)?;
-        self.remove(database.oid)?;
-        self.audit("database", name, "dropped");
-        Ok(())
-    }
-
-    /// Waits a moment until nobody is in a database, and keeps others out of it.
-    async fn vacate(&mut self, database: &DatabaseInfo) -> Result<()> {
-        let runtime = Arc::clone(&self.database.client.runtime);
-        let until = runtime.now() + PATIENCE;
-        let key = store::presence_key(database.oid);
-        loop {
-            let sessions = self.database.sessions_in(database.oid).len();
-            if sessions == 0 {
-                let lock = self.txn.lock_latest(slice::from_ref(&key), LockMode::Update, WaitPolicy::SkipLocked);
-                if lock.await?.iter().all(|lock| lock.granted) {
-                    return Ok(());
-                }
-            }
-            if runtime.now() >= until {
-                let message = format!("database \"{}\" is being accessed by other users", database.name);
-                return Err(SqlError::new(OBJECT_IN_USE, message).detail(match sessions {
-                    0 => "There are sessions of other gateways using the database.".to_owned(),
-                    1 => "There is 1 other session using the database.".to_owned(),
-                    sessions => format!("There are {sessions} other sessions using the database."),
-                }));
-            }
-            runtime.sleep(LOOK_EVERY).await;
-        }
-    }
-
-    /// Ends the sessions in a database. Those of other gateways end when these learn that it is gone.
-    fn turn_out(&self, database: &DatabaseInfo) -> Result<()> {
-        let sessions = self.database.sessions_in(database.oid);
-        let facts = self.catalog.snapshot.roles.facts();
-        if sessions.iter().any(|session| !privilege::acts_as(facts, self.acting(), session.role)) {
-            let message =
-                "must be a member of the role whose process is being terminated or member of pg_signal_backend";
-            return Err(SqlError::new(DENIED, message));
-        }
-        sessions.iter().for_each(|session| session.canceller.terminate());
-        Ok(())
-    }
+    sessions.iter().for_each(|session| session.canceller.terminate());
+    Ok(())
 }
 
 /// What the options ask for.

@@ -6,7 +6,17 @@ use base::TableId;
 use sqlparser::ast;
 use txn::SpanMode;
 
-use super::{Change, names::free_among, qualified, rename::renamed};
+use super::{
+    SchemaChange,
+    callers::{must_be_callable, qualify_routines},
+    composite::check_unused,
+    foreign::stored,
+    literal::settle_types,
+    names::free_among,
+    qualified,
+    rename::renamed,
+    types::{create_type, may_use_type, own_type, put_type},
+};
 use crate::{
     bind,
     catalog::{
@@ -22,179 +32,193 @@ use crate::{
     },
 };
 
-impl Change<'_> {
-    pub(super) async fn create_domain(&mut self, name: &ast::ObjectName, new: &NewDomain) -> Result<()> {
-        let written = data_type(&new.base.to_string(), &self.catalog)?;
-        self.may_use_type(written.0)?;
-        let (over, base, typmod) = self.base_of(written)?;
-        let inherited = over.and_then(|over| self.catalog.snapshot.user_type(over)?.domain()?.default.clone());
-        let mut domain = Domain {
-            base,
-            typmod,
-            over,
-            not_null: new.not_null,
-            default: new.default.as_ref().and_then(|default| self.default_of_domain(default, base)).or(inherited),
-            checks: Vec::new(),
-        };
-        let (_, domain_name) = crate::names::object_name(name)?;
-        for spec in &new.checks {
-            let check = self.domain_check(&domain_name, &domain, spec).await?;
+pub(super) async fn create_domain(
+    change: &mut SchemaChange<'_>,
+    name: &ast::ObjectName,
+    new: &NewDomain,
+) -> Result<()> {
+    let written = data_type(&new.base.to_string(), &change.catalog)?;
+    may_use_type(change, written.0)?;
+    let (over, base, typmod) = base_of(change, written)?;
+    let inherited = over.and_then(|over| change.catalog.snapshot.user_type(over)?.domain()?.default.clone());
+    let mut domain = Domain {
+        base,
+        typmod,
+        over,
+        not_null: new.not_null,
+        default: new.default.as_ref().and_then(|default| default_of_domain(change, default, base)).or(inherited),
+        checks: Vec::new(),
+    };
+    let (_, domain_name) = crate::names::object_name(name)?;
+    for spec in &new.checks {
+        let check = domain_check(change, &domain_name, &domain, spec).await?;
+        domain.checks.push(check);
+    }
+    if let Some(default) = &domain.default {
+        bind::bind_expression(default, None, Some((base, typmod)), &change.catalog)?;
+    }
+    create_type(change, name, Kind::Domain, Definition::Domain(domain)).await
+}
+
+/// Of a domain or an array of one: itself, and what it is made of in the end.
+pub(super) fn base_of(
+    change: &SchemaChange<'_>,
+    (ty, typmod): (DataType, i32),
+) -> Result<(Option<DataType>, DataType, i32)> {
+    if ty.relation().is_some() {
+        return Err(SqlError::unsupported("a column of the type of a table's rows"));
+    }
+    let (base, typmod) = base_type((ty, typmod), &change.catalog);
+    Ok(((base != ty).then_some(ty), base, typmod))
+}
+
+fn default_of_domain(change: &SchemaChange<'_>, default: &ast::Expr, base: DataType) -> Option<String> {
+    let mut default = default.clone();
+    settle_types(change, &mut default);
+    qualify_routines(change, &mut default);
+    deparse::default_text(&default, base)
+}
+
+async fn domain_check(
+    change: &SchemaChange<'_>,
+    name: &str,
+    domain: &Domain,
+    spec: &DomainCheckSpec,
+) -> Result<DomainCheck> {
+    let mut condition = spec.condition.clone();
+    settle_types(change, &mut condition);
+    qualify_routines(change, &mut condition);
+    // The value goes by `VALUE`, as PostgreSQL shows it.
+    let expression = renamed(&deparse::expression(&condition), "value", "VALUE")?.replace("\"VALUE\"", "VALUE");
+    let bound = bind::bind_domain_check(&expression, (domain.base, domain.typmod), &change.catalog);
+    bound.map_err(SqlError::without_position)?;
+    let taken: Vec<String> = domain.checks.iter().map(|check| check.name.clone()).collect();
+    let name = match &spec.name {
+        Some(given) if taken.contains(given) => {
+            let message = format!("constraint \"{given}\" for domain \"{name}\" already exists");
+            return Err(SqlError::new(SqlState::DUPLICATE_OBJECT, message));
+        }
+        Some(given) => given.clone(),
+        None => free_among(name, None, "check", &taken),
+    };
+    Ok(DomainCheck { oid: change.oid().await?, name, expression, is_valid: spec.is_valid })
+}
+
+pub(super) async fn alter_domain(
+    change: &mut SchemaChange<'_>,
+    name: &ast::ObjectName,
+    alteration: &DomainChange,
+) -> Result<()> {
+    let mut ty = own_type(change, name)?;
+    let type_name = ty.name.clone();
+    let Definition::Domain(domain) = &mut ty.definition else {
+        return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("{type_name} is not a domain")));
+    };
+    match alteration {
+        DomainChange::Default(default) => {
+            domain.default = default.as_ref().and_then(|default| default_of_domain(change, default, domain.base));
+            if let Some(default) = &domain.default {
+                bind::bind_expression(default, None, Some((domain.base, domain.typmod)), &change.catalog)?;
+            }
+        }
+        DomainChange::NotNull(false) => domain.not_null = false,
+        DomainChange::NotNull(true) => {
+            domain.not_null = true;
+            verify_domain(change, ty.oid, None).await?;
+        }
+        DomainChange::AddCheck(spec) => {
+            let check = domain_check(change, &type_name, domain, spec).await?;
+            if check.is_valid {
+                verify_domain(change, ty.oid, Some(&check)).await?;
+            }
             domain.checks.push(check);
         }
-        if let Some(default) = &domain.default {
-            bind::bind_expression(default, None, Some((base, typmod)), &self.catalog)?;
+        DomainChange::Validate(name) => {
+            let position = find_check(domain, &type_name, name)?;
+            let check = domain.checks[position].clone();
+            verify_domain(change, ty.oid, Some(&check)).await?;
+            domain.checks[position].is_valid = true;
         }
-        self.create_type(name, Kind::Domain, Definition::Domain(domain)).await
-    }
-
-    /// Of a domain or an array of one: itself, and what it is made of in the end.
-    pub(super) fn base_of(&self, (ty, typmod): (DataType, i32)) -> Result<(Option<DataType>, DataType, i32)> {
-        if ty.relation().is_some() {
-            return Err(SqlError::unsupported("a column of the type of a table's rows"));
-        }
-        let (base, typmod) = base_type((ty, typmod), &self.catalog);
-        Ok(((base != ty).then_some(ty), base, typmod))
-    }
-
-    fn default_of_domain(&self, default: &ast::Expr, base: DataType) -> Option<String> {
-        let mut default = default.clone();
-        self.settle_types(&mut default);
-        self.qualify_routines(&mut default);
-        deparse::default_text(&default, base)
-    }
-
-    async fn domain_check(&self, name: &str, domain: &Domain, spec: &DomainCheckSpec) -> Result<DomainCheck> {
-        let mut condition = spec.condition.clone();
-        self.settle_types(&mut condition);
-        self.qualify_routines(&mut condition);
-        // The value goes by `VALUE`, as PostgreSQL shows it.
-        let expression = renamed(&deparse::expression(&condition), "value", "VALUE")?.replace("\"VALUE\"", "VALUE");
-        let bound = bind::bind_domain_check(&expression, (domain.base, domain.typmod), &self.catalog);
-        bound.map_err(SqlError::without_position)?;
-        let taken: Vec<String> = domain.checks.iter().map(|check| check.name.clone()).collect();
-        let name = match &spec.name {
-            Some(given) if taken.contains(given) => {
-                let message = format!("constraint \"{given}\" for domain \"{name}\" already exists");
+        DomainChange::DropCheck { name, if_exists } => match find_check(domain, &type_name, name) {
+            Ok(position) => drop(domain.checks.remove(position)),
+            Err(error) if *if_exists => {
+                change.notice(SqlState("00000"), format!("{}, skipping", error.fields().message));
+                return Ok(());
+            }
+            Err(error) => return Err(error),
+        },
+        DomainChange::RenameCheck { from, to } => {
+            let position = find_check(domain, &type_name, from)?;
+            if domain.checks.iter().any(|check| check.name == *to) {
+                let message = format!("constraint \"{to}\" for domain {type_name} already exists");
                 return Err(SqlError::new(SqlState::DUPLICATE_OBJECT, message));
             }
-            Some(given) => given.clone(),
-            None => free_among(name, None, "check", &taken),
-        };
-        Ok(DomainCheck { oid: self.oid().await?, name, expression, is_valid: spec.is_valid })
-    }
-
-    pub(super) async fn alter_domain(&mut self, name: &ast::ObjectName, change: &DomainChange) -> Result<()> {
-        let mut ty = self.own_type(name)?;
-        let type_name = ty.name.clone();
-        let Definition::Domain(domain) = &mut ty.definition else {
-            return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("{type_name} is not a domain")));
-        };
-        match change {
-            DomainChange::Default(default) => {
-                domain.default = default.as_ref().and_then(|default| self.default_of_domain(default, domain.base));
-                if let Some(default) = &domain.default {
-                    bind::bind_expression(default, None, Some((domain.base, domain.typmod)), &self.catalog)?;
-                }
-            }
-            DomainChange::NotNull(false) => domain.not_null = false,
-            DomainChange::NotNull(true) => {
-                domain.not_null = true;
-                self.verify_domain(ty.oid, None).await?;
-            }
-            DomainChange::AddCheck(spec) => {
-                let check = self.domain_check(&type_name, domain, spec).await?;
-                if check.is_valid {
-                    self.verify_domain(ty.oid, Some(&check)).await?;
-                }
-                domain.checks.push(check);
-            }
-            DomainChange::Validate(name) => {
-                let position = find_check(domain, &type_name, name)?;
-                let check = domain.checks[position].clone();
-                self.verify_domain(ty.oid, Some(&check)).await?;
-                domain.checks[position].is_valid = true;
-            }
-            DomainChange::DropCheck { name, if_exists } => match find_check(domain, &type_name, name) {
-                Ok(position) => drop(domain.checks.remove(position)),
-                Err(error) if *if_exists => {
-                    self.notice(SqlState("00000"), format!("{}, skipping", error.fields().message));
-                    return Ok(());
-                }
-                Err(error) => return Err(error),
-            },
-            DomainChange::RenameCheck { from, to } => {
-                let position = find_check(domain, &type_name, from)?;
-                if domain.checks.iter().any(|check| check.name == *to) {
-                    let message = format!("constraint \"{to}\" for domain {type_name} already exists");
-                    return Err(SqlError::new(SqlState::DUPLICATE_OBJECT, message));
-                }
-                domain.checks[position].name.clone_from(to);
-            }
+            domain.checks[position].name.clone_from(to);
         }
-        self.put_type(ty)
     }
+    put_type(change, ty)
+}
 
-    /// Fails when a stored value violates a check of the domain; without one: when one is NULL.
-    async fn verify_domain(&mut self, domain: DataType, check: Option<&DomainCheck>) -> Result<()> {
-        let columns = self.columns_of_domain(domain);
-        self.check_unused(domain, &domain.to_string(), &columns)?;
-        for (relation, column) in columns {
-            let test = match check {
-                Some(check) => format!("NOT ({})", renamed(&check.expression, "value", &column.name)?),
-                None => format!("{} IS NULL", quote_identifier(&column.name)),
-            };
-            self.must_be_callable(&test, Some(&relation))?;
-            let text = format!("SELECT 1 FROM {} WHERE {test} LIMIT 1", qualified(&relation));
-            self.hold(relation.id, SpanMode::Redefinition).await?;
-            if self.query_for_good(&text).await?.is_empty() {
-                continue;
-            }
-            let shown = format!("column \"{}\" of table \"{}\" contains", column.name, relation.name);
-            let (state, message) = match check {
-                Some(_) => (SqlState::CHECK_VIOLATION, format!("{shown} values that violate the new constraint")),
-                None => (SqlState::NOT_NULL_VIOLATION, format!("{shown} null values")),
-            };
-            return Err(SqlError::new(state, message).table(&relation.schema, &relation.name).column(&column.name));
-        }
-        Ok(())
-    }
-
-    /// The columns of a domain, and of those made over it.
-    fn columns_of_domain(&self, domain: DataType) -> Vec<(Arc<Relation>, Column)> {
-        let rests_on = |mut ty: DataType| loop {
-            if ty == domain {
-                return true;
-            }
-            match self.catalog.snapshot.user_type(ty).and_then(|found| found.domain()?.over) {
-                Some(over) => ty = over,
-                None => return false,
-            }
+/// Fails when a stored value violates a check of the domain; without one: when one is NULL.
+async fn verify_domain(change: &mut SchemaChange<'_>, domain: DataType, check: Option<&DomainCheck>) -> Result<()> {
+    let columns = columns_of_domain(change, domain);
+    check_unused(change, domain, &domain.to_string(), &columns)?;
+    for (relation, column) in columns {
+        let test = match check {
+            Some(check) => format!("NOT ({})", renamed(&check.expression, "value", &column.name)?),
+            None => format!("{} IS NULL", quote_identifier(&column.name)),
         };
-        let mut found = Vec::new();
-        for relation in self.catalog.snapshot.relations() {
-            let Some(table) = relation.table() else { continue };
-            let columns = table.domains.iter().filter(|(_, ty)| rests_on(**ty)).filter_map(|(id, _)| table.column(*id));
-            found.extend(columns.map(|column| (Arc::clone(relation), column.clone())));
+        must_be_callable(change, &test, Some(&relation))?;
+        let text = format!("SELECT 1 FROM {} WHERE {test} LIMIT 1", qualified(&relation));
+        change.hold(relation.id, SpanMode::Redefinition).await?;
+        if change.query_for_good(&text).await?.is_empty() {
+            continue;
         }
-        found
-    }
-
-    /// A new column, or one that has become one of a domain, holds values that nobody has checked yet.
-    pub(super) async fn verify_domain_column(&mut self, id: TableId, name: &str) -> Result<()> {
-        let relation = self.stored(id)?;
-        let Some(table) = relation.table() else { return Ok(()) };
-        let column = table.columns.iter().find(|column| column.name == name);
-        let Some(domain) = column.map(|column| table.domains.get(&column.id).copied().unwrap_or(column.ty)) else {
-            return Ok(());
+        let shown = format!("column \"{}\" of table \"{}\" contains", column.name, relation.name);
+        let (state, message) = match check {
+            Some(_) => (SqlState::CHECK_VIOLATION, format!("{shown} values that violate the new constraint")),
+            None => (SqlState::NOT_NULL_VIOLATION, format!("{shown} null values")),
         };
-        if bind::domain_checks(domain, &self.catalog)?.is_none() {
-            return Ok(());
-        }
-        let name = quote_identifier(name);
-        // The cast checks.
-        self.hold(relation.id, SpanMode::Redefinition).await?;
-        self.query_for_good(&format!("SELECT count({name}::{domain}) FROM {}", qualified(&relation))).await.map(|_| ())
+        return Err(SqlError::new(state, message).table(&relation.schema, &relation.name).column(&column.name));
     }
+    Ok(())
+}
+
+/// The columns of a domain, and of those made over it.
+fn columns_of_domain(change: &SchemaChange<'_>, domain: DataType) -> Vec<(Arc<Relation>, Column)> {
+    let rests_on = |mut ty: DataType| loop {
+        if ty == domain {
+            return true;
+        }
+        match change.catalog.snapshot.user_type(ty).and_then(|found| found.domain()?.over) {
+            Some(over) => ty = over,
+            None => return false,
+        }
+    };
+    let mut found = Vec::new();
+    for relation in change.catalog.snapshot.relations() {
+        let Some(table) = relation.table() else { continue };
+        let columns = table.domains.iter().filter(|(_, ty)| rests_on(**ty)).filter_map(|(id, _)| table.column(*id));
+        found.extend(columns.map(|column| (Arc::clone(relation), column.clone())));
+    }
+    found
+}
+
+/// A new column, or one that has become one of a domain, holds values that nobody has checked yet.
+pub(super) async fn verify_domain_column(change: &mut SchemaChange<'_>, id: TableId, name: &str) -> Result<()> {
+    let relation = stored(change, id)?;
+    let Some(table) = relation.table() else { return Ok(()) };
+    let column = table.columns.iter().find(|column| column.name == name);
+    let Some(domain) = column.map(|column| table.domains.get(&column.id).copied().unwrap_or(column.ty)) else {
+        return Ok(());
+    };
+    if bind::domain_checks(domain, &change.catalog)?.is_none() {
+        return Ok(());
+    }
+    let name = quote_identifier(name);
+    // The cast checks.
+    change.hold(relation.id, SpanMode::Redefinition).await?;
+    change.query_for_good(&format!("SELECT count({name}::{domain}) FROM {}", qualified(&relation))).await.map(|_| ())
 }
 
 fn find_check(domain: &Domain, domain_name: &str, name: &str) -> Result<usize> {

@@ -6,9 +6,11 @@ use sqlparser::ast::ReferentialAction;
 use txn::SpanMode;
 
 use super::{
-    Change,
+    SchemaChange,
     constraint::{Constraint, ForeignSpec, constraint_names},
-    names, table_mut, table_of,
+    names,
+    owner::may,
+    table_mut, table_of,
     temporary::check_reference,
 };
 use crate::{
@@ -18,103 +20,104 @@ use crate::{
     types::{DataType, convert::CastContext},
 };
 
-impl Change<'_> {
-    /// Adds a foreign key to a stored table, without looking at its rows. Returns its OID.
-    pub(super) async fn add_foreign_key(&mut self, id: TableId, constraint: Constraint) -> Result<u32> {
-        let Constraint::Foreign(spec) = constraint else {
-            return Err(SqlError::internal("not a foreign key"));
-        };
-        let mut relation = self.stored(id)?;
-        let referenced = self.find_table(&spec.table)?;
-        self.may(&referenced, Privileges::REFERENCES)?;
-        check_reference(&relation, &referenced)?;
-        let key = self.foreign_key(&relation, &referenced, &spec).await?;
-        let table = table_mut(&mut relation)?;
-        table.foreign_keys.push(key.clone());
-        table.details.deferrable.extend(spec.deferrable.map(|deferred| (key.oid, deferred)));
-        if spec.full_match {
-            table.details.full_matches.insert(key.oid);
-        }
-        self.put(relation)?;
-        if referenced.id != id {
-            // Whoever deletes from the referenced table must learn of the key.
-            self.hold(referenced.id, SpanMode::ShareRowExclusive).await?;
-            self.redefine(referenced.id)?;
-        }
-        Ok(key.oid)
+/// Adds a foreign key to a stored table, without looking at its rows. Returns its OID.
+pub(super) async fn add_foreign_key(change: &mut SchemaChange<'_>, id: TableId, constraint: Constraint) -> Result<u32> {
+    let Constraint::Foreign(spec) = constraint else {
+        return Err(SqlError::internal("not a foreign key"));
+    };
+    let mut relation = stored(change, id)?;
+    let referenced = change.find_table(&spec.table)?;
+    may(change, &referenced, Privileges::REFERENCES)?;
+    check_reference(&relation, &referenced)?;
+    let key = foreign_key(change, &relation, &referenced, &spec).await?;
+    let table = table_mut(&mut relation)?;
+    table.foreign_keys.push(key.clone());
+    table.details.deferrable.extend(spec.deferrable.map(|deferred| (key.oid, deferred)));
+    if spec.full_match {
+        table.details.full_matches.insert(key.oid);
     }
-
-    /// A copy of a stored relation, as changed so far.
-    pub(super) fn stored(&self, id: TableId) -> Result<Relation> {
-        let found = self.catalog.snapshot.get(id);
-        found.map(|relation| Relation::clone(relation)).ok_or_else(|| SqlError::internal("a relation got lost"))
+    change.put(relation)?;
+    if referenced.id != id {
+        // Whoever deletes from the referenced table must learn of the key.
+        change.hold(referenced.id, SpanMode::ShareRowExclusive).await?;
+        change.redefine(referenced.id)?;
     }
+    Ok(key.oid)
+}
 
-    async fn foreign_key(&self, relation: &Relation, referenced: &Relation, spec: &ForeignSpec) -> Result<ForeignKey> {
-        let table = table_of(relation)?;
-        let parent = table_of(referenced)?;
-        let columns = named_columns(table, &spec.columns)?;
-        let referenced_columns = if spec.referenced.is_empty() {
-            let primary = parent.primary_key().unwrap_or(parent.primary());
-            if primary.is_deferrable_key() {
-                return Err(deferrable_reference("primary key", referenced));
-            }
-            if primary.hidden_row_id {
-                let message = format!("there is no primary key for referenced table \"{}\"", referenced.name);
-                return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, message));
-            }
-            primary.columns.iter().map(|column| column.column).collect()
-        } else {
-            named_columns(parent, &spec.referenced)?
-        };
-        if columns.len() != referenced_columns.len() {
-            let message = "number of referencing and referenced columns for foreign key disagree";
-            return Err(SqlError::new(SqlState::INVALID_FOREIGN_KEY, message));
+/// A copy of a stored relation, as changed so far.
+pub(super) fn stored(change: &SchemaChange<'_>, id: TableId) -> Result<Relation> {
+    let found = change.catalog.snapshot.get(id);
+    found.map(|relation| Relation::clone(relation)).ok_or_else(|| SqlError::internal("a relation got lost"))
+}
+
+async fn foreign_key(
+    change: &SchemaChange<'_>,
+    relation: &Relation,
+    referenced: &Relation,
+    spec: &ForeignSpec,
+) -> Result<ForeignKey> {
+    let table = table_of(relation)?;
+    let parent = table_of(referenced)?;
+    let columns = named_columns(table, &spec.columns)?;
+    let referenced_columns = if spec.referenced.is_empty() {
+        let primary = parent.primary_key().unwrap_or(parent.primary());
+        if primary.is_deferrable_key() {
+            return Err(deferrable_reference("primary key", referenced));
         }
-        let same_columns = |index: &&crate::catalog::Index| {
-            index.unique
-                && index.is_whole()
-                && !index.hidden_row_id
-                && !parent.is_computed(index)
+        if primary.hidden_row_id {
+            let message = format!("there is no primary key for referenced table \"{}\"", referenced.name);
+            return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, message));
+        }
+        primary.columns.iter().map(|column| column.column).collect()
+    } else {
+        named_columns(parent, &spec.referenced)?
+    };
+    if columns.len() != referenced_columns.len() {
+        let message = "number of referencing and referenced columns for foreign key disagree";
+        return Err(SqlError::new(SqlState::INVALID_FOREIGN_KEY, message));
+    }
+    let same_columns = |index: &&crate::catalog::Index| {
+        index.unique
+            && index.is_whole()
+            && !index.hidden_row_id
+            && !parent.is_computed(index)
+            && index.columns.len() == referenced_columns.len()
+            && referenced_columns.iter().all(|id| index.columns.iter().any(|column| column.column == *id))
+    };
+    let Some(index) = parent.indexes.iter().find(same_columns) else {
+        let is_key = |index: &&crate::catalog::Index| {
+            index.is_deferrable_key()
                 && index.columns.len() == referenced_columns.len()
-                && referenced_columns.iter().all(|id| index.columns.iter().any(|column| column.column == *id))
+                && index.columns.iter().all(|key| referenced_columns.contains(&key.column))
         };
-        let Some(index) = parent.indexes.iter().find(same_columns) else {
-            let is_key = |index: &&crate::catalog::Index| {
-                index.is_deferrable_key()
-                    && index.columns.len() == referenced_columns.len()
-                    && index.columns.iter().all(|key| referenced_columns.contains(&key.column))
-            };
-            if parent.indexes.iter().any(|index| is_key(&index)) {
-                return Err(deferrable_reference("unique constraint", referenced));
-            }
-            let message = format!(
-                "there is no unique constraint matching given keys for referenced table \"{}\"",
-                referenced.name
-            );
-            return Err(SqlError::new(SqlState::INVALID_FOREIGN_KEY, message));
-        };
-        let taken = constraint_names(table);
-        let name = match &spec.name {
-            Some(name) if taken.contains(name) => {
-                let message = format!("constraint \"{name}\" for relation \"{}\" already exists", relation.name);
-                return Err(SqlError::new(SqlState::DUPLICATE_OBJECT, message));
-            }
-            Some(name) => name.clone(),
-            None => names::free_among(&relation.name, Some(&spec.columns.join("_")), "fkey", &taken),
-        };
-        check_types(table, &columns, parent, &referenced_columns, &name)?;
-        Ok(ForeignKey {
-            oid: self.oid().await?,
-            name,
-            columns,
-            referenced_table: referenced.id,
-            referenced_columns,
-            referenced_index: index.oid,
-            on_delete: action(spec.on_delete),
-            on_update: action(spec.on_update),
-        })
-    }
+        if parent.indexes.iter().any(|index| is_key(&index)) {
+            return Err(deferrable_reference("unique constraint", referenced));
+        }
+        let message =
+            format!("there is no unique constraint matching given keys for referenced table \"{}\"", referenced.name);
+        return Err(SqlError::new(SqlState::INVALID_FOREIGN_KEY, message));
+    };
+    let taken = constraint_names(table);
+    let name = match &spec.name {
+        Some(name) if taken.contains(name) => {
+            let message = format!("constraint \"{name}\" for relation \"{}\" already exists", relation.name);
+            return Err(SqlError::new(SqlState::DUPLICATE_OBJECT, message));
+        }
+        Some(name) => name.clone(),
+        None => names::free_among(&relation.name, Some(&spec.columns.join("_")), "fkey", &taken),
+    };
+    check_types(table, &columns, parent, &referenced_columns, &name)?;
+    Ok(ForeignKey {
+        oid: change.oid().await?,
+        name,
+        columns,
+        referenced_table: referenced.id,
+        referenced_columns,
+        referenced_index: index.oid,
+        on_delete: action(spec.on_delete),
+        on_update: action(spec.on_update),
+    })
 }
 
 fn deferrable_reference(what: &str, referenced: &Relation) -> SqlError {

@@ -5,7 +5,14 @@ use std::{collections::BTreeMap, sync::Arc};
 use auth::privilege::{self, Acl, Object, PUBLIC, Privileges, RoleId};
 use sqlparser::ast;
 
-use super::{Change, no_schema, role::DENIED};
+use super::{
+    SchemaChange,
+    databases::find_database,
+    no_schema,
+    role::{DENIED, acting, acts_as, audit, find_role},
+    routine::{find_routine, put_routine},
+    types::{own_type, put_type},
+};
 use crate::{
     catalog::{ColumnId, DefaultAcl, Relation, Routine, Schema, store::Stored},
     error::{Result, SqlError, SqlState},
@@ -25,308 +32,311 @@ struct Subject<'a> {
     owner: RoleId,
 }
 
-impl Change<'_> {
-    pub(super) async fn change_privileges(&mut self, statement: &PrivilegeStatement) -> Result<()> {
-        let changed = match &statement.objects {
-            Objects::Relations(object, names) => {
-                let mut changed = Vec::new();
-                for name in names {
-                    let relation = self.find(name)?;
-                    if *object == Object::Sequence && relation.privilege_object() != Object::Sequence {
-                        let message = format!("\"{}\" is not a sequence", relation.name);
-                        return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message));
-                    }
-                    changed.push(relation.name.clone());
-                    self.change_relation_privileges(Relation::clone(&relation), statement)?;
+pub(super) async fn change_privileges(change: &mut SchemaChange<'_>, statement: &PrivilegeStatement) -> Result<()> {
+    let changed = match &statement.objects {
+        Objects::Relations(object, names) => {
+            let mut changed = Vec::new();
+            for name in names {
+                let relation = change.find(name)?;
+                if *object == Object::Sequence && relation.privilege_object() != Object::Sequence {
+                    let message = format!("\"{}\" is not a sequence", relation.name);
+                    return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message));
                 }
-                changed
+                changed.push(relation.name.clone());
+                change_relation_privileges(change, Relation::clone(&relation), statement)?;
             }
-            Objects::AllInSchemas(object, schemas) => {
-                for schema in schemas {
-                    let found = self.catalog.snapshot.schema(schema).cloned().ok_or_else(|| no_schema(schema))?;
-                    let of_kind = |relation: &Relation| {
-                        relation.schema_oid == found.oid && relation.privilege_object() == *object
-                    };
-                    let routines = self.catalog.snapshot.routines.all().cloned().collect::<Vec<_>>();
-                    let inside =
-                        |routine: &&Arc<Routine>| routine.schema_oid == found.oid && *object == Object::Routine;
-                    for routine in routines.iter().filter(inside) {
-                        self.change_routine_privileges(Routine::clone(routine), statement)?;
-                    }
-                    let all: Vec<Relation> = self
-                        .catalog
-                        .snapshot
-                        .relations()
-                        .filter(|relation| of_kind(relation))
-                        .map(|relation| Relation::clone(relation))
-                        .collect();
-                    for relation in all {
-                        self.change_relation_privileges(relation, statement)?;
-                    }
-                }
-                schemas.clone()
-            }
-            Objects::Routines(kind, routines) => {
-                let mut changed = Vec::new();
-                for named in routines {
-                    let routine = match self.find_routine(*kind, named) {
-                        Ok(routine) => routine,
-                        // What is built in is open to everybody.
-                        Err(_) if function::exists(&object_name(&named.name)?.1) => continue,
-                        Err(error) => return Err(error),
-                    };
-                    changed.push(routine.name.clone());
-                    self.change_routine_privileges(Routine::clone(&routine), statement)?;
-                }
-                changed
-            }
-            Objects::Schemas(names) => {
-                for name in names {
-                    let found = self.catalog.snapshot.schema(name).ok_or_else(|| no_schema(name))?;
-                    let mut schema = Schema::clone(found);
-                    let owner = self.catalog.snapshot.roles.oid(&schema.owner);
-                    let subject = Subject { object: Object::Schema, name, owner };
-                    schema.acl = Some(self.changed_acl(&subject, schema.acl.as_ref(), statement, None)?);
-                    self.put_schema(schema)?;
-                }
-                names.clone()
-            }
-            Objects::Databases(names) => {
-                for name in names {
-                    let mut database = self.find_database(name)?;
-                    let owner = self.catalog.snapshot.roles.oid(&database.owner);
-                    let subject = Subject { object: Object::Database, name, owner };
-                    database.acl = Some(self.changed_acl(&subject, database.acl.as_ref(), statement, None)?);
-                    self.store(Stored::Database(database))?;
-                }
-                names.clone()
-            }
-            Objects::Types(names) => {
-                for name in names {
-                    let mut ty = self.own_type(name)?;
-                    let owner = self.catalog.snapshot.roles.oid(&ty.owner);
-                    let subject = Subject { object: Object::Type, name: &ty.name, owner };
-                    ty.acl = Some(self.changed_acl(&subject, ty.acl.as_ref(), statement, None)?);
-                    self.put_type(ty)?;
-                }
-                names.iter().map(ast::ObjectName::to_string).collect()
-            }
-            Objects::Kind(_) | Objects::Others => return Ok(()),
-        };
-        let verb = if statement.revoke { "revoked" } else { "granted" };
-        self.audit("privilege", &changed.join(", "), format!("{} {verb}", shown(statement)));
-        Ok(())
-    }
-
-    fn change_routine_privileges(&mut self, mut routine: Routine, statement: &PrivilegeStatement) -> Result<()> {
-        let owner = self.catalog.snapshot.roles.oid(&routine.owner);
-        let name = routine.name.clone();
-        let subject = Subject { object: Object::Routine, name: &name, owner };
-        routine.acl = Some(self.changed_acl(&subject, routine.acl.as_ref(), statement, None)?);
-        self.put_routine(routine)
-    }
-
-    fn change_relation_privileges(&mut self, mut relation: Relation, statement: &PrivilegeStatement) -> Result<()> {
-        let owner = self.catalog.snapshot.roles.oid(&relation.owner);
-        let name = relation.name.clone();
-        let object = relation.privilege_object();
-        let whole: Vec<Privileges> = match &statement.privileges {
-            None if statement.all_columns.is_empty() => vec![object.all()],
-            None => Vec::new(),
-            Some(list) => list.iter().filter(|(_, columns)| columns.is_empty()).map(|(one, _)| *one).collect(),
-        };
-        let mut by_column: BTreeMap<ColumnId, Privileges> = BTreeMap::new();
-        let mut note = |relation: &Relation, column: &str, privileges: Privileges| {
-            let found = relation.columns().iter().find(|known| known.name == *column).ok_or_else(|| {
-                let message = format!("column \"{column}\" of relation \"{}\" does not exist", relation.name);
-                SqlError::new(SqlState::UNDEFINED_COLUMN, message)
-            })?;
-            let noted = by_column.entry(found.id).or_default();
-            *noted = *noted | privileges;
-            Ok::<(), SqlError>(())
-        };
-        for column in &statement.all_columns {
-            note(&relation, column, Object::Column.all())?;
+            changed
         }
-        for (privileges, columns) in statement.privileges.iter().flatten() {
-            if !columns.is_empty() && !Object::Column.all().contains(*privileges) {
-                return Err(invalid(*privileges, "column"));
-            }
-            for column in columns {
-                note(&relation, column, *privileges)?;
-            }
-        }
-        let whole = whole.into_iter().fold(Privileges::NONE, |all, one| all | one);
-        if statement.revoke {
-            // Taking a privilege on the table takes it on every column as well.
-            for (column, _) in relation.column_acls.iter() {
-                let noted = by_column.entry(*column).or_default();
-                *noted = *noted | (whole & Object::Column.all());
-            }
-        }
-        if !whole.is_empty() {
-            let subject = Subject { object, name: &name, owner };
-            relation.acl = Some(self.changed_acl(&subject, relation.acl.as_ref(), statement, Some(whole))?);
-        }
-        for (column, privileges) in by_column {
-            if privileges.is_empty() {
-                continue;
-            }
-            let subject = Subject { object: Object::Column, name: &name, owner };
-            let before = relation.column_acls.remove(&column);
-            let acl = self.changed_acl(&subject, before.as_ref(), statement, Some(privileges))?;
-            if !acl.0.is_empty() {
-                relation.column_acls.insert(column, acl);
-            }
-        }
-        self.put(relation).map(|_| ())
-    }
-
-    /// The list after the statement; `privileges` where they are not those of the statement as a whole.
-    fn changed_acl(
-        &mut self,
-        subject: &Subject<'_>,
-        before: Option<&Acl>,
-        statement: &PrivilegeStatement,
-        privileges: Option<Privileges>,
-    ) -> Result<Acl> {
-        let Subject { object, name, owner } = *subject;
-        let wanted = match (privileges, &statement.privileges) {
-            (Some(privileges), _) => privileges,
-            (None, None) => object.all(),
-            (None, Some(list)) => list.iter().fold(Privileges::NONE, |all, (one, _)| all | *one),
-        };
-        if !object.all().contains(wanted) {
-            return Err(invalid(wanted & !object.all(), object.name()));
-        }
-        let mut acl = before.cloned().unwrap_or_else(|| Acl::standard(object, owner));
-        let facts = self.catalog.snapshot.roles.facts().clone();
-        let acting = self.acting();
-        let (grantor, options) = privilege::grantor(&facts, acting, object, owner, &acl, wanted);
-        let possible = wanted & options;
-        if options.is_empty() {
-            let held = privilege::held(&facts, acting, object, owner, Some(&acl));
-            if held.is_empty() {
-                return Err(denied(object, name));
-            }
-        }
-        if possible != wanted {
-            let none = possible.is_empty();
-            let (state, message) = match (statement.revoke, none) {
-                (false, true) => (NOT_GRANTED, format!("no privileges were granted for \"{name}\"")),
-                (false, false) => (NOT_GRANTED, format!("not all privileges were granted for \"{name}\"")),
-                (true, true) => (NOT_REVOKED, format!("no privileges could be revoked for \"{name}\"")),
-                (true, false) => (NOT_REVOKED, format!("not all privileges could be revoked for \"{name}\"")),
-            };
-            self.warning(state, message);
-        }
-        for grantee in &statement.grantees {
-            let grantee = self.grantee(grantee)?;
-            if possible.is_empty() {
-                continue;
-            }
-            if !statement.revoke {
-                if statement.option && grantee == PUBLIC {
-                    return Err(SqlError::new(INVALID_GRANT, "grant options can only be granted to roles"));
-                }
-                acl.grant(grantor, grantee, possible, statement.option);
-            } else if acl.revoke(grantor, grantee, possible, statement.option, statement.cascade, owner).is_err() {
-                return Err(SqlError::new(SqlState::DEPENDENT_OBJECTS_STILL_EXIST, "dependent privileges exist")
-                    .hint("Use CASCADE to revoke them too."));
-            }
-        }
-        Ok(acl)
-    }
-
-    fn grantee(&self, name: &RoleName) -> Result<RoleId> {
-        match name {
-            RoleName::Public => Ok(PUBLIC),
-            name => Ok(self.role(name)?.oid),
-        }
-    }
-
-    pub(super) async fn change_defaults(
-        &mut self,
-        roles: &[RoleName],
-        schemas: &[String],
-        statement: &PrivilegeStatement,
-    ) -> Result<()> {
-        let Objects::Kind(object) = statement.objects else { return Ok(()) };
-        let current = [RoleName::CurrentRole];
-        for role in if roles.is_empty() { &current[..] } else { roles } {
-            let role = self.role(role)?;
-            if !self.acts_as(&role.name) {
-                return Err(SqlError::new(DENIED, "permission denied to change default privileges"));
-            }
-            let mut places = Vec::new();
+        Objects::AllInSchemas(object, schemas) => {
             for schema in schemas {
-                places.push(self.catalog.snapshot.schema(schema).ok_or_else(|| no_schema(schema))?.oid);
+                let found = change.catalog.snapshot.schema(schema).cloned().ok_or_else(|| no_schema(schema))?;
+                let of_kind =
+                    |relation: &Relation| relation.schema_oid == found.oid && relation.privilege_object() == *object;
+                let routines = change.catalog.snapshot.routines.all().cloned().collect::<Vec<_>>();
+                let inside = |routine: &&Arc<Routine>| routine.schema_oid == found.oid && *object == Object::Routine;
+                for routine in routines.iter().filter(inside) {
+                    change_routine_privileges(change, Routine::clone(routine), statement)?;
+                }
+                let all: Vec<Relation> = change
+                    .catalog
+                    .snapshot
+                    .relations()
+                    .filter(|relation| of_kind(relation))
+                    .map(|relation| Relation::clone(relation))
+                    .collect();
+                for relation in all {
+                    change_relation_privileges(change, relation, statement)?;
+                }
             }
-            if places.is_empty() {
-                places.push(0);
-            }
-            for schema in places {
-                let same =
-                    |known: &&DefaultAcl| known.role == role.oid && known.schema == schema && known.object == object;
-                let known = self.catalog.snapshot.default_acls().find(same).cloned();
-                // Within a schema only what is granted besides counts.
-                let begin = if schema == 0 { Acl::standard(object, role.oid) } else { Acl::default() };
-                let oid = match &known {
-                    Some(known) => known.oid,
-                    None => self.oid().await?,
+            schemas.clone()
+        }
+        Objects::Routines(kind, routines) => {
+            let mut changed = Vec::new();
+            for named in routines {
+                let routine = match find_routine(change, *kind, named) {
+                    Ok(routine) => routine,
+                    // What is built in is open to everybody.
+                    Err(_) if function::exists(&object_name(&named.name)?.1) => continue,
+                    Err(error) => return Err(error),
                 };
-                let mut acl = known.map_or(begin, |known| known.acl);
-                let all = statement
-                    .privileges
-                    .as_ref()
-                    .map_or(object.all(), |list| list.iter().fold(Privileges::NONE, |all, (one, _)| all | *one));
-                if !object.all().contains(all) {
-                    return Err(invalid(all & !object.all(), object.name()));
-                }
-                for grantee in &statement.grantees {
-                    let grantee = self.grantee(grantee)?;
-                    if statement.revoke {
-                        // Nobody depends on what does not exist yet.
-                        let _ = acl.revoke(role.oid, grantee, all, statement.option, true, role.oid);
-                    } else {
-                        acl.grant(role.oid, grantee, all, statement.option);
-                    }
-                }
-                let default = DefaultAcl { oid, role: role.oid, schema, object, acl };
-                self.store(Stored::DefaultAcl(default))?;
+                changed.push(routine.name.clone());
+                change_routine_privileges(change, Routine::clone(&routine), statement)?;
             }
+            changed
         }
-        self.audit("privilege", "default privileges", shown(statement));
-        Ok(())
-    }
+        Objects::Schemas(names) => {
+            for name in names {
+                let found = change.catalog.snapshot.schema(name).ok_or_else(|| no_schema(name))?;
+                let mut schema = Schema::clone(found);
+                let owner = change.catalog.snapshot.roles.oid(&schema.owner);
+                let subject = Subject { object: Object::Schema, name, owner };
+                schema.acl = Some(changed_acl(change, &subject, schema.acl.as_ref(), statement, None)?);
+                put_schema(change, schema)?;
+            }
+            names.clone()
+        }
+        Objects::Databases(names) => {
+            for name in names {
+                let mut database = find_database(change, name)?;
+                let owner = change.catalog.snapshot.roles.oid(&database.owner);
+                let subject = Subject { object: Object::Database, name, owner };
+                database.acl = Some(changed_acl(change, &subject, database.acl.as_ref(), statement, None)?);
+                change.store(Stored::Database(database))?;
+            }
+            names.clone()
+        }
+        Objects::Types(names) => {
+            for name in names {
+                let mut ty = own_type(change, name)?;
+                let owner = change.catalog.snapshot.roles.oid(&ty.owner);
+                let subject = Subject { object: Object::Type, name: &ty.name, owner };
+                ty.acl = Some(changed_acl(change, &subject, ty.acl.as_ref(), statement, None)?);
+                put_type(change, ty)?;
+            }
+            names.iter().map(ast::ObjectName::to_string).collect()
+        }
+        Objects::Kind(_) | Objects::Others => return Ok(()),
+    };
+    let verb = if statement.revoke { "revoked" } else { "granted" };
+    audit(change, "privilege", &changed.join(", "), format!("{} {verb}", shown(statement)));
+    Ok(())
+}
 
-    /// The list that a new object of the acting role begins with; `None`: the standard one.
-    pub(super) fn initial_acl(&self, object: Object, schema: u32) -> Option<Acl> {
-        let owner = self.acting();
-        let mut acl = None;
-        for default in self.catalog.snapshot.default_acls() {
-            if default.role != owner || default.object != object {
-                continue;
-            }
-            if default.schema == 0 {
-                acl = Some(default.acl.clone());
-            }
+fn change_routine_privileges(
+    change: &mut SchemaChange<'_>,
+    mut routine: Routine,
+    statement: &PrivilegeStatement,
+) -> Result<()> {
+    let owner = change.catalog.snapshot.roles.oid(&routine.owner);
+    let name = routine.name.clone();
+    let subject = Subject { object: Object::Routine, name: &name, owner };
+    routine.acl = Some(changed_acl(change, &subject, routine.acl.as_ref(), statement, None)?);
+    put_routine(change, routine)
+}
+
+fn change_relation_privileges(
+    change: &mut SchemaChange<'_>,
+    mut relation: Relation,
+    statement: &PrivilegeStatement,
+) -> Result<()> {
+    let owner = change.catalog.snapshot.roles.oid(&relation.owner);
+    let name = relation.name.clone();
+    let object = relation.privilege_object();
+    let whole: Vec<Privileges> = match &statement.privileges {
+        None if statement.all_columns.is_empty() => vec![object.all()],
+        None => Vec::new(),
+        Some(list) => list.iter().filter(|(_, columns)| columns.is_empty()).map(|(one, _)| *one).collect(),
+    };
+    let mut by_column: BTreeMap<ColumnId, Privileges> = BTreeMap::new();
+    let mut note = |relation: &Relation, column: &str, privileges: Privileges| {
+        let found = relation.columns().iter().find(|known| known.name == *column).ok_or_else(|| {
+            let message = format!("column \"{column}\" of relation \"{}\" does not exist", relation.name);
+            SqlError::new(SqlState::UNDEFINED_COLUMN, message)
+        })?;
+        let noted = by_column.entry(found.id).or_default();
+        *noted = *noted | privileges;
+        Ok::<(), SqlError>(())
+    };
+    for column in &statement.all_columns {
+        note(&relation, column, Object::Column.all())?;
+    }
+    for (privileges, columns) in statement.privileges.iter().flatten() {
+        if !columns.is_empty() && !Object::Column.all().contains(*privileges) {
+            return Err(invalid(*privileges, "column"));
         }
-        for default in self.catalog.snapshot.default_acls() {
-            if default.role == owner && default.object == object && default.schema == schema && schema != 0 {
-                let begun = acl.get_or_insert_with(|| Acl::standard(object, owner));
-                for item in &default.acl.0 {
-                    begun.grant(item.grantor, item.grantee, item.privileges, false);
-                    begun.grant(item.grantor, item.grantee, item.grantable, true);
+        for column in columns {
+            note(&relation, column, *privileges)?;
+        }
+    }
+    let whole = whole.into_iter().fold(Privileges::NONE, |all, one| all | one);
+    if statement.revoke {
+        // Taking a privilege on the table takes it on every column as well.
+        for (column, _) in relation.column_acls.iter() {
+            let noted = by_column.entry(*column).or_default();
+            *noted = *noted | (whole & Object::Column.all());
+        }
+    }
+    if !whole.is_empty() {
+        let subject = Subject { object, name: &name, owner };
+        relation.acl = Some(changed_acl(change, &subject, relation.acl.as_ref(), statement, Some(whole))?);
+    }
+    for (column, privileges) in by_column {
+        if privileges.is_empty() {
+            continue;
+        }
+        let subject = Subject { object: Object::Column, name: &name, owner };
+        let before = relation.column_acls.remove(&column);
+        let acl = changed_acl(change, &subject, before.as_ref(), statement, Some(privileges))?;
+        if !acl.0.is_empty() {
+            relation.column_acls.insert(column, acl);
+        }
+    }
+    change.put(relation).map(|_| ())
+}
+
+/// The list after the statement; `privileges` where they are not those of the statement as a whole.
+fn changed_acl(
+    change: &mut SchemaChange<'_>,
+    subject: &Subject<'_>,
+    before: Option<&Acl>,
+    statement: &PrivilegeStatement,
+    privileges: Option<Privileges>,
+) -> Result<Acl> {
+    let Subject { object, name, owner } = *subject;
+    let wanted = match (privileges, &statement.privileges) {
+        (Some(privileges), _) => privileges,
+        (None, None) => object.all(),
+        (None, Some(list)) => list.iter().fold(Privileges::NONE, |all, (one, _)| all | *one),
+    };
+    if !object.all().contains(wanted) {
+        return Err(invalid(wanted & !object.all(), object.name()));
+    }
+    let mut acl = before.cloned().unwrap_or_else(|| Acl::standard(object, owner));
+    let facts = change.catalog.snapshot.roles.facts().clone();
+    let acting = acting(change);
+    let (grantor, options) = privilege::grantor(&facts, acting, object, owner, &acl, wanted);
+    let possible = wanted & options;
+    if options.is_empty() {
+        let held = privilege::held(&facts, acting, object, owner, Some(&acl));
+        if held.is_empty() {
+            return Err(denied(object, name));
+        }
+    }
+    if possible != wanted {
+        let none = possible.is_empty();
+        let (state, message) = match (statement.revoke, none) {
+            (false, true) => (NOT_GRANTED, format!("no privileges were granted for \"{name}\"")),
+            (false, false) => (NOT_GRANTED, format!("not all privileges were granted for \"{name}\"")),
+            (true, true) => (NOT_REVOKED, format!("no privileges could be revoked for \"{name}\"")),
+            (true, false) => (NOT_REVOKED, format!("not all privileges could be revoked for \"{name}\"")),
+        };
+        change.warning(state, message);
+    }
+    for grantee in &statement.grantees {
+        let grantee = find_grantee(change, grantee)?;
+        if possible.is_empty() {
+            continue;
+        }
+        if !statement.revoke {
+            if statement.option && grantee == PUBLIC {
+                return Err(SqlError::new(INVALID_GRANT, "grant options can only be granted to roles"));
+            }
+            acl.grant(grantor, grantee, possible, statement.option);
+        } else if acl.revoke(grantor, grantee, possible, statement.option, statement.cascade, owner).is_err() {
+            return Err(SqlError::new(SqlState::DEPENDENT_OBJECTS_STILL_EXIST, "dependent privileges exist")
+                .hint("Use CASCADE to revoke them too."));
+        }
+    }
+    Ok(acl)
+}
+
+fn find_grantee(change: &SchemaChange<'_>, name: &RoleName) -> Result<RoleId> {
+    match name {
+        RoleName::Public => Ok(PUBLIC),
+        name => Ok(find_role(change, name)?.oid),
+    }
+}
+
+pub(super) async fn change_defaults(
+    change: &mut SchemaChange<'_>,
+    roles: &[RoleName],
+    schemas: &[String],
+    statement: &PrivilegeStatement,
+) -> Result<()> {
+    let Objects::Kind(object) = statement.objects else { return Ok(()) };
+    let current = [RoleName::CurrentRole];
+    for role in if roles.is_empty() { &current[..] } else { roles } {
+        let role = find_role(change, role)?;
+        if !acts_as(change, &role.name) {
+            return Err(SqlError::new(DENIED, "permission denied to change default privileges"));
+        }
+        let mut places = Vec::new();
+        for schema in schemas {
+            places.push(change.catalog.snapshot.schema(schema).ok_or_else(|| no_schema(schema))?.oid);
+        }
+        if places.is_empty() {
+            places.push(0);
+        }
+        for schema in places {
+            let same = |known: &&DefaultAcl| known.role == role.oid && known.schema == schema && known.object == object;
+            let known = change.catalog.snapshot.default_acls().find(same).cloned();
+            // Within a schema only what is granted besides counts.
+            let begin = if schema == 0 { Acl::standard(object, role.oid) } else { Acl::default() };
+            let oid = match &known {
+                Some(known) => known.oid,
+                None => change.oid().await?,
+            };
+            let mut acl = known.map_or(begin, |known| known.acl);
+            let all = statement
+                .privileges
+                .as_ref()
+                .map_or(object.all(), |list| list.iter().fold(Privileges::NONE, |all, (one, _)| all | *one));
+            if !object.all().contains(all) {
+                return Err(invalid(all & !object.all(), object.name()));
+            }
+            for grantee in &statement.grantees {
+                let grantee = find_grantee(change, grantee)?;
+                if statement.revoke {
+                    // Nobody depends on what does not exist yet.
+                    let _ = acl.revoke(role.oid, grantee, all, statement.option, true, role.oid);
+                } else {
+                    acl.grant(role.oid, grantee, all, statement.option);
                 }
             }
+            let default = DefaultAcl { oid, role: role.oid, schema, object, acl };
+            change.store(Stored::DefaultAcl(default))?;
         }
-        acl
     }
+    audit(change, "privilege", "default privileges", shown(statement));
+    Ok(())
+}
 
-    pub(super) fn put_schema(&mut self, schema: Schema) -> Result<()> {
-        self.store(Stored::Schema(schema))
+/// The list that a new object of the acting role begins with; `None`: the standard one.
+pub(super) fn initial_acl(change: &SchemaChange<'_>, object: Object, schema: u32) -> Option<Acl> {
+    let owner = acting(change);
+    let mut acl = None;
+    for default in change.catalog.snapshot.default_acls() {
+        if default.role != owner || default.object != object {
+            continue;
+        }
+        if default.schema == 0 {
+            acl = Some(default.acl.clone());
+        }
     }
+    for default in change.catalog.snapshot.default_acls() {
+        if default.role == owner && default.object == object && default.schema == schema && schema != 0 {
+            let begun = acl.get_or_insert_with(|| Acl::standard(object, owner));
+            for item in &default.acl.0 {
+                begun.grant(item.grantor, item.grantee, item.privileges, false);
+                begun.grant(item.grantor, item.grantee, item.grantable, true);
+            }
+        }
+    }
+    acl
+}
+
+pub(super) fn put_schema(change: &mut SchemaChange<'_>, schema: Schema) -> Result<()> {
+    change.store(Stored::Schema(schema))
 }
 
 pub(super) fn denied(object: Object, name: &str) -> SqlError {

@@ -2,7 +2,18 @@
 
 use sqlparser::ast::{self, AlterColumnOperation, SequenceOptions};
 
-use super::{Change, column::WantedSequence, no_column, table_mut};
+use super::{
+    SchemaChange,
+    alter::{apply_operation, find_to_alter},
+    column::WantedSequence,
+    create::{add_column_sequence, is_taken},
+    drop::drop_sequence,
+    foreign::stored,
+    no_column,
+    sequences::alter_sequence,
+    table::change_table,
+    table_mut,
+};
 use crate::{
     catalog::{Column, Identity, Relation, Sequence},
     error::{Result, SqlError, SqlState},
@@ -11,130 +22,131 @@ use crate::{
     types::DataType,
 };
 
-impl Change<'_> {
-    pub(super) async fn alter_identity(&mut self, alter: &AlterIdentity) -> Result<()> {
-        let Some(id) = self.find_to_alter(&alter.table, alter.if_exists)? else { return Ok(()) };
-        if let Some(other) = self.catalog.snapshot.get(id).filter(|relation| alter.is_view && relation.view().is_none())
-        {
-            return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("\"{}\" is not a view", other.name)));
-        }
-        for operation in &alter.operations {
-            match operation {
-                TableOperation::Other(operation) => self.alter(id, operation).await?,
-                TableOperation::Own(change) => self.change_table(id, change).await?,
-                TableOperation::Identity { column, change } => {
-                    self.change_identity(self.stored(id)?, &fold(column), change).await?;
-                }
+pub(super) async fn alter_identity(change: &mut SchemaChange<'_>, alter: &AlterIdentity) -> Result<()> {
+    let Some(id) = find_to_alter(change, &alter.table, alter.if_exists)? else { return Ok(()) };
+    if let Some(other) = change.catalog.snapshot.get(id).filter(|relation| alter.is_view && relation.view().is_none()) {
+        return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("\"{}\" is not a view", other.name)));
+    }
+    for operation in &alter.operations {
+        match operation {
+            TableOperation::Other(operation) => apply_operation(change, id, operation).await?,
+            TableOperation::Own(alteration) => change_table(change, id, alteration).await?,
+            TableOperation::Identity { column, change: alteration } => {
+                change_identity(change, stored(change, id)?, &fold(column), alteration).await?;
             }
         }
-        Ok(())
     }
+    Ok(())
+}
 
-    async fn change_identity(&mut self, mut relation: Relation, name: &str, change: &IdentityChange) -> Result<()> {
-        let Some(position) = relation.columns().iter().position(|column| column.name == name) else {
-            return Err(no_column(&relation, name));
+async fn change_identity(
+    change: &mut SchemaChange<'_>,
+    mut relation: Relation,
+    name: &str,
+    alteration: &IdentityChange,
+) -> Result<()> {
+    let Some(position) = relation.columns().iter().position(|column| column.name == name) else {
+        return Err(no_column(&relation, name));
+    };
+    let column = relation.columns()[position].clone();
+    if let IdentityChange::Add { always, sequence, options } = alteration {
+        let sequence = match sequence {
+            Some(name) => Some(identity_name(change, &relation, name)?),
+            None => None,
         };
-        let column = relation.columns()[position].clone();
-        if let IdentityChange::Add { always, sequence, options } = change {
-            let sequence = match sequence {
-                Some(name) => Some(self.identity_name(&relation, name)?),
-                None => None,
-            };
-            return self.generate(relation, position, *always, sequence, options.clone()).await;
-        }
-        if column.identity.is_none() {
-            let message = format!("column \"{name}\" of relation \"{}\" is not an identity column", relation.name);
-            if matches!(change, IdentityChange::Drop { if_exists: true }) {
-                self.notice(SqlState("00000"), format!("{message}, skipping"));
-                return Ok(());
-            }
-            return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message));
-        }
-        if let IdentityChange::Set { always, options, restart } = change {
-            if let Some(always) = always {
-                table_mut(&mut relation)?.columns[position].identity = Some(kind(*always));
-                self.put(relation)?;
-            }
-            if options.is_empty() && restart.is_none() {
-                return Ok(());
-            }
-            return self.alter_identity_sequence(&column, options.clone(), restart.clone(), None).await;
-        }
-        let changed = &mut table_mut(&mut relation)?.columns[position];
-        (changed.identity, changed.default, changed.owned_sequence) = (None, None, None);
-        self.put(relation)?;
-        match column.owned_sequence {
-            Some(sequence) => self.drop_sequence(sequence).await,
-            None => Ok(()),
-        }
+        return generate(change, relation, position, *always, sequence, options.clone()).await;
     }
+    if column.identity.is_none() {
+        let message = format!("column \"{name}\" of relation \"{}\" is not an identity column", relation.name);
+        if matches!(alteration, IdentityChange::Drop { if_exists: true }) {
+            change.notice(SqlState("00000"), format!("{message}, skipping"));
+            return Ok(());
+        }
+        return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message));
+    }
+    if let IdentityChange::Set { always, options, restart } = alteration {
+        if let Some(always) = always {
+            table_mut(&mut relation)?.columns[position].identity = Some(kind(*always));
+            change.put(relation)?;
+        }
+        if options.is_empty() && restart.is_none() {
+            return Ok(());
+        }
+        return alter_identity_sequence(change, &column, options.clone(), restart.clone(), None).await;
+    }
+    let changed = &mut table_mut(&mut relation)?.columns[position];
+    (changed.identity, changed.default, changed.owned_sequence) = (None, None, None);
+    change.put(relation)?;
+    match column.owned_sequence {
+        Some(sequence) => drop_sequence(change, sequence).await,
+        None => Ok(()),
+    }
+}
 
-    /// ALTER SEQUENCE for the sequence of an identity column.
-    pub(super) async fn alter_identity_sequence(
-        &mut self,
-        column: &Column,
-        options: Vec<SequenceOptions>,
-        restart: Option<Option<ast::Expr>>,
-        data_type: Option<ast::DataType>,
-    ) -> Result<()> {
-        let Some(sequence) = column.owned_sequence.and_then(|id| self.catalog.snapshot.get(id)) else {
-            return Err(SqlError::internal("an identity column without a sequence"));
-        };
-        let name = [&sequence.schema, &sequence.name].map(|part| ast::Ident::with_quote('"', part));
-        let name = ast::ObjectName::from(name.to_vec());
-        let (owned_by, rename_to, owner_to) = (None, None, None);
-        let alter =
-            AlterSequence { name, if_exists: false, options, data_type, restart, owned_by, rename_to, owner_to };
-        self.alter_sequence(&alter).await
-    }
+/// ALTER SEQUENCE for the sequence of an identity column.
+pub(super) async fn alter_identity_sequence(
+    change: &mut SchemaChange<'_>,
+    column: &Column,
+    options: Vec<SequenceOptions>,
+    restart: Option<Option<ast::Expr>>,
+    data_type: Option<ast::DataType>,
+) -> Result<()> {
+    let Some(sequence) = column.owned_sequence.and_then(|id| change.catalog.snapshot.get(id)) else {
+        return Err(SqlError::internal("an identity column without a sequence"));
+    };
+    let name = [&sequence.schema, &sequence.name].map(|part| ast::Ident::with_quote('"', part));
+    let name = ast::ObjectName::from(name.to_vec());
+    let (owned_by, rename_to, owner_to) = (None, None, None);
+    let alter = AlterSequence { name, if_exists: false, options, data_type, restart, owned_by, rename_to, owner_to };
+    alter_sequence(change, &alter).await
+}
 
-    /// The given name of an identity column's sequence, which stands beside its table.
-    fn identity_name(&mut self, relation: &Relation, name: &ast::ObjectName) -> Result<String> {
-        let (schema, name) = object_name(name)?;
-        let schema = self.target_schema(schema.as_deref(), &name)?;
-        if schema.oid != relation.schema_oid {
-            let message = "sequence must be in same schema as table it is linked to";
-            return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message));
-        }
-        self.is_taken(&schema, &name, false)?;
-        Ok(name)
+/// The given name of an identity column's sequence, which stands beside its table.
+fn identity_name(change: &mut SchemaChange<'_>, relation: &Relation, name: &ast::ObjectName) -> Result<String> {
+    let (schema, name) = object_name(name)?;
+    let schema = change.target_schema(schema.as_deref(), &name)?;
+    if schema.oid != relation.schema_oid {
+        let message = "sequence must be in same schema as table it is linked to";
+        return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message));
     }
+    is_taken(change, &schema, &name, false)?;
+    Ok(name)
+}
 
-    /// Makes a column an identity column.
-    async fn generate(
-        &mut self,
-        mut relation: Relation,
-        position: usize,
-        always: bool,
-        name: Option<String>,
-        options: Vec<SequenceOptions>,
-    ) -> Result<()> {
-        let table_name = relation.name.clone();
-        let column = &mut table_mut(&mut relation)?.columns[position];
-        let (id, ty) = (column.id, column.ty);
-        check_type(ty)?;
-        let obstacle = match column {
-            Column { not_null: false, .. } => Some("must be declared NOT NULL before identity can be added"),
-            Column { identity: Some(_), .. } => Some("is already an identity column"),
-            Column { default: Some(_), .. } => Some("already has a default value"),
-            _ => None,
-        };
-        if let Some(obstacle) = obstacle {
-            let message = format!("column \"{}\" of relation \"{table_name}\" {obstacle}", column.name);
-            return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message));
-        }
-        column.identity = Some(kind(always));
-        self.add_column_sequence(&mut relation, id, &WantedSequence { ty, name, options }).await?;
-        self.put(relation).map(|_| ())
+/// Makes a column an identity column.
+async fn generate(
+    change: &mut SchemaChange<'_>,
+    mut relation: Relation,
+    position: usize,
+    always: bool,
+    name: Option<String>,
+    options: Vec<SequenceOptions>,
+) -> Result<()> {
+    let table_name = relation.name.clone();
+    let column = &mut table_mut(&mut relation)?.columns[position];
+    let (id, ty) = (column.id, column.ty);
+    check_type(ty)?;
+    let obstacle = match column {
+        Column { not_null: false, .. } => Some("must be declared NOT NULL before identity can be added"),
+        Column { identity: Some(_), .. } => Some("is already an identity column"),
+        Column { default: Some(_), .. } => Some("already has a default value"),
+        _ => None,
+    };
+    if let Some(obstacle) = obstacle {
+        let message = format!("column \"{}\" of relation \"{table_name}\" {obstacle}", column.name);
+        return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message));
     }
+    column.identity = Some(kind(always));
+    add_column_sequence(change, &mut relation, id, &WantedSequence { ty, name, options }).await?;
+    change.put(relation).map(|_| ())
+}
 
-    /// The identity column that draws from a sequence, with its table.
-    pub(super) fn identity_of(&self, sequence: &Sequence) -> Option<(&Relation, &Column)> {
-        let (table, column) = sequence.owned_by?;
-        let table = self.catalog.snapshot.get(table)?;
-        let column = table.columns().iter().find(|other| other.id == column && other.identity.is_some())?;
-        Some((table, column))
-    }
+/// The identity column that draws from a sequence, with its table.
+pub(super) fn identity_of<'a>(change: &'a SchemaChange<'_>, sequence: &Sequence) -> Option<(&'a Relation, &'a Column)> {
+    let (table, column) = sequence.owned_by?;
+    let table = change.catalog.snapshot.get(table)?;
+    let column = table.columns().iter().find(|other| other.id == column && other.identity.is_some())?;
+    Some((table, column))
 }
 
 fn kind(always: bool) -> Identity {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use sqlparser::ast;
 
-use super::{Change, index_method, table_mut, table_of};
+use super::{SchemaChange, callers::must_be_callable, index_method, table_mut, table_of};
 use crate::{
     bind,
     catalog::{
@@ -37,111 +37,112 @@ impl IndexKey {
     }
 }
 
-impl Change<'_> {
-    pub(super) fn index_key(&self, relation: &Arc<Relation>, create: &ast::CreateIndex) -> Result<IndexKey> {
-        let table = table_of(relation)?;
-        let options = index_method::options(create)?;
-        let mut key =
-            IndexKey { options, columns: Vec::new(), names: Vec::new(), expressions: Vec::new(), predicate: None };
-        for wanted in &create.columns {
-            let (column, ty) = match &wanted.column.expr {
-                ast::Expr::Identifier(ident) => {
-                    let found = column_named(table, &fold(ident))?;
-                    key.names.push(found.name.clone());
-                    (found.id, found.ty)
-                }
-                expr => {
-                    let expression = self.index_expression(relation, expr)?;
-                    key.names.push(expression.name.clone());
-                    let ty = expression.ty;
-                    key.expressions.push(expression);
-                    (ColumnId::EXPRESSION, ty)
-                }
-            };
-            index_method::check_class(&key.options, key.columns.len(), ty)?;
-            let descending = matches!(wanted.column.options.sort, Some(ast::OrderBySort::Desc));
-            let nulls_first = wanted.column.options.nulls_first.unwrap_or(descending);
-            key.columns.push(IndexColumn { column, descending, nulls_first });
-        }
-        if let Some(predicate) = &create.predicate {
-            let text = deparse::expression(predicate);
-            let bound = bind::bind_expression(&text, Some(relation), None, &self.catalog)?;
-            must_be_immutable(&bound, "predicate")?;
-            self.must_be_callable(&text, Some(relation))?;
-            key.predicate = Some(text);
-        }
-        Ok(key)
-    }
-
-    fn index_expression(&self, relation: &Arc<Relation>, expr: &ast::Expr) -> Result<IndexExpression> {
-        let text = deparse::expression(expr);
-        let bound = bind::bind_index_expression(&text, relation, &self.catalog)?;
-        must_be_immutable(&bound, "expression")?;
-        self.must_be_callable(&text, Some(relation))?;
-        let name = match strip(expr) {
-            ast::Expr::Function(function) => function.name.0.last().map(ToString::to_string),
-            _ => None,
+pub(super) fn index_key(
+    change: &SchemaChange<'_>,
+    relation: &Arc<Relation>,
+    create: &ast::CreateIndex,
+) -> Result<IndexKey> {
+    let table = table_of(relation)?;
+    let options = index_method::options(create)?;
+    let mut key =
+        IndexKey { options, columns: Vec::new(), names: Vec::new(), expressions: Vec::new(), predicate: None };
+    for wanted in &create.columns {
+        let (column, ty) = match &wanted.column.expr {
+            ast::Expr::Identifier(ident) => {
+                let found = column_named(table, &fold(ident))?;
+                key.names.push(found.name.clone());
+                (found.id, found.ty)
+            }
+            expr => {
+                let expression = index_expression(change, relation, expr)?;
+                key.names.push(expression.name.clone());
+                let ty = expression.ty;
+                key.expressions.push(expression);
+                (ColumnId::EXPRESSION, ty)
+            }
         };
-        Ok(IndexExpression { name: name.unwrap_or_else(|| "expr".to_owned()), text, ty: bound.ty() })
+        index_method::check_class(&key.options, key.columns.len(), ty)?;
+        let descending = matches!(wanted.column.options.sort, Some(ast::OrderBySort::Desc));
+        let nulls_first = wanted.column.options.nulls_first.unwrap_or(descending);
+        key.columns.push(IndexColumn { column, descending, nulls_first });
     }
+    if let Some(predicate) = &create.predicate {
+        let text = deparse::expression(predicate);
+        let bound = bind::bind_expression(&text, Some(relation), None, &change.catalog)?;
+        must_be_immutable(&bound, "predicate")?;
+        must_be_callable(change, &text, Some(relation))?;
+        key.predicate = Some(text);
+    }
+    Ok(key)
+}
 
-    /// OIDs of the indexes that compute something from a column.
-    pub(super) fn indexes_computing(&self, relation: &Relation, column: ColumnId) -> Result<Vec<u32>> {
-        let table = table_of(relation)?;
-        let slot = table.slot(column);
-        let shared = Arc::new(relation.clone());
-        let mut found = Vec::new();
-        for part in table.computed() {
-            let bound = bind::bind_index_expression(part.text, &shared, &self.catalog)?;
-            if slot.is_some_and(|slot| bound.columns().contains(&slot)) {
-                found.push(part.index);
-            }
-        }
-        Ok(found)
-    }
+fn index_expression(change: &SchemaChange<'_>, relation: &Arc<Relation>, expr: &ast::Expr) -> Result<IndexExpression> {
+    let text = deparse::expression(expr);
+    let bound = bind::bind_index_expression(&text, relation, &change.catalog)?;
+    must_be_immutable(&bound, "expression")?;
+    must_be_callable(change, &text, Some(relation))?;
+    let name = match strip(expr) {
+        ast::Expr::Function(function) => function.name.0.last().map(ToString::to_string),
+        _ => None,
+    };
+    Ok(IndexExpression { name: name.unwrap_or_else(|| "expr".to_owned()), text, ty: bound.ty() })
+}
 
-    /// Generated columns are computed from plain ones, and always the same.
-    pub(super) fn check_generated(&self, relation: &Arc<Relation>) -> Result<()> {
-        let table = table_of(relation)?;
-        for text in table.details.generated.values() {
-            let bound = bind::bind_index_expression(text, relation, &self.catalog)?;
-            self.must_be_callable(text, Some(relation))?;
-            if bound.volatility() != Volatility::Immutable {
-                return Err(SqlError::new(SqlState("42P17"), "generation expression is not immutable"));
-            }
-            let mut used = bound.columns().into_iter().filter_map(|slot| table.columns.get(slot));
-            if let Some(column) = used.find(|column| table.details.generated.contains_key(&column.id)) {
-                let message =
-                    format!("cannot use generated column \"{}\" in column generation expression", column.name);
-                return Err(SqlError::new(SqlState("42P17"), message)
-                    .detail("A generated column cannot reference another generated column."));
-            }
+/// OIDs of the indexes that compute something from a column.
+pub(super) fn indexes_computing(change: &SchemaChange<'_>, relation: &Relation, column: ColumnId) -> Result<Vec<u32>> {
+    let table = table_of(relation)?;
+    let slot = table.slot(column);
+    let shared = Arc::new(relation.clone());
+    let mut found = Vec::new();
+    for part in table.computed() {
+        let bound = bind::bind_index_expression(part.text, &shared, &change.catalog)?;
+        if slot.is_some_and(|slot| bound.columns().contains(&slot)) {
+            found.push(part.index);
         }
-        Ok(())
     }
+    Ok(found)
+}
 
-    /// The names of generated columns that are computed from this one.
-    pub(super) fn generated_from(&self, relation: &Relation, column: ColumnId) -> Result<Vec<String>> {
-        let table = table_of(relation)?;
-        let (slot, shared) = (table.slot(column), Arc::new(relation.clone()));
-        let mut found = Vec::new();
-        for (id, text) in &table.details.generated {
-            let bound = bind::bind_index_expression(text, &shared, &self.catalog)?;
-            if slot.is_some_and(|slot| bound.columns().contains(&slot)) {
-                found.extend(table.column(*id).map(|column| column.name.clone()));
-            }
+/// Generated columns are computed from plain ones, and always the same.
+pub(super) fn check_generated(change: &SchemaChange<'_>, relation: &Arc<Relation>) -> Result<()> {
+    let table = table_of(relation)?;
+    for text in table.details.generated.values() {
+        let bound = bind::bind_index_expression(text, relation, &change.catalog)?;
+        must_be_callable(change, text, Some(relation))?;
+        if bound.volatility() != Volatility::Immutable {
+            return Err(SqlError::new(SqlState("42P17"), "generation expression is not immutable"));
         }
-        Ok(found)
+        let mut used = bound.columns().into_iter().filter_map(|slot| table.columns.get(slot));
+        if let Some(column) = used.find(|column| table.details.generated.contains_key(&column.id)) {
+            let message = format!("cannot use generated column \"{}\" in column generation expression", column.name);
+            return Err(SqlError::new(SqlState("42P17"), message)
+                .detail("A generated column cannot reference another generated column."));
+        }
     }
+    Ok(())
+}
 
-    /// Works out the types of index expressions again, after a column has got another.
-    pub(super) fn retype_expressions(&self, relation: &mut Relation) -> Result<()> {
-        let shared = Arc::new(relation.clone());
-        for expression in table_mut(relation)?.details.expressions.values_mut().flatten() {
-            expression.ty = bind::bind_index_expression(&expression.text, &shared, &self.catalog)?.ty();
+/// The names of generated columns that are computed from this one.
+pub(super) fn generated_from(change: &SchemaChange<'_>, relation: &Relation, column: ColumnId) -> Result<Vec<String>> {
+    let table = table_of(relation)?;
+    let (slot, shared) = (table.slot(column), Arc::new(relation.clone()));
+    let mut found = Vec::new();
+    for (id, text) in &table.details.generated {
+        let bound = bind::bind_index_expression(text, &shared, &change.catalog)?;
+        if slot.is_some_and(|slot| bound.columns().contains(&slot)) {
+            found.extend(table.column(*id).map(|column| column.name.clone()));
         }
-        Ok(())
     }
+    Ok(found)
+}
+
+/// Works out the types of index expressions again, after a column has got another.
+pub(super) fn retype_expressions(change: &SchemaChange<'_>, relation: &mut Relation) -> Result<()> {
+    let shared = Arc::new(relation.clone());
+    for expression in table_mut(relation)?.details.expressions.values_mut().flatten() {
+        expression.ty = bind::bind_index_expression(&expression.text, &shared, &change.catalog)?.ty();
+    }
+    Ok(())
 }
 
 fn strip(expr: &ast::Expr) -> &ast::Expr {

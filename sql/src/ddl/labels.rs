@@ -7,7 +7,7 @@ use sqlparser::{
     tokenizer::{Token, Tokenizer},
 };
 
-use super::{Change, qualified};
+use super::{SchemaChange, qualified, types::put_type};
 use crate::{
     bind::{self, BindOptions},
     catalog::{Relation, RelationKind, SessionCatalog, store::Stored},
@@ -20,76 +20,73 @@ use crate::{
 const MEANINGLESS: &str =
     "this text stands where a label may have been, and is longer than the name of any label can be";
 
-impl Change<'_> {
-    /// Stores the type, in which the label `from` is called `to` by now, and says so wherever the label is mentioned.
-    pub(super) fn put_renamed_label(&mut self, ty: UserType, from: &str, to: &str) -> Result<()> {
-        let old = format!("'{}'", from.replace('\'', "''"));
-        let new = format!("'{}'", to.replace('\'', "''"));
-        let mut changed = Vec::new();
-        for relation in self.catalog.snapshot.relations() {
-            let mut next = Relation::clone(relation);
-            for at in 0..texts(&mut next).len() {
-                let text = texts(&mut next)[at].clone();
-                let places = places_of(&text, &old);
-                // From the end, so that the others stay where they are.
-                for place in places.into_iter().rev() {
-                    let mut tried = Relation::clone(relation);
-                    *texts(&mut tried)[at] = replaced(&text, place, &old, &format!("'{MEANINGLESS}'"));
-                    if self.is_label(tried, ty.oid) {
-                        let text = texts(&mut next)[at].clone();
-                        *texts(&mut next)[at] = replaced(&text, place, &old, &new);
-                    }
+/// Stores the type, in which the label `from` is called `to` by now, and says so wherever the label is mentioned.
+pub(super) fn put_renamed_label(change: &mut SchemaChange<'_>, ty: UserType, from: &str, to: &str) -> Result<()> {
+    let old = format!("'{}'", from.replace('\'', "''"));
+    let new = format!("'{}'", to.replace('\'', "''"));
+    let mut changed = Vec::new();
+    for relation in change.catalog.snapshot.relations() {
+        let mut next = Relation::clone(relation);
+        for at in 0..texts(&mut next).len() {
+            let text = texts(&mut next)[at].clone();
+            let places = places_of(&text, &old);
+            // From the end, so that the others stay where they are.
+            for place in places.into_iter().rev() {
+                let mut tried = Relation::clone(relation);
+                *texts(&mut tried)[at] = replaced(&text, place, &old, &format!("'{MEANINGLESS}'"));
+                if is_label(change, tried, ty.oid) {
+                    let text = texts(&mut next)[at].clone();
+                    *texts(&mut next)[at] = replaced(&text, place, &old, &new);
                 }
             }
-            if texts(&mut next) != texts(&mut Relation::clone(relation)) {
-                changed.push(next);
-            }
         }
-        let oid = ty.oid;
-        self.put_type(ty)?;
-        for relation in changed {
-            self.put(relation)?;
+        if texts(&mut next) != texts(&mut Relation::clone(relation)) {
+            changed.push(next);
         }
-        self.check_mentions(oid, from)
     }
+    let oid = ty.oid;
+    put_type(change, ty)?;
+    for relation in changed {
+        change.put(relation)?;
+    }
+    check_mentions(change, oid, from)
+}
 
-    /// Whether the relation cannot be used because a meaningless text is no label of this type.
-    fn is_label(&self, relation: Relation, ty: DataType) -> bool {
-        let mut catalog = self.catalog.clone();
-        let name = relation.clone();
-        Arc::make_mut(&mut catalog.snapshot).put(Stored::Relation(relation));
-        let wanted = format!("enum {ty}: \"{MEANINGLESS}\"");
-        bind_uses(&name, &catalog).is_err_and(|error| error.fields().message.contains(&wanted))
-    }
+/// Whether the relation cannot be used because a meaningless text is no label of this type.
+fn is_label(change: &SchemaChange<'_>, relation: Relation, ty: DataType) -> bool {
+    let mut catalog = change.catalog.clone();
+    let name = relation.clone();
+    Arc::make_mut(&mut catalog.snapshot).put(Stored::Relation(relation));
+    let wanted = format!("enum {ty}: \"{MEANINGLESS}\"");
+    bind_uses(&name, &catalog).is_err_and(|error| error.fields().message.contains(&wanted))
+}
 
-    /// What still has the old name, such as an array in a literal, is an error now and not when somebody uses the table.
-    fn check_mentions(&self, ty: DataType, from: &str) -> Result<()> {
-        let wanted = format!("enum {ty}: \"{from}\"");
-        for made in self.catalog.snapshot.types() {
-            let Some(domain) = made.domain().filter(|domain| domain.base.element().unwrap_or(domain.base) == ty) else {
-                continue;
-            };
-            let base = (domain.base, domain.typmod);
-            let default =
-                domain.default.iter().map(|text| bind::bind_expression(text, None, Some(base), &self.catalog));
-            let checks = domain.checks.iter();
-            let checks = checks.map(|check| bind::bind_domain_check(&check.expression, base, &self.catalog));
-            let mut bound = default.map(|bound| bound.map(|_| ())).chain(checks);
-            if bound.any(|bound| bound.is_err_and(|error| error.fields().message.contains(&wanted))) {
-                let message = format!("renaming a label that an expression of domain \"{}\" has", made.name);
-                return Err(SqlError::unsupported(message));
-            }
+/// What still has the old name, such as an array in a literal, is an error now and not when somebody uses the table.
+fn check_mentions(change: &SchemaChange<'_>, ty: DataType, from: &str) -> Result<()> {
+    let wanted = format!("enum {ty}: \"{from}\"");
+    for made in change.catalog.snapshot.types() {
+        let Some(domain) = made.domain().filter(|domain| domain.base.element().unwrap_or(domain.base) == ty) else {
+            continue;
+        };
+        let base = (domain.base, domain.typmod);
+        let default = domain.default.iter().map(|text| bind::bind_expression(text, None, Some(base), &change.catalog));
+        let checks = domain.checks.iter();
+        let checks = checks.map(|check| bind::bind_domain_check(&check.expression, base, &change.catalog));
+        let mut bound = default.map(|bound| bound.map(|_| ())).chain(checks);
+        if bound.any(|bound| bound.is_err_and(|error| error.fields().message.contains(&wanted))) {
+            let message = format!("renaming a label that an expression of domain \"{}\" has", made.name);
+            return Err(SqlError::unsupported(message));
         }
-        for relation in self.catalog.snapshot.relations() {
-            if let Err(error) = bind_uses(relation, &self.catalog)
-                && error.fields().message.contains(&wanted)
-            {
-                let message = format!("renaming a label that an array in an expression of \"{}\" has", relation.name);
-                return Err(SqlError::unsupported(message).hint("Write the array as ARRAY['…', '…']."));
-            }
-        }
-        Ok(())
     }
+    for relation in change.catalog.snapshot.relations() {
+        if let Err(error) = bind_uses(relation, &change.catalog)
+            && error.fields().message.contains(&wanted)
+        {
+            let message = format!("renaming a label that an array in an expression of \"{}\" has", relation.name);
+            return Err(SqlError::unsupported(message).hint("Write the array as ARRAY['…', '…']."));
+        }
+    }
+    Ok(())
 }
 
 /// The expressions and the query of a relation.

@@ -4,9 +4,11 @@ use auth::privilege::Privileges;
 use sqlparser::ast::{self, SequenceOptions};
 
 use super::{
-    Change,
+    SchemaChange,
     column::{ColumnSpec, WantedSequence},
     constraint::{Constraint, KeySpec},
+    index::create_index,
+    role::acting,
 };
 use crate::{
     access::Needs,
@@ -20,83 +22,81 @@ use crate::{
     views::functions::index_definition,
 };
 
-impl Change<'_> {
-    /// The columns, of which `taken` stand before them; constraints are appended.
-    pub(super) fn columns_like(
-        &self,
-        like: &Like,
-        taken: usize,
-        constraints: &mut Vec<Constraint>,
-    ) -> Result<Vec<ColumnSpec>> {
-        let model = self.find(&like.model)?;
-        let mut needs = Needs::default();
-        model.columns().iter().for_each(|column| needs.column(None, &model, Privileges::SELECT, column.id));
-        needs.check(&self.catalog.snapshot, self.acting())?;
-        if let Some(table) = model.table() {
-            constraints.extend(constraints_like(like, table));
-        }
-        let generated = model.table().map(|table| &table.details.generated).filter(|_| like.includes(Part::Generated));
-        let mut specs = Vec::new();
-        for (position, column) in model.columns().iter().enumerate() {
-            let identity = column.identity.filter(|_| like.includes(Part::Identity));
-            let sequence = identity.and(column.owned_sequence).and_then(|id| self.catalog.relation_by_id(id));
-            let is_default = column.identity.is_none() && like.includes(Part::Defaults);
-            specs.push(ColumnSpec {
-                column: Column {
-                    id: ColumnId((taken + position + 1) as u16),
-                    default: column.default.clone().filter(|_| is_default),
-                    owned_sequence: None,
-                    missing: None,
-                    identity,
-                    ..column.clone()
-                },
-                domain: model.table().and_then(|table| table.domains.get(&column.id).copied()),
-                sequence: sequence.and_then(|sequence| sequence_like(&sequence)),
-                generated: generated.and_then(|generated| generated.get(&column.id).cloned()),
-            });
-        }
-        Ok(specs)
+/// The columns, of which `taken` stand before them; constraints are appended.
+pub(super) fn columns_like(
+    change: &SchemaChange<'_>,
+    like: &Like,
+    taken: usize,
+    constraints: &mut Vec<Constraint>,
+) -> Result<Vec<ColumnSpec>> {
+    let model = change.find(&like.model)?;
+    let mut needs = Needs::default();
+    model.columns().iter().for_each(|column| needs.column(None, &model, Privileges::SELECT, column.id));
+    needs.check(&change.catalog.snapshot, acting(change))?;
+    if let Some(table) = model.table() {
+        constraints.extend(constraints_like(like, table));
     }
+    let generated = model.table().map(|table| &table.details.generated).filter(|_| like.includes(Part::Generated));
+    let mut specs = Vec::new();
+    for (position, column) in model.columns().iter().enumerate() {
+        let identity = column.identity.filter(|_| like.includes(Part::Identity));
+        let sequence = identity.and(column.owned_sequence).and_then(|id| change.catalog.relation_by_id(id));
+        let is_default = column.identity.is_none() && like.includes(Part::Defaults);
+        specs.push(ColumnSpec {
+            column: Column {
+                id: ColumnId((taken + position + 1) as u16),
+                default: column.default.clone().filter(|_| is_default),
+                owned_sequence: None,
+                missing: None,
+                identity,
+                ..column.clone()
+            },
+            domain: model.table().and_then(|table| table.domains.get(&column.id).copied()),
+            sequence: sequence.and_then(|sequence| sequence_like(&sequence)),
+            generated: generated.and_then(|generated| generated.get(&column.id).cloned()),
+        });
+    }
+    Ok(specs)
+}
 
-    /// What can only be made once the table is there.
-    pub(super) async fn complete_like(&mut self, like: &Like, name: &ast::ObjectName) -> Result<()> {
-        let model = self.find(&like.model)?;
-        let Some(table) = model.table() else { return Ok(()) };
-        let plain = table.indexes.iter().filter(|index| !index.constraint && !index.hidden_row_id && index.is_whole());
-        for index in plain.filter(|_| like.includes(Part::Indexes)) {
-            let text = index_definition(&self.catalog, &model, index, true);
-            let parsed = parse::parse(&text)?.into_iter().next().map(|parsed| parsed.body);
-            let Some(Body::Sql(syntax)) = parsed else { return Err(SqlError::internal("an index without definition")) };
-            if let ast::Statement::CreateIndex(mut create) = *syntax {
-                create.name = None;
-                create.table_name = name.clone();
-                self.create_index(&create).await?;
-            }
+/// What can only be made once the table is there.
+pub(super) async fn complete_like(change: &mut SchemaChange<'_>, like: &Like, name: &ast::ObjectName) -> Result<()> {
+    let model = change.find(&like.model)?;
+    let Some(table) = model.table() else { return Ok(()) };
+    let plain = table.indexes.iter().filter(|index| !index.constraint && !index.hidden_row_id && index.is_whole());
+    for index in plain.filter(|_| like.includes(Part::Indexes)) {
+        let text = index_definition(&change.catalog, &model, index, true);
+        let parsed = parse::parse(&text)?.into_iter().next().map(|parsed| parsed.body);
+        let Some(Body::Sql(syntax)) = parsed else { return Err(SqlError::internal("an index without definition")) };
+        if let ast::Statement::CreateIndex(mut create) = *syntax {
+            create.name = None;
+            create.table_name = name.clone();
+            create_index(change, &create).await?;
         }
-        if like.includes(Part::Comments) {
-            self.copy_comments(&model, name).await?;
-        }
-        Ok(())
     }
+    if like.includes(Part::Comments) {
+        copy_comments(change, &model, name).await?;
+    }
+    Ok(())
+}
 
-    /// Those of the columns.
-    async fn copy_comments(&mut self, model: &Relation, name: &ast::ObjectName) -> Result<()> {
-        let copy = self.find(name)?;
-        for column in model.columns() {
-            let Some(twin) = copy.columns().iter().find(|twin| twin.name == column.name) else { continue };
-            let of_column = |relation: &Relation, column: &Column| Subject {
-                column: column.id.0,
-                ..Subject::whole(class::RELATION, relation.id.0)
-            };
-            let comments = &self.catalog.snapshot.comments;
-            let text = comments.get(of_column(model, column)).map(|comment| comment.text.clone());
-            if let Some(text) = text {
-                let comment = Comment { oid: self.oid().await?, subject: of_column(&copy, twin), text };
-                self.store(Stored::Comment(comment))?;
-            }
+/// Those of the columns.
+async fn copy_comments(change: &mut SchemaChange<'_>, model: &Relation, name: &ast::ObjectName) -> Result<()> {
+    let copy = change.find(name)?;
+    for column in model.columns() {
+        let Some(twin) = copy.columns().iter().find(|twin| twin.name == column.name) else { continue };
+        let of_column = |relation: &Relation, column: &Column| Subject {
+            column: column.id.0,
+            ..Subject::whole(class::RELATION, relation.id.0)
+        };
+        let comments = &change.catalog.snapshot.comments;
+        let text = comments.get(of_column(model, column)).map(|comment| comment.text.clone());
+        if let Some(text) = text {
+            let comment = Comment { oid: change.oid().await?, subject: of_column(&copy, twin), text };
+            change.store(Stored::Comment(comment))?;
         }
-        Ok(())
     }
+    Ok(())
 }
 
 fn constraints_like(like: &Like, table: &Table) -> Vec<Constraint> {

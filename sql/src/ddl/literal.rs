@@ -7,7 +7,7 @@ use base::TableId;
 use bytes::BytesMut;
 use sqlparser::ast::{self, Expr};
 
-use super::{Change, no_relation};
+use super::{SchemaChange, callers::qualify_routines, no_relation};
 use crate::{
     bind::bind_expression,
     catalog::{CatalogView, Relation, RelationKind, deparse, snapshot::Named, types::data_type},
@@ -19,139 +19,136 @@ use crate::{
 
 const SEQUENCE_FUNCTIONS: [&str; 3] = ["nextval", "currval", "setval"];
 
-impl Change<'_> {
-    pub(super) fn settle_literals(&self, relation: &mut Relation) -> Result<()> {
-        self.settle_times_of(relation)?;
-        let RelationKind::Table(table) = &mut relation.kind else { return Ok(()) };
-        let defaults = table.columns.iter_mut().filter_map(|column| column.default.as_mut());
-        let routines = &self.catalog.snapshot.routines;
-        let checks = table.checks.iter_mut().map(|check| &mut check.expression);
-        for text in defaults.chain(checks).chain(table.details.texts()) {
-            let lower = text.to_lowercase();
-            let calls = routines.all().any(|routine| lower.contains(&routine.name.to_lowercase()));
-            if lower.contains("::")
-                || lower.contains("regclass")
-                || calls
-                || SEQUENCE_FUNCTIONS.iter().any(|name| lower.contains(name))
-            {
-                let written = parse::parse_expression(text)?;
-                let mut syntax = written.clone();
-                self.qualify_routines(&mut syntax);
-                if let ControlFlow::Break(error) = walk::expressions_mut(&mut syntax, |part| self.settle_literal(part))
-                {
-                    return Err(error);
-                }
-                if syntax != written {
-                    *text = deparse::expression(&syntax);
-                }
+pub(super) fn settle_literals(change: &SchemaChange<'_>, relation: &mut Relation) -> Result<()> {
+    settle_times_of(change, relation)?;
+    let RelationKind::Table(table) = &mut relation.kind else { return Ok(()) };
+    let defaults = table.columns.iter_mut().filter_map(|column| column.default.as_mut());
+    let routines = &change.catalog.snapshot.routines;
+    let checks = table.checks.iter_mut().map(|check| &mut check.expression);
+    for text in defaults.chain(checks).chain(table.details.texts()) {
+        let lower = text.to_lowercase();
+        let calls = routines.all().any(|routine| lower.contains(&routine.name.to_lowercase()));
+        if lower.contains("::")
+            || lower.contains("regclass")
+            || calls
+            || SEQUENCE_FUNCTIONS.iter().any(|name| lower.contains(name))
+        {
+            let written = parse::parse_expression(text)?;
+            let mut syntax = written.clone();
+            qualify_routines(change, &mut syntax);
+            if let ControlFlow::Break(error) = walk::expressions_mut(&mut syntax, |part| settle_literal(change, part)) {
+                return Err(error);
             }
-        }
-        Ok(())
-    }
-
-    fn settle_times_of(&self, relation: &mut Relation) -> Result<()> {
-        let whole = Arc::new(relation.clone());
-        let RelationKind::Table(table) = &mut relation.kind else { return Ok(()) };
-        let defaults =
-            table.columns.iter_mut().filter_map(|column| Some((column.default.as_mut()?, Some((column.ty, -1)))));
-        let checks = table.checks.iter_mut().map(|check| (&mut check.expression, None));
-        for (text, target) in defaults.chain(checks).filter(|(text, _)| text.contains('\'')) {
-            // An expression that cannot be bound alone draws from a sequence, or is refused elsewhere.
-            let Ok(bound) = bind_expression(text, Some(&whole), target, &self.catalog) else { continue };
-            let mut syntax = parse::parse_expression(text)?;
-            if self.settle_times(&mut syntax, &bound.unread_literals())? {
+            if syntax != written {
                 *text = deparse::expression(&syntax);
             }
         }
-        Ok(())
     }
+    Ok(())
+}
 
-    /// Rewrites the dates and times among `literals` in ISO form and UTC, which mean the same in every session. A text that also
-    /// stands for a value of another type is left alone. Returns whether anything has changed.
-    pub(super) fn settle_times<T: ast::VisitMut>(
-        &self,
-        syntax: &mut T,
-        literals: &[(DataType, String)],
-    ) -> Result<bool> {
-        let mut changed = false;
-        let times = [DataType::DATE, DataType::TIMESTAMP, DataType::TIMESTAMPTZ];
-        for literal @ (ty, text) in literals.iter().filter(|(ty, _)| times.contains(ty)) {
-            interrupt::check()?;
-            let mut settled = BytesMut::new();
-            encode_text(&self.read_literal(*ty, text)?, *ty, &FormatOptions::default(), &mut settled);
-            let settled = String::from_utf8_lossy(&settled);
-            let mut written = 0;
-            for_each_literal(syntax, text, |_| written += 1);
-            if settled != *text && written <= literals.iter().filter(|other| *other == literal).count() {
-                for_each_literal(syntax, text, |found| *found = settled.to_string());
-                changed = true;
-            }
-        }
-        Ok(changed)
-    }
-
-    /// Reads a literal with the settings of this session.
-    pub(super) fn read_literal(&self, ty: DataType, text: &str) -> Result<Value> {
-        let literal = Box::new(expr::Expr::constant(Value::text(text), DataType::UNKNOWN));
-        expr::Expr::Cast { expr: literal, to: ty, typmod: -1, explicit: true }.eval(&[], &self.environment.eval)
-    }
-
-    /// Writes types that users have made as references, which outlive a rename (`types::user`).
-    pub(super) fn settle_types<T: ast::VisitMut>(&self, syntax: &mut T) {
-        let _ = walk::expressions_mut(syntax, |part| {
-            self.settle_type(part);
-            ControlFlow::<()>::Continue(())
-        });
-    }
-
-    fn settle_type(&self, expr: &mut Expr) {
-        let written = match expr {
-            Expr::Cast { data_type, .. } => data_type,
-            Expr::TypedString(typed) => &mut typed.data_type,
-            _ => return,
-        };
-        // What is no type was refused when the expression was bound, or will be.
-        if let Ok((ty, _)) = data_type(&written.to_string(), &self.catalog)
-            && ty.user_kind().is_some()
-        {
-            let reference = ty.to_string();
-            let name = ast::Ident::with_quote('"', reference.trim_matches('"'));
-            *written = ast::DataType::Custom(ast::ObjectName::from(vec![name]), Vec::new());
+fn settle_times_of(change: &SchemaChange<'_>, relation: &mut Relation) -> Result<()> {
+    let whole = Arc::new(relation.clone());
+    let RelationKind::Table(table) = &mut relation.kind else { return Ok(()) };
+    let defaults =
+        table.columns.iter_mut().filter_map(|column| Some((column.default.as_mut()?, Some((column.ty, -1)))));
+    let checks = table.checks.iter_mut().map(|check| (&mut check.expression, None));
+    for (text, target) in defaults.chain(checks).filter(|(text, _)| text.contains('\'')) {
+        // An expression that cannot be bound alone draws from a sequence, or is refused elsewhere.
+        let Ok(bound) = bind_expression(text, Some(&whole), target, &change.catalog) else { continue };
+        let mut syntax = parse::parse_expression(text)?;
+        if settle_times(change, &mut syntax, &bound.unread_literals())? {
+            *text = deparse::expression(&syntax);
         }
     }
+    Ok(())
+}
 
-    fn settle_literal(&self, expr: &mut Expr) -> ControlFlow<crate::error::SqlError> {
-        self.settle_type(expr);
-        let literal = match expr {
-            Expr::Cast { expr, data_type, .. } if data_type.to_string().eq_ignore_ascii_case("regclass") => {
-                Some(&mut **expr)
-            }
-            Expr::Function(call) => sequence_argument(call),
-            _ => None,
-        };
-        let Some(literal) = literal else { return ControlFlow::Continue(()) };
-        let Expr::Value(value) = literal else { return ControlFlow::Continue(()) };
-        let ast::Value::SingleQuotedString(name) = &mut value.value else { return ControlFlow::Continue(()) };
-        if !name.bytes().all(|byte| byte.is_ascii_digit()) {
-            match self.relation_oid(name) {
-                Ok(oid) => *name = oid.to_string(),
-                Err(error) => return ControlFlow::Break(error),
-            }
+/// Rewrites the dates and times among `literals` in ISO form and UTC, which mean the same in every session. A text that also
+/// stands for a value of another type is left alone. Returns whether anything has changed.
+pub(super) fn settle_times<T: ast::VisitMut>(
+    change: &SchemaChange<'_>,
+    syntax: &mut T,
+    literals: &[(DataType, String)],
+) -> Result<bool> {
+    let mut changed = false;
+    let times = [DataType::DATE, DataType::TIMESTAMP, DataType::TIMESTAMPTZ];
+    for literal @ (ty, text) in literals.iter().filter(|(ty, _)| times.contains(ty)) {
+        interrupt::check()?;
+        let mut settled = BytesMut::new();
+        encode_text(&read_literal(change, *ty, text)?, *ty, &FormatOptions::default(), &mut settled);
+        let settled = String::from_utf8_lossy(&settled);
+        let mut written = 0;
+        for_each_literal(syntax, text, |_| written += 1);
+        if settled != *text && written <= literals.iter().filter(|other| *other == literal).count() {
+            for_each_literal(syntax, text, |found| *found = settled.to_string());
+            changed = true;
         }
-        ControlFlow::Continue(())
     }
+    Ok(changed)
+}
 
-    fn relation_oid(&self, text: &str) -> Result<u32> {
-        let mut parts = split_qualified(text);
-        let name = parts.pop().unwrap_or_default();
-        let schema = parts.pop();
-        if let Some(relation) = self.catalog.relation(schema.as_deref(), &name) {
-            return Ok(relation.id.0);
+/// Reads a literal with the settings of this session.
+pub(super) fn read_literal(change: &SchemaChange<'_>, ty: DataType, text: &str) -> Result<Value> {
+    let literal = Box::new(expr::Expr::constant(Value::text(text), DataType::UNKNOWN));
+    expr::Expr::Cast { expr: literal, to: ty, typmod: -1, explicit: true }.eval(&[], &change.environment.eval)
+}
+
+/// Writes types that users have made as references, which outlive a rename (`types::user`).
+pub(super) fn settle_types<T: ast::VisitMut>(change: &SchemaChange<'_>, syntax: &mut T) {
+    let _ = walk::expressions_mut(syntax, |part| {
+        settle_type(change, part);
+        ControlFlow::<()>::Continue(())
+    });
+}
+
+fn settle_type(change: &SchemaChange<'_>, expr: &mut Expr) {
+    let written = match expr {
+        Expr::Cast { data_type, .. } => data_type,
+        Expr::TypedString(typed) => &mut typed.data_type,
+        _ => return,
+    };
+    // What is no type was refused when the expression was bound, or will be.
+    if let Ok((ty, _)) = data_type(&written.to_string(), &change.catalog)
+        && ty.user_kind().is_some()
+    {
+        let reference = ty.to_string();
+        let name = ast::Ident::with_quote('"', reference.trim_matches('"'));
+        *written = ast::DataType::Custom(ast::ObjectName::from(vec![name]), Vec::new());
+    }
+}
+
+fn settle_literal(change: &SchemaChange<'_>, expr: &mut Expr) -> ControlFlow<crate::error::SqlError> {
+    settle_type(change, expr);
+    let literal = match expr {
+        Expr::Cast { expr, data_type, .. } if data_type.to_string().eq_ignore_ascii_case("regclass") => {
+            Some(&mut **expr)
         }
-        match self.catalog.named(schema.as_deref(), &name) {
-            Some(Named::Index { oid, .. } | Named::Relation(TableId(oid))) => Ok(oid),
-            None => Err(no_relation(schema.as_deref(), &name)),
+        Expr::Function(call) => sequence_argument(call),
+        _ => None,
+    };
+    let Some(literal) = literal else { return ControlFlow::Continue(()) };
+    let Expr::Value(value) = literal else { return ControlFlow::Continue(()) };
+    let ast::Value::SingleQuotedString(name) = &mut value.value else { return ControlFlow::Continue(()) };
+    if !name.bytes().all(|byte| byte.is_ascii_digit()) {
+        match relation_oid(change, name) {
+            Ok(oid) => *name = oid.to_string(),
+            Err(error) => return ControlFlow::Break(error),
         }
+    }
+    ControlFlow::Continue(())
+}
+
+fn relation_oid(change: &SchemaChange<'_>, text: &str) -> Result<u32> {
+    let mut parts = split_qualified(text);
+    let name = parts.pop().unwrap_or_default();
+    let schema = parts.pop();
+    if let Some(relation) = change.catalog.relation(schema.as_deref(), &name) {
+        return Ok(relation.id.0);
+    }
+    match change.catalog.named(schema.as_deref(), &name) {
+        Some(Named::Index { oid, .. } | Named::Relation(TableId(oid))) => Ok(oid),
+        None => Err(no_relation(schema.as_deref(), &name)),
     }
 }
 

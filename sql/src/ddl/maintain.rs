@@ -2,32 +2,34 @@
 
 use sqlparser::ast;
 
-use super::{Change, role::DENIED};
+use super::{
+    SchemaChange,
+    owner::must_own_relation,
+    role::{DENIED, acts_as, is_superuser},
+};
 use crate::error::{Result, SqlError, SqlState};
 
-impl Change<'_> {
-    /// There is nothing to do, but the tables must exist, and belong to whoever names them.
-    pub(super) fn maintain(&mut self, tag: &str, relations: &[ast::ObjectName]) -> Result<()> {
-        if tag == "CHECKPOINT" && !self.is_superuser() {
-            return Err(SqlError::new(DENIED, "must be superuser to do CHECKPOINT"));
-        }
-        for name in relations {
-            let relation = self.find(name)?;
-            match tag {
-                "VACUUM" | "ANALYZE" => {
-                    if !self.acts_as(&relation.owner) && !self.owns_database() {
-                        let (name, what) = (&relation.name, tag.to_lowercase());
-                        let message = format!("skipping \"{name}\" --- only table or database owner can {what} it");
-                        self.warning(SqlState("01000"), message);
-                    }
+/// There is nothing to do, but the tables must exist, and belong to whoever names them.
+pub(super) fn maintain(change: &mut SchemaChange<'_>, tag: &str, relations: &[ast::ObjectName]) -> Result<()> {
+    if tag == "CHECKPOINT" && !is_superuser(change) {
+        return Err(SqlError::new(DENIED, "must be superuser to do CHECKPOINT"));
+    }
+    for name in relations {
+        let relation = change.find(name)?;
+        match tag {
+            "VACUUM" | "ANALYZE" => {
+                if !acts_as(change, &relation.owner) && !owns_database(change) {
+                    let (name, what) = (&relation.name, tag.to_lowercase());
+                    let message = format!("skipping \"{name}\" --- only table or database owner can {what} it");
+                    change.warning(SqlState("01000"), message);
                 }
-                _ => self.must_own_relation(&relation)?,
             }
+            _ => must_own_relation(change, &relation)?,
         }
-        Ok(())
     }
+    Ok(())
+}
 
-    pub(super) fn owns_database(&self) -> bool {
-        self.acts_as(&self.catalog.snapshot.database().owner)
-    }
+pub(super) fn owns_database(change: &SchemaChange<'_>) -> bool {
+    acts_as(change, &change.catalog.snapshot.database().owner)
 }

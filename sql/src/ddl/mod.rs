@@ -2,6 +2,8 @@
 //! it; later statements of the transaction see what it did, and a rollback undoes it, as it does everything else. Others go on with
 //! the catalog as it is until the transaction commits, and change other objects of it meanwhile (see `settle`).
 //!
+//! [`SchemaChange`] holds the transaction and the changed catalog. Each statement is a function that takes it.
+//!
 //! Key spaces (indexes) are filled by bulk writes, which a rollback does not undo: every new one gets a number that is never
 //! used again, and a garbage record that outlives a failed change (see `garbage`).
 
@@ -185,7 +187,7 @@ impl ChangeState {
 }
 
 /// A schema change at work.
-pub struct Change<'a> {
+pub struct SchemaChange<'a> {
     pub database: &'a Arc<Database>,
     pub txn: &'a mut Txn,
     pub state: &'a mut ChangeState,
@@ -269,7 +271,7 @@ pub fn tag(body: &Body) -> &'static str {
     }
 }
 
-impl<'a> Change<'a> {
+impl<'a> SchemaChange<'a> {
     /// A statement that begins at `start`, in a transaction with this stamp.
     pub(crate) fn new(
         database: &'a Arc<Database>,
@@ -278,8 +280,8 @@ impl<'a> Change<'a> {
         environment: &'a mut Environment,
         (notices, canceller): (&'a mut Vec<Notice>, &'a Canceller),
         source: &'a str,
-    ) -> Change<'a> {
-        Change {
+    ) -> SchemaChange<'a> {
+        SchemaChange {
             database,
             txn,
             state,
@@ -319,10 +321,10 @@ impl<'a> Change<'a> {
     }
 }
 
-impl Change<'_> {
+impl SchemaChange<'_> {
     async fn complete_change(&mut self, before: &Snapshot) -> Result<()> {
-        self.remove_orphaned_comments(before)?;
-        self.join_cascades();
+        comment::remove_orphaned_comments(self, before)?;
+        cascade::join_cascades(self);
         self.settle().await
     }
 
@@ -331,47 +333,49 @@ impl Change<'_> {
         let syntax = match body {
             Body::Sql(syntax) => &**syntax,
             Body::SplitAt { relation, is_index, rows } => {
-                self.split_at(relation, *is_index, rows).await?;
+                split::split_at(self, relation, *is_index, rows).await?;
                 return Ok(tag(body).to_owned());
             }
             Body::Own(own) => {
                 match &**own {
-                    OwnStatement::Maintenance { tag, relations } => self.maintain(tag, relations)?,
-                    OwnStatement::AlterSequence(alter) => self.alter_sequence(alter).await?,
-                    OwnStatement::AlterIdentity(alter) => self.alter_identity(alter).await?,
-                    OwnStatement::TransferLeader { range, node } => self.transfer_leader(*range, *node).await?,
-                    OwnStatement::Schema(statements) => self.create_filled_schema(statements).await?,
-                    OwnStatement::Comment(comment) => self.comment_on(comment).await?,
+                    OwnStatement::Maintenance { tag, relations } => maintain::maintain(self, tag, relations)?,
+                    OwnStatement::AlterSequence(alter) => sequences::alter_sequence(self, alter).await?,
+                    OwnStatement::AlterIdentity(alter) => identity::alter_identity(self, alter).await?,
+                    OwnStatement::TransferLeader { range, node } => split::transfer_leader(self, *range, *node).await?,
+                    OwnStatement::Schema(statements) => schema::create_filled_schema(self, statements).await?,
+                    OwnStatement::Comment(comment) => comment::comment_on(self, comment).await?,
                     OwnStatement::Transaction(_) | OwnStatement::Move { .. } => {
                         return Err(SqlError::internal("not a schema change"));
                     }
-                    OwnStatement::Role(statement) => self.rows = self.role_statement(statement).await?,
-                    OwnStatement::Type(statement) => self.type_statement(statement).await?,
-                    OwnStatement::Database(statement) => Box::pin(self.database_statement(statement)).await?,
-                    OwnStatement::Routine(statement) => Box::pin(self.routine_statement(statement)).await?,
+                    OwnStatement::Role(statement) => self.rows = role::role_statement(self, statement).await?,
+                    OwnStatement::Type(statement) => types::type_statement(self, statement).await?,
+                    OwnStatement::Database(statement) => {
+                        Box::pin(databases::database_statement(self, statement)).await?
+                    }
+                    OwnStatement::Routine(statement) => Box::pin(routine::routine_statement(self, statement)).await?,
                 }
                 return Ok(tag(body).to_owned());
             }
             Body::Empty => return Ok(String::new()),
         };
         match syntax {
-            Ast::CreateTable(create) if create.query.is_some() => return self.create_table_as(create).await,
-            Ast::CreateTable(create) => self.create_table(create).await?,
-            Ast::CreateIndex(create) => self.create_index(create).await?,
-            Ast::CreateView(create) => self.create_view(create).await?,
+            Ast::CreateTable(create) if create.query.is_some() => return create::create_table_as(self, create).await,
+            Ast::CreateTable(create) => create::create_table(self, create).await?,
+            Ast::CreateIndex(create) => index::create_index(self, create).await?,
+            Ast::CreateView(create) => view::create_view(self, create).await?,
             Ast::CreateSchema { schema_name, if_not_exists, .. } => {
-                self.create_schema(schema_name, *if_not_exists).await?;
+                schema::create_schema(self, schema_name, *if_not_exists).await?;
             }
-            Ast::CreateSequence { .. } => self.create_sequence(syntax).await?,
-            Ast::AlterTable(alter) => self.alter_table(alter).await?,
-            Ast::AlterIndex { name, operation } => self.alter_index(name, operation)?,
-            Ast::Truncate(truncate) => self.truncate(truncate).await?,
-            Ast::Drop { .. } => self.drop_objects(syntax).await?,
+            Ast::CreateSequence { .. } => sequences::create_sequence(self, syntax).await?,
+            Ast::AlterTable(alter) => alter::alter_table(self, alter).await?,
+            Ast::AlterIndex { name, operation } => index::alter_index(self, name, operation)?,
+            Ast::Truncate(truncate) => truncate::truncate(self, truncate).await?,
+            Ast::Drop { .. } => drop::drop_objects(self, syntax).await?,
             // Nothing is collected yet.
             Ast::Vacuum(_) | Ast::Analyze(_) => {}
             Ast::CreateType { .. } | Ast::CreateDomain(_) => return Err(SqlError::unsupported("CREATE TYPE")),
-            Ast::CreateExtension(create) => self.create_extension(create).await?,
-            Ast::DropExtension(drop) => self.drop_extensions(drop)?,
+            Ast::CreateExtension(create) => extension::create_extension(self, create).await?,
+            Ast::DropExtension(drop) => extension::drop_extensions(self, drop)?,
             _ => {
                 let words: Vec<String> =
                     syntax.to_string().split_whitespace().take(2).map(str::to_ascii_uppercase).collect();
@@ -414,7 +418,7 @@ impl Change<'_> {
 
     /// Stores a new relation, or the next version of one.
     fn put(&mut self, mut relation: Relation) -> Result<Arc<Relation>> {
-        self.settle_literals(&mut relation)?;
+        literal::settle_literals(self, &mut relation)?;
         if let RelationKind::Table(table) = &mut relation.kind {
             table.tidy_details();
         }
@@ -434,7 +438,7 @@ impl Change<'_> {
             name: name.to_owned(),
             owner: self.environment.eval.session.user.clone(),
             version: 0,
-            acl: self.initial_acl(object, schema.oid),
+            acl: grant::initial_acl(self, object, schema.oid),
             column_acls: BTreeMap::new(),
             kind,
         }
@@ -450,14 +454,14 @@ impl Change<'_> {
             }
             Some(schema) => {
                 let found = self.catalog.snapshot.schema(schema).cloned().ok_or_else(|| no_schema(schema))?;
-                self.may_create_in(&found)?;
+                owner::may_create_in(self, &found)?;
                 Ok(found)
             }
             None => {
                 let found = self.catalog.creation_schema().cloned().ok_or_else(|| {
                     SqlError::new(SqlState::INVALID_SCHEMA_NAME, "no schema has been selected to create in")
                 })?;
-                self.may_create_in(&found)?;
+                owner::may_create_in(self, &found)?;
                 Ok(found)
             }
         }
@@ -473,7 +477,7 @@ impl Change<'_> {
     /// Whoever names a schema must be allowed to use it.
     fn may_look_into(&self, schema: Option<&str>) -> Result<()> {
         match schema.and_then(|name| self.catalog.snapshot.schema(name)) {
-            Some(found) => crate::access::check_schema(&self.catalog.snapshot, self.acting(), found.oid),
+            Some(found) => crate::access::check_schema(&self.catalog.snapshot, role::acting(self), found.oid),
             None => Ok(()),
         }
     }

@@ -1,23 +1,21 @@
 //! Names that PostgreSQL makes up for constraints, indexes and sequences.
 
-use super::Change;
+use super::SchemaChange;
 
 /// The longest identifier, in bytes.
 pub const NAME_BYTES_MAX: usize = 63;
 
-impl Change<'_> {
-    /// A name of the form `first_second_label` that no relation of the schema has, and that is not in `taken`.
-    pub(super) fn free_name(
-        &self,
-        schema: &str,
-        first: &str,
-        second: Option<&str>,
-        label: &str,
-        taken: &[String],
-    ) -> String {
-        let is_free = |name: &String| self.catalog.snapshot.named(schema, name).is_none() && !taken.contains(name);
-        candidates(first, second, label).find(is_free).unwrap_or_default()
-    }
+/// A name of the form `first_second_label` that no relation of the schema has, and that is not in `taken`.
+pub(super) fn free_name(
+    change: &SchemaChange<'_>,
+    schema: &str,
+    first: &str,
+    second: Option<&str>,
+    label: &str,
+    taken: &[String],
+) -> String {
+    let is_free = |name: &String| change.catalog.snapshot.named(schema, name).is_none() && !taken.contains(name);
+    candidates(first, second, label).find(is_free).unwrap_or_default()
 }
 
 /// A name of that form that is not in `taken`: for constraints, which share no name space with relations.

@@ -4,7 +4,15 @@ use std::sync::Arc;
 
 use auth::privilege::Object;
 
-use super::{Change, no_schema};
+use super::{
+    SchemaChange,
+    callers::{qualify_routines, users_of},
+    grant::initial_acl,
+    no_schema,
+    owner::{may_create_in, must_own, new_owner},
+    role::acts_as,
+    trigger::{create_trigger, drop_trigger, remove_trigger, rename_trigger},
+};
 use crate::{
     bind::{self, Arguments, BindOptions},
     catalog::{
@@ -32,444 +40,441 @@ fn invalid(message: impl Into<String>) -> SqlError {
     SqlError::new(INVALID_DEFINITION, message)
 }
 
-impl Change<'_> {
-    pub(super) async fn routine_statement(&mut self, statement: &RoutineStatement) -> Result<()> {
-        match statement {
-            RoutineStatement::Create(create) => self.create_routine(create).await,
-            RoutineStatement::Drop { kind, routines, if_exists, cascade } => {
-                for routine in routines {
-                    self.drop_routine(*kind, routine, *if_exists, *cascade).await?;
-                }
-                Ok(())
+pub(super) async fn routine_statement(change: &mut SchemaChange<'_>, statement: &RoutineStatement) -> Result<()> {
+    match statement {
+        RoutineStatement::Create(create) => create_routine(change, create).await,
+        RoutineStatement::Drop { kind, routines, if_exists, cascade } => {
+            for routine in routines {
+                drop_routine(change, *kind, routine, *if_exists, *cascade).await?;
             }
-            RoutineStatement::Alter { kind, routine, change } => {
-                let routine = self.find_routine(*kind, routine)?;
-                self.must_own(&routine.owner, routine.kind(), &routine.name)?;
-                self.alter_routine(Routine::clone(&routine), change)
-            }
-            RoutineStatement::CreateTrigger(create) => self.create_trigger(create).await,
-            RoutineStatement::DropTrigger { name, table, if_exists } => self.drop_trigger(name, table, *if_exists),
-            RoutineStatement::RenameTrigger { name, table, to } => self.rename_trigger(name, table, to),
-            RoutineStatement::Do { .. } => Err(SqlError::internal("DO is no schema change")),
+            Ok(())
         }
+        RoutineStatement::Alter { kind, routine, change: alteration } => {
+            let routine = find_routine(change, *kind, routine)?;
+            must_own(change, &routine.owner, routine.kind(), &routine.name)?;
+            alter_routine(change, Routine::clone(&routine), alteration)
+        }
+        RoutineStatement::CreateTrigger(create) => create_trigger(change, create).await,
+        RoutineStatement::DropTrigger { name, table, if_exists } => drop_trigger(change, name, table, *if_exists),
+        RoutineStatement::RenameTrigger { name, table, to } => rename_trigger(change, name, table, to),
+        RoutineStatement::Do { .. } => Err(SqlError::internal("DO is no schema change")),
     }
+}
 
-    async fn create_routine(&mut self, create: &CreateRoutine) -> Result<()> {
-        let (schema, name) = object_name(&create.name)?;
-        let schema = self.target_schema(schema.as_deref(), &name)?;
-        let language = language(&create.options)?;
-        let parameters = self.parameters(&create.parameters)?;
-        let returns = self.returns(create, &parameters)?;
-        let mut routine = Routine {
-            oid: 0,
-            schema_oid: schema.oid,
-            schema: schema.name.clone(),
-            name: name.clone(),
-            owner: self.environment.eval.session.user.clone(),
-            version: 0,
-            acl: self.initial_acl(Object::Routine, schema.oid),
-            is_procedure: create.is_procedure,
-            language,
-            parameters,
-            returns,
-            returns_set: create.returns_set,
-            volatility: Volatility::Volatile,
-            strict: false,
-            leakproof: false,
-            security_definer: false,
-            parallel: 'u',
-            cost: None,
-            rows: None,
-            settings: Vec::new(),
-            body: String::new(),
-            is_standard_body: false,
-        };
-        self.set_routine_options(&mut routine, &create.options)?;
-        check_result_types(&routine)?;
-        let types = routine.input_types();
-        let same = |other: &&Arc<Routine>| other.input_types() == types;
-        let existing = self.catalog.snapshot.routines.named(&schema.name, &name).find(same).cloned();
-        match existing {
-            Some(existing) if create.or_replace => {
-                self.must_own(&existing.owner, existing.kind(), &existing.name)?;
-                check_replacement(&existing, &routine)?;
-                routine.oid = existing.oid;
-                routine.version = existing.version;
-                routine.owner = existing.owner.clone();
-                routine.acl = existing.acl.clone();
-            }
-            Some(_) => {
-                let message = format!("function \"{name}\" already exists with same argument types");
-                return Err(SqlError::new(SqlState("42723"), message));
-            }
-            None => routine.oid = self.oid().await?,
+async fn create_routine(change: &mut SchemaChange<'_>, create: &CreateRoutine) -> Result<()> {
+    let (schema, name) = object_name(&create.name)?;
+    let schema = change.target_schema(schema.as_deref(), &name)?;
+    let language = language(&create.options)?;
+    let parameters = parameters(change, &create.parameters)?;
+    let returns = returns(change, create, &parameters)?;
+    let mut routine = Routine {
+        oid: 0,
+        schema_oid: schema.oid,
+        schema: schema.name.clone(),
+        name: name.clone(),
+        owner: change.environment.eval.session.user.clone(),
+        version: 0,
+        acl: initial_acl(change, Object::Routine, schema.oid),
+        is_procedure: create.is_procedure,
+        language,
+        parameters,
+        returns,
+        returns_set: create.returns_set,
+        volatility: Volatility::Volatile,
+        strict: false,
+        leakproof: false,
+        security_definer: false,
+        parallel: 'u',
+        cost: None,
+        rows: None,
+        settings: Vec::new(),
+        body: String::new(),
+        is_standard_body: false,
+    };
+    set_routine_options(change, &mut routine, &create.options)?;
+    check_result_types(&routine)?;
+    let types = routine.input_types();
+    let same = |other: &&Arc<Routine>| other.input_types() == types;
+    let existing = change.catalog.snapshot.routines.named(&schema.name, &name).find(same).cloned();
+    match existing {
+        Some(existing) if create.or_replace => {
+            must_own(change, &existing.owner, existing.kind(), &existing.name)?;
+            check_replacement(&existing, &routine)?;
+            routine.oid = existing.oid;
+            routine.version = existing.version;
+            routine.owner = existing.owner.clone();
+            routine.acl = existing.acl.clone();
         }
-        let checks = self.environment.eval.session.settings.get("check_function_bodies");
-        if checks.is_none_or(|value| value != "off") {
-            self.check_body(&routine).map_err(|error| self.in_source(error, &create.options))?;
+        Some(_) => {
+            let message = format!("function \"{name}\" already exists with same argument types");
+            return Err(SqlError::new(SqlState("42723"), message));
         }
-        self.put_routine(routine)
+        None => routine.oid = change.oid().await?,
     }
-
-    /// Errors within the body are told by their place in the statement.
-    fn in_source(&self, error: SqlError, options: &RoutineOptions) -> SqlError {
-        let start = options
-            .body
-            .as_ref()
-            .and_then(|body| Some(parse::Source::new(self.source).position(body.start)? + body.quote - 1));
-        match (start, &error.fields().query) {
-            (Some(start), None) => error.moved(start),
-            _ => error,
-        }
+    let checks = change.environment.eval.session.settings.get("check_function_bodies");
+    if checks.is_none_or(|value| value != "off") {
+        check_body(change, &routine).map_err(|error| in_source(change, error, &create.options))?;
     }
+    put_routine(change, routine)
+}
 
-    /// A default as it is kept and shown.
-    fn parameter_default(&self, text: &str, ty: DataType) -> Result<String> {
-        let mut syntax = parse::parse_expression(text)?;
-        self.qualify_routines(&mut syntax);
-        let text = if ty.is_polymorphic() { None } else { deparse::default_text(&syntax, ty) };
-        Ok(text.unwrap_or_else(|| deparse::expression(&syntax)))
+/// Errors within the body are told by their place in the statement.
+fn in_source(change: &SchemaChange<'_>, error: SqlError, options: &RoutineOptions) -> SqlError {
+    let start = options
+        .body
+        .as_ref()
+        .and_then(|body| Some(parse::Source::new(change.source).position(body.start)? + body.quote - 1));
+    match (start, &error.fields().query) {
+        (Some(start), None) => error.moved(start),
+        _ => error,
     }
+}
 
-    fn parameters(&self, syntax: &[ParameterSyntax]) -> Result<Vec<Parameter>> {
-        let mut parameters: Vec<Parameter> = Vec::new();
-        for given in syntax {
-            let (ty, _) = declared_type(&given.ty, &self.catalog)?;
-            let clashes =
-                |known: &Parameter| known.name == given.name && known.mode.is_input() == given.mode.is_input();
-            if !given.name.is_empty() && parameters.iter().any(clashes) {
-                return Err(invalid(format!("parameter name \"{}\" used more than once", given.name)));
-            }
-            if given.mode == Mode::Variadic
-                && !ty.is_array()
-                && !matches!(ty, DataType::ANYARRAY | DataType::ANYCOMPATIBLEARRAY)
-            {
-                return Err(invalid("VARIADIC parameter must be an array"));
-            }
-            let after_variadic = parameters.iter().any(|known| known.mode == Mode::Variadic);
-            if after_variadic && given.mode.is_input() {
-                return Err(invalid("VARIADIC parameter must be the last input parameter"));
-            }
-            if let Some(default) = &given.default {
-                if !given.mode.is_input() {
-                    return Err(invalid("only input parameters can have default values"));
-                }
-                bind::bind_expression(
-                    default,
-                    None,
-                    Some(base_type((if ty.is_polymorphic() { DataType::ANY } else { ty }, -1), &self.catalog)),
-                    &self.catalog,
-                )?;
-            } else if given.mode.is_input() && parameters.iter().any(|known| known.default.is_some()) {
-                return Err(invalid("input parameters after one with a default value must also have defaults"));
-            }
-            let default = given.default.as_ref().map(|default| self.parameter_default(default, ty)).transpose()?;
-            let (name, mode) = (given.name.clone(), given.mode);
-            parameters.push(Parameter { name, mode, ty, default });
-        }
-        Ok(parameters)
-    }
+/// A default as it is kept and shown.
+fn parameter_default(change: &SchemaChange<'_>, text: &str, ty: DataType) -> Result<String> {
+    let mut syntax = parse::parse_expression(text)?;
+    qualify_routines(change, &mut syntax);
+    let text = if ty.is_polymorphic() { None } else { deparse::default_text(&syntax, ty) };
+    Ok(text.unwrap_or_else(|| deparse::expression(&syntax)))
+}
 
-    /// What it returns: as said, or as its outputs tell.
-    fn returns(&self, create: &CreateRoutine, parameters: &[Parameter]) -> Result<DataType> {
-        let outputs: Vec<&Parameter> = parameters.iter().filter(|parameter| parameter.mode.is_output()).collect();
-        let implied = match &outputs[..] {
-            [] => None,
-            [one] if !create.is_procedure => Some(one.ty),
-            _ => Some(DataType::RECORD),
-        };
-        let given = create.returns.as_ref().map(|ty| declared_type(ty, &self.catalog)).transpose()?;
-        match (given, implied) {
-            (Some((given, _)), Some(implied)) if given != implied => {
-                let ty = format_type(implied, -1);
-                Err(invalid(format!("function result type must be {ty} because of OUT parameters")))
-            }
-            (Some((given, _)), _) => Ok(given),
-            (None, Some(implied)) => Ok(implied),
-            (None, None) if create.is_procedure => Ok(DataType::VOID),
-            (None, None) => Err(invalid("function result type must be specified")),
+fn parameters(change: &SchemaChange<'_>, syntax: &[ParameterSyntax]) -> Result<Vec<Parameter>> {
+    let mut parameters: Vec<Parameter> = Vec::new();
+    for given in syntax {
+        let (ty, _) = declared_type(&given.ty, &change.catalog)?;
+        let clashes = |known: &Parameter| known.name == given.name && known.mode.is_input() == given.mode.is_input();
+        if !given.name.is_empty() && parameters.iter().any(clashes) {
+            return Err(invalid(format!("parameter name \"{}\" used more than once", given.name)));
         }
-    }
-
-    fn set_routine_options(&self, routine: &mut Routine, options: &RoutineOptions) -> Result<()> {
-        if routine.is_procedure && (options.volatility.is_some() || options.strict.is_some()) {
-            return Err(invalid("invalid attribute in procedure definition"));
-        }
-        match options.volatility {
-            Some('i') => routine.volatility = Volatility::Immutable,
-            Some('s') => routine.volatility = Volatility::Stable,
-            Some(_) => routine.volatility = Volatility::Volatile,
-            None => {}
-        }
-        routine.strict = options.strict.unwrap_or(routine.strict);
-        routine.leakproof = options.leakproof.unwrap_or(routine.leakproof);
-        routine.security_definer = options.security_definer.unwrap_or(routine.security_definer);
-        routine.parallel = options.parallel.unwrap_or(routine.parallel);
-        routine.cost = options.cost.or(routine.cost);
-        routine.rows = options.rows.or(routine.rows);
-        if routine.rows.is_some() && !routine.returns_set {
-            let message = "ROWS is not applicable when function does not return a set";
-            return Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message));
-        }
-        for (name, setting) in &options.settings {
-            routine.settings.retain(|(known, _)| !known.eq_ignore_ascii_case(name));
-            let value = match setting {
-                SettingSyntax::Value(value) => value.clone(),
-                SettingSyntax::FromCurrent => {
-                    let current = self.environment.eval.session.settings.get(&name.to_lowercase());
-                    current.cloned().ok_or_else(|| crate::settings::unknown(name))?
-                }
-                SettingSyntax::Reset => continue,
-            };
-            if crate::settings::definition(name).is_none() && !name.contains('.') {
-                return Err(crate::settings::unknown(name));
-            }
-            routine.settings.push((name.clone(), value));
-        }
-        if let Some(body) = &options.body {
-            routine.body.clone_from(&body.text);
-        } else if let Some(body) = &options.standard_body {
-            routine.body.clone_from(body);
-            routine.is_standard_body = true;
-        }
-        if routine.body.is_empty() && options.body.is_none() {
-            return Err(invalid("no function body specified"));
-        }
-        Ok(())
-    }
-
-    /// Whether the text is one of its language, and gives what the function promises.
-    fn check_body(&self, routine: &Routine) -> Result<()> {
-        if routine.language == Language::PlPgSql {
-            let prelude = match routine.is_trigger() {
-                true => trigger_prelude(routine),
-                false => crate::plpgsql::prelude::routine_prelude(routine, &routine.input_types()),
-            };
-            let context = format!("compilation of PL/pgSQL function \"{}\" near line 1", routine.name);
-            return plpgsql::parse(&routine.body, prelude).map(|_| ()).map_err(|error| match error.fields().position {
-                Some(_) => error,
-                None => error.within(context),
-            });
-        }
-        if routine.is_trigger() {
-            return Err(invalid("SQL functions cannot return type trigger"));
-        }
-        let text = bind::body_text(routine);
-        let (statements, types) = (parse::parse(&text)?, routine.argument_types(&self.catalog));
-        if routine.is_polymorphic() {
-            // Only a call tells the types.
-            let message = "SQL function with unquoted function body cannot have polymorphic arguments";
-            return if routine.is_standard_body { Err(invalid(message)) } else { Ok(()) };
-        }
-        let mut columns = None;
-        for parsed in statements {
-            columns = None;
-            if let Body::Sql(syntax) = &parsed.body
-                && bind::is_plannable(syntax)
-            {
-                let options = BindOptions { source: &parsed.source, parameters: &[] };
-                let arguments = Arguments { routine, types: &types };
-                columns = bind::bind_statement_within(syntax, &self.catalog, &options, &arguments)?.columns;
-            }
-        }
-        if routine.returns == DataType::VOID {
-            return Ok(());
-        }
-        let mismatch = |detail: String| {
-            let ty = format_type(routine.returns, -1);
-            Err(invalid(format!("return type mismatch in function declared to return {ty}")).detail(detail))
-        };
-        let Some(columns) = columns else {
-            let detail = "Function's final statement must be SELECT or INSERT/UPDATE/DELETE RETURNING.";
-            return mismatch(detail.to_owned());
-        };
-        let returns = base_type((routine.returns, -1), &self.catalog).0;
-        if returns.is_record()
-            && matches!(&columns[..], [row] if row.ty.is_record() && cast::can_cast(row.ty, returns, CastContext::Assignment))
+        if given.mode == Mode::Variadic
+            && !ty.is_array()
+            && !matches!(ty, DataType::ANYARRAY | DataType::ANYCOMPATIBLEARRAY)
         {
-            return Ok(());
+            return Err(invalid("VARIADIC parameter must be an array"));
         }
-        let Some(expected) = bind::result_columns(routine, returns, &self.catalog)? else { return Ok(()) };
-        if expected.len() != columns.len() {
+        let after_variadic = parameters.iter().any(|known| known.mode == Mode::Variadic);
+        if after_variadic && given.mode.is_input() {
+            return Err(invalid("VARIADIC parameter must be the last input parameter"));
+        }
+        if let Some(default) = &given.default {
+            if !given.mode.is_input() {
+                return Err(invalid("only input parameters can have default values"));
+            }
+            bind::bind_expression(
+                default,
+                None,
+                Some(base_type((if ty.is_polymorphic() { DataType::ANY } else { ty }, -1), &change.catalog)),
+                &change.catalog,
+            )?;
+        } else if given.mode.is_input() && parameters.iter().any(|known| known.default.is_some()) {
+            return Err(invalid("input parameters after one with a default value must also have defaults"));
+        }
+        let default = given.default.as_ref().map(|default| parameter_default(change, default, ty)).transpose()?;
+        let (name, mode) = (given.name.clone(), given.mode);
+        parameters.push(Parameter { name, mode, ty, default });
+    }
+    Ok(parameters)
+}
+
+/// What it returns: as said, or as its outputs tell.
+fn returns(change: &SchemaChange<'_>, create: &CreateRoutine, parameters: &[Parameter]) -> Result<DataType> {
+    let outputs: Vec<&Parameter> = parameters.iter().filter(|parameter| parameter.mode.is_output()).collect();
+    let implied = match &outputs[..] {
+        [] => None,
+        [one] if !create.is_procedure => Some(one.ty),
+        _ => Some(DataType::RECORD),
+    };
+    let given = create.returns.as_ref().map(|ty| declared_type(ty, &change.catalog)).transpose()?;
+    match (given, implied) {
+        (Some((given, _)), Some(implied)) if given != implied => {
+            let ty = format_type(implied, -1);
+            Err(invalid(format!("function result type must be {ty} because of OUT parameters")))
+        }
+        (Some((given, _)), _) => Ok(given),
+        (None, Some(implied)) => Ok(implied),
+        (None, None) if create.is_procedure => Ok(DataType::VOID),
+        (None, None) => Err(invalid("function result type must be specified")),
+    }
+}
+
+fn set_routine_options(change: &SchemaChange<'_>, routine: &mut Routine, options: &RoutineOptions) -> Result<()> {
+    if routine.is_procedure && (options.volatility.is_some() || options.strict.is_some()) {
+        return Err(invalid("invalid attribute in procedure definition"));
+    }
+    match options.volatility {
+        Some('i') => routine.volatility = Volatility::Immutable,
+        Some('s') => routine.volatility = Volatility::Stable,
+        Some(_) => routine.volatility = Volatility::Volatile,
+        None => {}
+    }
+    routine.strict = options.strict.unwrap_or(routine.strict);
+    routine.leakproof = options.leakproof.unwrap_or(routine.leakproof);
+    routine.security_definer = options.security_definer.unwrap_or(routine.security_definer);
+    routine.parallel = options.parallel.unwrap_or(routine.parallel);
+    routine.cost = options.cost.or(routine.cost);
+    routine.rows = options.rows.or(routine.rows);
+    if routine.rows.is_some() && !routine.returns_set {
+        let message = "ROWS is not applicable when function does not return a set";
+        return Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message));
+    }
+    for (name, setting) in &options.settings {
+        routine.settings.retain(|(known, _)| !known.eq_ignore_ascii_case(name));
+        let value = match setting {
+            SettingSyntax::Value(value) => value.clone(),
+            SettingSyntax::FromCurrent => {
+                let current = change.environment.eval.session.settings.get(&name.to_lowercase());
+                current.cloned().ok_or_else(|| crate::settings::unknown(name))?
+            }
+            SettingSyntax::Reset => continue,
+        };
+        if crate::settings::definition(name).is_none() && !name.contains('.') {
+            return Err(crate::settings::unknown(name));
+        }
+        routine.settings.push((name.clone(), value));
+    }
+    if let Some(body) = &options.body {
+        routine.body.clone_from(&body.text);
+    } else if let Some(body) = &options.standard_body {
+        routine.body.clone_from(body);
+        routine.is_standard_body = true;
+    }
+    if routine.body.is_empty() && options.body.is_none() {
+        return Err(invalid("no function body specified"));
+    }
+    Ok(())
+}
+
+/// Whether the text is one of its language, and gives what the function promises.
+fn check_body(change: &SchemaChange<'_>, routine: &Routine) -> Result<()> {
+    if routine.language == Language::PlPgSql {
+        let prelude = match routine.is_trigger() {
+            true => trigger_prelude(routine),
+            false => crate::plpgsql::prelude::routine_prelude(routine, &routine.input_types()),
+        };
+        let context = format!("compilation of PL/pgSQL function \"{}\" near line 1", routine.name);
+        return plpgsql::parse(&routine.body, prelude).map(|_| ()).map_err(|error| match error.fields().position {
+            Some(_) => error,
+            None => error.within(context),
+        });
+    }
+    if routine.is_trigger() {
+        return Err(invalid("SQL functions cannot return type trigger"));
+    }
+    let text = bind::body_text(routine);
+    let (statements, types) = (parse::parse(&text)?, routine.argument_types(&change.catalog));
+    if routine.is_polymorphic() {
+        // Only a call tells the types.
+        let message = "SQL function with unquoted function body cannot have polymorphic arguments";
+        return if routine.is_standard_body { Err(invalid(message)) } else { Ok(()) };
+    }
+    let mut columns = None;
+    for parsed in statements {
+        columns = None;
+        if let Body::Sql(syntax) = &parsed.body
+            && bind::is_plannable(syntax)
+        {
+            let options = BindOptions { source: &parsed.source, parameters: &[] };
+            let arguments = Arguments { routine, types: &types };
+            columns = bind::bind_statement_within(syntax, &change.catalog, &options, &arguments)?.columns;
+        }
+    }
+    if routine.returns == DataType::VOID {
+        return Ok(());
+    }
+    let mismatch = |detail: String| {
+        let ty = format_type(routine.returns, -1);
+        Err(invalid(format!("return type mismatch in function declared to return {ty}")).detail(detail))
+    };
+    let Some(columns) = columns else {
+        let detail = "Function's final statement must be SELECT or INSERT/UPDATE/DELETE RETURNING.";
+        return mismatch(detail.to_owned());
+    };
+    let returns = base_type((routine.returns, -1), &change.catalog).0;
+    if returns.is_record()
+        && matches!(&columns[..], [row] if row.ty.is_record() && cast::can_cast(row.ty, returns, CastContext::Assignment))
+    {
+        return Ok(());
+    }
+    let Some(expected) = bind::result_columns(routine, returns, &change.catalog)? else { return Ok(()) };
+    if expected.len() != columns.len() {
+        return mismatch(match expected.len() {
+            1 => "Final statement must return exactly one column.".to_owned(),
+            wanted if columns.len() < wanted => "Final statement returns too few columns.".to_owned(),
+            _ => "Final statement returns too many columns.".to_owned(),
+        });
+    }
+    for (at, (column, wanted)) in columns.iter().zip(&expected).enumerate() {
+        let polymorphic = crate::types::registry::category(wanted.ty) == 'P';
+        if !polymorphic && !cast::can_cast(column.ty, wanted.ty, CastContext::Assignment) {
+            let (actual, wanted) = (format_type(column.ty, -1), format_type(wanted.ty, -1));
             return mismatch(match expected.len() {
-                1 => "Final statement must return exactly one column.".to_owned(),
-                wanted if columns.len() < wanted => "Final statement returns too few columns.".to_owned(),
-                _ => "Final statement returns too many columns.".to_owned(),
+                1 => format!("Actual return type is {actual}."),
+                _ => format!("Final statement returns {actual} instead of {wanted} at column {}.", at + 1),
             });
         }
-        for (at, (column, wanted)) in columns.iter().zip(&expected).enumerate() {
-            let polymorphic = crate::types::registry::category(wanted.ty) == 'P';
-            if !polymorphic && !cast::can_cast(column.ty, wanted.ty, CastContext::Assignment) {
-                let (actual, wanted) = (format_type(column.ty, -1), format_type(wanted.ty, -1));
-                return mismatch(match expected.len() {
-                    1 => format!("Actual return type is {actual}."),
-                    _ => format!("Final statement returns {actual} instead of {wanted} at column {}.", at + 1),
-                });
-            }
-        }
-        Ok(())
     }
+    Ok(())
+}
 
-    fn alter_routine(&mut self, mut routine: Routine, change: &RoutineChange) -> Result<()> {
-        match change {
-            RoutineChange::Owner(role) => {
-                let (old, owner) = (routine.owner.clone(), self.new_owner(role)?);
-                let roles = &self.catalog.snapshot.roles;
-                if let Some(acl) = &mut routine.acl {
-                    acl.change_owner(roles.oid(&old), roles.oid(&owner));
-                }
-                routine.owner = owner;
+fn alter_routine(change: &mut SchemaChange<'_>, mut routine: Routine, alteration: &RoutineChange) -> Result<()> {
+    match alteration {
+        RoutineChange::Owner(role) => {
+            let (old, owner) = (routine.owner.clone(), new_owner(change, role)?);
+            let roles = &change.catalog.snapshot.roles;
+            if let Some(acl) = &mut routine.acl {
+                acl.change_owner(roles.oid(&old), roles.oid(&owner));
             }
-            RoutineChange::Rename(name) => {
-                self.check_free(&routine.schema, name, &routine)?;
-                self.check_unnamed(&routine)?;
-                routine.name.clone_from(name);
+            routine.owner = owner;
+        }
+        RoutineChange::Rename(name) => {
+            check_free(change, &routine.schema, name, &routine)?;
+            check_unnamed(change, &routine)?;
+            routine.name.clone_from(name);
+        }
+        RoutineChange::Schema(schema) => {
+            let schema = change.catalog.snapshot.schema(schema).cloned().ok_or_else(|| no_schema(schema))?;
+            may_create_in(change, &schema)?;
+            if schema.oid != routine.schema_oid {
+                check_free(change, &schema.name, &routine.name, &routine)?;
+                check_unnamed(change, &routine)?;
             }
-            RoutineChange::Schema(schema) => {
-                let schema = self.catalog.snapshot.schema(schema).cloned().ok_or_else(|| no_schema(schema))?;
-                self.may_create_in(&schema)?;
-                if schema.oid != routine.schema_oid {
-                    self.check_free(&schema.name, &routine.name, &routine)?;
-                    self.check_unnamed(&routine)?;
-                }
-                (routine.schema_oid, routine.schema) = (schema.oid, schema.name.clone());
-            }
-            RoutineChange::Options(options) => self.set_routine_options(&mut routine, options)?,
+            (routine.schema_oid, routine.schema) = (schema.oid, schema.name.clone());
         }
-        self.put_routine(routine)
+        RoutineChange::Options(options) => set_routine_options(change, &mut routine, options)?,
     }
+    put_routine(change, routine)
+}
 
-    fn check_free(&self, schema: &str, name: &str, routine: &Routine) -> Result<()> {
-        let types = routine.input_types();
-        if self.catalog.snapshot.routines.named(schema, name).all(|other| other.input_types() != types) {
-            return Ok(());
-        }
-        let message = format!(
-            "function {} already exists in schema \"{schema}\"",
-            Routine { name: name.to_owned(), ..routine.clone() }.signature()
-        );
-        Err(SqlError::new(SqlState("42723"), message))
+fn check_free(change: &SchemaChange<'_>, schema: &str, name: &str, routine: &Routine) -> Result<()> {
+    let types = routine.input_types();
+    if change.catalog.snapshot.routines.named(schema, name).all(|other| other.input_types() != types) {
+        return Ok(());
     }
+    let message = format!(
+        "function {} already exists in schema \"{schema}\"",
+        Routine { name: name.to_owned(), ..routine.clone() }.signature()
+    );
+    Err(SqlError::new(SqlState("42723"), message))
+}
 
-    /// Tables and views know functions by their names.
-    fn check_unnamed(&self, routine: &Routine) -> Result<()> {
-        match self.users_of(routine).first() {
-            None => Ok(()),
-            Some(user) => Err(SqlError::unsupported(format!("another name for a function that {user} calls"))),
-        }
+/// Tables and views know functions by their names.
+fn check_unnamed(change: &SchemaChange<'_>, routine: &Routine) -> Result<()> {
+    match users_of(change, routine).first() {
+        None => Ok(()),
+        Some(user) => Err(SqlError::unsupported(format!("another name for a function that {user} calls"))),
     }
+}
 
-    pub(super) fn put_routine(&mut self, mut routine: Routine) -> Result<()> {
-        routine.version += 1;
-        self.store(Stored::Routine(routine))
+pub(super) fn put_routine(change: &mut SchemaChange<'_>, mut routine: Routine) -> Result<()> {
+    routine.version += 1;
+    change.store(Stored::Routine(routine))
+}
+
+/// The routine that a statement names.
+pub(super) fn find_routine(change: &SchemaChange<'_>, kind: RoutineKind, named: &Signature) -> Result<Arc<Routine>> {
+    let (schema, name) = object_name(&named.name)?;
+    if let Some(schema) = &schema
+        && change.catalog.snapshot.schema(schema).is_none()
+        && !crate::catalog::system::is_system_schema(schema)
+    {
+        return Err(no_schema(schema));
     }
-
-    /// The routine that a statement names.
-    pub(super) fn find_routine(&self, kind: RoutineKind, named: &Signature) -> Result<Arc<Routine>> {
-        let (schema, name) = object_name(&named.name)?;
-        if let Some(schema) = &schema
-            && self.catalog.snapshot.schema(schema).is_none()
-            && !crate::catalog::system::is_system_schema(schema)
-        {
-            return Err(no_schema(schema));
-        }
-        let shown = schema.as_ref().map_or(name.clone(), |schema| format!("{schema}.{name}"));
-        let word = kind.word(["function", "procedure", "routine"]);
-        let candidates = self.catalog.routines(schema.as_deref(), &name);
-        let Some(types) = &named.types else {
-            return match &candidates[..] {
-                [one] => Ok(Arc::clone(one)),
-                [] => {
-                    let message = format!("could not find a {word} named \"{shown}\"");
-                    Err(SqlError::new(SqlState::UNDEFINED_FUNCTION, message))
-                }
-                _ => Err(SqlError::new(SqlState::AMBIGUOUS_FUNCTION, format!("{word} name \"{shown}\" is not unique"))
-                    .hint(format!("Specify the argument list to select the {word} unambiguously."))),
-            };
-        };
-        let types = types.iter().map(|ty| declared_type(ty, &self.catalog).map(|(ty, _)| ty));
-        let types = types.collect::<Result<Vec<DataType>>>()?;
-        let inputs_only = |routine: &Arc<Routine>| {
-            let inputs = routine.parameters.iter().filter(|parameter| parameter.mode.is_input());
-            inputs.map(|parameter| parameter.ty).eq(types.iter().copied())
-        };
-        let found = candidates.iter().find(|routine| routine.input_types() == types || inputs_only(routine));
-        let list: Vec<String> = types.iter().map(|ty| format_type(*ty, -1)).collect();
-        match found {
-            Some(found) if kind != RoutineKind::Routine && found.is_procedure != (kind == RoutineKind::Procedure) => {
-                Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("{} is not a {word}", found.signature())))
-            }
-            Some(found) => Ok(Arc::clone(found)),
-            None => {
-                let message = format!("{word} {shown}({}) does not exist", list.join(", "));
+    let shown = schema.as_ref().map_or(name.clone(), |schema| format!("{schema}.{name}"));
+    let word = kind.word(["function", "procedure", "routine"]);
+    let candidates = change.catalog.routines(schema.as_deref(), &name);
+    let Some(types) = &named.types else {
+        return match &candidates[..] {
+            [one] => Ok(Arc::clone(one)),
+            [] => {
+                let message = format!("could not find a {word} named \"{shown}\"");
                 Err(SqlError::new(SqlState::UNDEFINED_FUNCTION, message))
             }
-        }
-    }
-
-    async fn drop_routine(
-        &mut self,
-        kind: RoutineKind,
-        named: &Signature,
-        if_exists: bool,
-        cascade: bool,
-    ) -> Result<()> {
-        let routine = match self.find_routine(kind, named) {
-            Ok(routine) => routine,
-            Err(error) if if_exists && error.state() != SqlState::AMBIGUOUS_FUNCTION => {
-                if error.state() == SqlState::WRONG_OBJECT_TYPE {
-                    return Err(error);
-                }
-                let word = kind.word(["function", "procedure", "routine"]);
-                let message = match (&named.types, error.state()) {
-                    (_, SqlState::INVALID_SCHEMA_NAME | SqlState::UNDEFINED_OBJECT) => error.fields().message.clone(),
-                    (types, _) => {
-                        let types = types.iter().flatten().map(|ty| written_type(ty)).collect::<Vec<_>>().join(",");
-                        format!("{word} {}({types}) does not exist", named.name.to_string().to_lowercase())
-                    }
-                };
-                self.notice(SqlState("00000"), format!("{message}, skipping"));
-                return Ok(());
-            }
-            Err(error) => return Err(error),
+            _ => Err(SqlError::new(SqlState::AMBIGUOUS_FUNCTION, format!("{word} name \"{shown}\" is not unique"))
+                .hint(format!("Specify the argument list to select the {word} unambiguously."))),
         };
-        let schema = self.catalog.snapshot.schema_by_oid(routine.schema_oid);
-        if !schema.is_some_and(|schema| self.acts_as(&schema.owner)) {
-            self.must_own(&routine.owner, routine.kind(), &routine.name)?;
+    };
+    let types = types.iter().map(|ty| declared_type(ty, &change.catalog).map(|(ty, _)| ty));
+    let types = types.collect::<Result<Vec<DataType>>>()?;
+    let inputs_only = |routine: &Arc<Routine>| {
+        let inputs = routine.parameters.iter().filter(|parameter| parameter.mode.is_input());
+        inputs.map(|parameter| parameter.ty).eq(types.iter().copied())
+    };
+    let found = candidates.iter().find(|routine| routine.input_types() == types || inputs_only(routine));
+    let list: Vec<String> = types.iter().map(|ty| format_type(*ty, -1)).collect();
+    match found {
+        Some(found) if kind != RoutineKind::Routine && found.is_procedure != (kind == RoutineKind::Procedure) => {
+            Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("{} is not a {word}", found.signature())))
         }
-        self.remove_routine(&routine, cascade).await
+        Some(found) => Ok(Arc::clone(found)),
+        None => {
+            let message = format!("{word} {shown}({}) does not exist", list.join(", "));
+            Err(SqlError::new(SqlState::UNDEFINED_FUNCTION, message))
+        }
     }
+}
 
-    /// Drops a routine with the triggers that call it, or says what does.
-    pub(super) async fn remove_routine(&mut self, routine: &Arc<Routine>, cascade: bool) -> Result<()> {
-        let what = format!("{} {}", routine.kind(), routine.signature());
-        let triggers = self.catalog.snapshot.routines.triggers().filter(|trigger| trigger.function == routine.oid);
-        let triggers: Vec<_> = triggers.cloned().collect();
-        let mut users: Vec<String> = triggers
-            .iter()
-            .map(|trigger| {
-                let table = self.catalog.snapshot.get(trigger.table).map_or("?", |table| &table.name);
-                format!("trigger {} on table {table}", trigger.name)
-            })
-            .collect();
-        let others = self.users_of(routine);
-        users.extend(others.iter().cloned());
-        if !users.is_empty() && !cascade {
-            let lines: Vec<String> = users.iter().map(|user| format!("{user} depends on {what}")).collect();
-            let message = format!("cannot drop {what} because other objects depend on it");
-            return Err(SqlError::new(SqlState::DEPENDENT_OBJECTS_STILL_EXIST, message)
-                .detail(lines.join("\n"))
-                .hint("Use DROP ... CASCADE to drop the dependent objects too."));
+async fn drop_routine(
+    change: &mut SchemaChange<'_>,
+    kind: RoutineKind,
+    named: &Signature,
+    if_exists: bool,
+    cascade: bool,
+) -> Result<()> {
+    let routine = match find_routine(change, kind, named) {
+        Ok(routine) => routine,
+        Err(error) if if_exists && error.state() != SqlState::AMBIGUOUS_FUNCTION => {
+            if error.state() == SqlState::WRONG_OBJECT_TYPE {
+                return Err(error);
+            }
+            let word = kind.word(["function", "procedure", "routine"]);
+            let message = match (&named.types, error.state()) {
+                (_, SqlState::INVALID_SCHEMA_NAME | SqlState::UNDEFINED_OBJECT) => error.fields().message.clone(),
+                (types, _) => {
+                    let types = types.iter().flatten().map(|ty| written_type(ty)).collect::<Vec<_>>().join(",");
+                    format!("{word} {}({types}) does not exist", named.name.to_string().to_lowercase())
+                }
+            };
+            change.notice(SqlState("00000"), format!("{message}, skipping"));
+            return Ok(());
         }
-        if let Some(other) = others.first() {
-            return Err(SqlError::unsupported(format!("DROP {} … CASCADE where {other} calls it", routine.kind())));
-        }
-        for (trigger, user) in triggers.iter().zip(&users) {
-            self.notice(SqlState("00000"), format!("drop cascades to {user}"));
-            self.remove_trigger(trigger)?;
-        }
-        self.remove(routine.oid)
+        Err(error) => return Err(error),
+    };
+    let schema = change.catalog.snapshot.schema_by_oid(routine.schema_oid);
+    if !schema.is_some_and(|schema| acts_as(change, &schema.owner)) {
+        must_own(change, &routine.owner, routine.kind(), &routine.name)?;
     }
+    remove_routine(change, &routine, cascade).await
+}
+
+/// Drops a routine with the triggers that call it, or says what does.
+pub(super) async fn remove_routine(change: &mut SchemaChange<'_>, routine: &Arc<Routine>, cascade: bool) -> Result<()> {
+    let what = format!("{} {}", routine.kind(), routine.signature());
+    let triggers = change.catalog.snapshot.routines.triggers().filter(|trigger| trigger.function == routine.oid);
+    let triggers: Vec<_> = triggers.cloned().collect();
+    let mut users: Vec<String> = triggers
+        .iter()
+        .map(|trigger| {
+            let table = change.catalog.snapshot.get(trigger.table).map_or("?", |table| &table.name);
+            format!("trigger {} on table {table}", trigger.name)
+        })
+        .collect();
+    let others = users_of(change, routine);
+    users.extend(others.iter().cloned());
+    if !users.is_empty() && !cascade {
+        let lines: Vec<String> = users.iter().map(|user| format!("{user} depends on {what}")).collect();
+        let message = format!("cannot drop {what} because other objects depend on it");
+        return Err(SqlError::new(SqlState::DEPENDENT_OBJECTS_STILL_EXIST, message)
+            .detail(lines.join("\n"))
+            .hint("Use DROP ... CASCADE to drop the dependent objects too."));
+    }
+    if let Some(other) = others.first() {
+        return Err(SqlError::unsupported(format!("DROP {} … CASCADE where {other} calls it", routine.kind())));
+    }
+    for (trigger, user) in triggers.iter().zip(&users) {
+        change.notice(SqlState("00000"), format!("drop cascades to {user}"));
+        remove_trigger(change, trigger)?;
+    }
+    change.remove(routine.oid)
 }
 
 /// Fails if a call cannot tell what a polymorphic result stands for.

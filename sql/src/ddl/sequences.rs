@@ -3,7 +3,17 @@
 use base::TableId;
 use sqlparser::ast::{self, SequenceOptions, Statement as Ast};
 
-use super::{Change, no_column};
+use super::{
+    SchemaChange,
+    create::is_taken,
+    foreign::stored,
+    identity::identity_of,
+    no_column,
+    owner::{give_relation, must_own_relation},
+    rename::rename_relation,
+    temporary::schema_for,
+    truncate::{locked_sequence, write_sequence},
+};
 use crate::{
     catalog::{
         CatalogView, ColumnId, RelationKind, Schema, Sequence,
@@ -15,257 +25,250 @@ use crate::{
     types::{DataType, parse_type_name},
 };
 
-impl Change<'_> {
-    pub(super) async fn create_sequence(&mut self, syntax: &Ast) -> Result<()> {
-        let Ast::CreateSequence { temporary, if_not_exists, name, data_type, sequence_options, owned_by } = syntax
-        else {
-            return Err(SqlError::internal("not CREATE SEQUENCE"));
-        };
-        let (schema, name) = object_name(name)?;
-        let schema: std::sync::Arc<Schema> = self.schema_for(*temporary, schema.as_deref(), &name).await?;
-        if self.is_taken(&schema, &name, *if_not_exists)? {
+pub(super) async fn create_sequence(change: &mut SchemaChange<'_>, syntax: &Ast) -> Result<()> {
+    let Ast::CreateSequence { temporary, if_not_exists, name, data_type, sequence_options, owned_by } = syntax else {
+        return Err(SqlError::internal("not CREATE SEQUENCE"));
+    };
+    let (schema, name) = object_name(name)?;
+    let schema: std::sync::Arc<Schema> = schema_for(change, *temporary, schema.as_deref(), &name).await?;
+    if is_taken(change, &schema, &name, *if_not_exists)? {
+        return Ok(());
+    }
+    let ty = match data_type {
+        Some(ty) => Some(parse_type_name(&ty.to_string())?.0),
+        None => None,
+    };
+    let owner = match owned_by {
+        Some(column) if !column.to_string().eq_ignore_ascii_case("none") => Some(owner_column(change, column)?),
+        _ => None,
+    };
+    let sequence = sequence_of(&name, ty, sequence_options, owner)?;
+    let id = store_sequence(change, schema.oid, &schema.name, &name, sequence).await?;
+    if let Some(column) = owned_by.as_ref().filter(|_| owner.is_some()) {
+        own(change, column, id)?;
+    }
+    Ok(())
+}
+
+pub(super) async fn alter_sequence(change: &mut SchemaChange<'_>, alter: &AlterSequence) -> Result<()> {
+    let (schema, name) = object_name(&alter.name)?;
+    let relation = match change.catalog.relation(schema.as_deref(), &name) {
+        Some(relation) => relation,
+        None if alter.if_exists => {
+            change.notice(SqlState("00000"), format!("relation \"{name}\" does not exist, skipping"));
             return Ok(());
         }
-        let ty = match data_type {
-            Some(ty) => Some(parse_type_name(&ty.to_string())?.0),
-            None => None,
-        };
-        let owner = match owned_by {
-            Some(column) if !column.to_string().eq_ignore_ascii_case("none") => Some(self.owner_column(column)?),
-            _ => None,
-        };
-        let sequence = self.sequence_of(&name, ty, sequence_options, owner)?;
-        let id = self.store_sequence(schema.oid, &schema.name, &name, sequence).await?;
-        if let Some(column) = owned_by.as_ref().filter(|_| owner.is_some()) {
-            self.own(column, id)?;
-        }
-        Ok(())
+        None => return Err(super::no_relation(schema.as_deref(), &name)),
+    };
+    let RelationKind::Sequence(old) = &relation.kind else {
+        let message = format!("\"{name}\" is not a sequence");
+        return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message));
+    };
+    must_own_relation(change, &relation)?;
+    if let Some(new_name) = &alter.rename_to {
+        return rename_relation(change, stored(change, relation.id)?, &crate::names::fold(new_name));
     }
-
-    pub(super) async fn alter_sequence(&mut self, alter: &AlterSequence) -> Result<()> {
-        let (schema, name) = object_name(&alter.name)?;
-        let relation = match self.catalog.relation(schema.as_deref(), &name) {
-            Some(relation) => relation,
-            None if alter.if_exists => {
-                self.notice(SqlState("00000"), format!("relation \"{name}\" does not exist, skipping"));
-                return Ok(());
-            }
-            None => return Err(super::no_relation(schema.as_deref(), &name)),
-        };
-        let RelationKind::Sequence(old) = &relation.kind else {
-            let message = format!("\"{name}\" is not a sequence");
-            return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message));
-        };
-        self.must_own_relation(&relation)?;
-        if let Some(new_name) = &alter.rename_to {
-            return self.rename_relation(self.stored(relation.id)?, &crate::names::fold(new_name));
-        }
-        let mut changed = self.stored(relation.id)?;
-        if let Some(owner) = &alter.owner_to {
-            let owner = RoleName::Named(crate::names::fold(owner));
-            return self.give_relation(changed, &owner);
-        }
-        let mut sequence = self.altered(&name, old, alter)?;
-        if let Some(owner) = &alter.owned_by {
-            if let Some((table, _)) = self.identity_of(old) {
-                return Err(SqlError::new(
-                    SqlState::FEATURE_NOT_SUPPORTED,
-                    "cannot change ownership of identity sequence",
-                )
+    let mut changed = stored(change, relation.id)?;
+    if let Some(owner) = &alter.owner_to {
+        let owner = RoleName::Named(crate::names::fold(owner));
+        return give_relation(change, changed, &owner);
+    }
+    let mut sequence = altered(&name, old, alter)?;
+    if let Some(owner) = &alter.owned_by {
+        if let Some((table, _)) = identity_of(change, old) {
+            return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "cannot change ownership of identity sequence")
                 .detail(format!("Sequence \"{name}\" is linked to table \"{}\".", table.name)));
-            }
-            self.disown(relation.id)?;
-            sequence.owned_by = match owner {
-                Some(column) => Some(self.own(column, relation.id)?),
-                None => None,
-            };
         }
-        let restart = match &alter.restart {
+        disown(change, relation.id)?;
+        sequence.owned_by = match owner {
+            Some(column) => Some(own(change, column, relation.id)?),
             None => None,
-            Some(None) => Some(sequence.start),
-            Some(Some(value)) => Some(number(value)?),
         };
-        let (min, max) = (sequence.min, sequence.max);
-        let within = |value: i64| {
-            if (min..=max).contains(&value) {
-                return Ok(value);
-            }
-            let (which, limit) = if value < min { ("less than MINVALUE", min) } else { ("greater than MAXVALUE", max) };
-            Err(invalid(&format!("RESTART value ({value}) cannot be {which} ({limit})")))
-        };
-        let state = self.locked_sequence(relation.id).await?;
-        let sequences = &self.database.sequences;
-        // A refusal costs no numbers.
-        within(restart.unwrap_or(sequences.handed_out(relation.id, state, old.increment).last))?;
-        let state = sequences.take_back(relation.id, state, old.increment);
-        let value = within(restart.unwrap_or(state.last))?;
-        changed.kind = RelationKind::Sequence(sequence);
-        self.put(changed)?;
-        // Numbers reserved under the old rules are void.
-        self.write_sequence(relation.id, |_| SequenceState {
-            last: value,
-            called: state.called && restart.is_none(),
-            generation: state.generation + 1,
-        })
-        .await
     }
+    let restart = match &alter.restart {
+        None => None,
+        Some(None) => Some(sequence.start),
+        Some(Some(value)) => Some(number(value)?),
+    };
+    let (min, max) = (sequence.min, sequence.max);
+    let within = |value: i64| {
+        if (min..=max).contains(&value) {
+            return Ok(value);
+        }
+        let (which, limit) = if value < min { ("less than MINVALUE", min) } else { ("greater than MAXVALUE", max) };
+        Err(invalid(&format!("RESTART value ({value}) cannot be {which} ({limit})")))
+    };
+    let state = locked_sequence(change, relation.id).await?;
+    let sequences = &change.database.sequences;
+    // A refusal costs no numbers.
+    within(restart.unwrap_or(sequences.handed_out(relation.id, state, old.increment).last))?;
+    let state = sequences.take_back(relation.id, state, old.increment);
+    let value = within(restart.unwrap_or(state.last))?;
+    changed.kind = RelationKind::Sequence(sequence);
+    change.put(changed)?;
+    // Numbers reserved under the old rules are void.
+    write_sequence(change, relation.id, |_| SequenceState {
+        last: value,
+        called: state.called && restart.is_none(),
+        generation: state.generation + 1,
+    })
+    .await
+}
 
-    /// The descriptor with the options that were given in place of the old ones.
-    fn altered(&self, name: &str, old: &Sequence, alter: &AlterSequence) -> Result<Sequence> {
-        let given = |wanted: fn(&SequenceOptions) -> bool| alter.options.iter().any(wanted);
-        let plain = |value: i64| ast::Expr::Value(ast::Value::Number(value.to_string(), false).into());
-        let mut options = alter.options.clone();
-        if !given(|option| matches!(option, SequenceOptions::IncrementBy(..))) {
-            options.push(SequenceOptions::IncrementBy(plain(old.increment), true));
-        }
-        let ty = match &alter.data_type {
-            Some(ty) => parse_type_name(&ty.to_string())?.0,
-            None => old.ty,
-        };
-        // Ends that were those of the old type become those of the new one; others stay.
-        let ((low, high), (new_low, new_high)) = (limits(old.ty)?, limits(ty)?);
-        if !given(|option| matches!(option, SequenceOptions::MinValue(_))) {
-            options.push(SequenceOptions::MinValue(Some(plain(if old.min == low { new_low } else { old.min }))));
-        }
-        if !given(|option| matches!(option, SequenceOptions::MaxValue(_))) {
-            options.push(SequenceOptions::MaxValue(Some(plain(if old.max == high { new_high } else { old.max }))));
-        }
-        if !given(|option| matches!(option, SequenceOptions::StartWith(..))) {
-            options.push(SequenceOptions::StartWith(plain(old.start), true));
-        }
-        if !given(|option| matches!(option, SequenceOptions::Cache(_))) {
-            options.push(SequenceOptions::Cache(plain(old.cache)));
-        }
-        if !given(|option| matches!(option, SequenceOptions::Cycle(_))) {
-            options.push(SequenceOptions::Cycle(!old.cycle));
-        }
-        self.sequence_of(name, Some(ty), &options, old.owned_by)
+/// The descriptor with the options that were given in place of the old ones.
+fn altered(name: &str, old: &Sequence, alter: &AlterSequence) -> Result<Sequence> {
+    let given = |wanted: fn(&SequenceOptions) -> bool| alter.options.iter().any(wanted);
+    let plain = |value: i64| ast::Expr::Value(ast::Value::Number(value.to_string(), false).into());
+    let mut options = alter.options.clone();
+    if !given(|option| matches!(option, SequenceOptions::IncrementBy(..))) {
+        options.push(SequenceOptions::IncrementBy(plain(old.increment), true));
     }
+    let ty = match &alter.data_type {
+        Some(ty) => parse_type_name(&ty.to_string())?.0,
+        None => old.ty,
+    };
+    // Ends that were those of the old type become those of the new one; others stay.
+    let ((low, high), (new_low, new_high)) = (limits(old.ty)?, limits(ty)?);
+    if !given(|option| matches!(option, SequenceOptions::MinValue(_))) {
+        options.push(SequenceOptions::MinValue(Some(plain(if old.min == low { new_low } else { old.min }))));
+    }
+    if !given(|option| matches!(option, SequenceOptions::MaxValue(_))) {
+        options.push(SequenceOptions::MaxValue(Some(plain(if old.max == high { new_high } else { old.max }))));
+    }
+    if !given(|option| matches!(option, SequenceOptions::StartWith(..))) {
+        options.push(SequenceOptions::StartWith(plain(old.start), true));
+    }
+    if !given(|option| matches!(option, SequenceOptions::Cache(_))) {
+        options.push(SequenceOptions::Cache(plain(old.cache)));
+    }
+    if !given(|option| matches!(option, SequenceOptions::Cycle(_))) {
+        options.push(SequenceOptions::Cycle(!old.cycle));
+    }
+    sequence_of(name, Some(ty), &options, old.owned_by)
+}
 
-    /// Makes a column the owner of a sequence.
-    fn own(&mut self, column: &ast::ObjectName, sequence: TableId) -> Result<(TableId, ColumnId)> {
-        let (table, column) = self.owner_column(column)?;
-        let mut relation = self.stored(table)?;
-        for other in &mut super::table_mut(&mut relation)?.columns {
-            if other.id == column {
-                other.owned_sequence = Some(sequence);
-            }
+/// Makes a column the owner of a sequence.
+fn own(change: &mut SchemaChange<'_>, column: &ast::ObjectName, sequence: TableId) -> Result<(TableId, ColumnId)> {
+    let (table, column) = owner_column(change, column)?;
+    let mut relation = stored(change, table)?;
+    for other in &mut super::table_mut(&mut relation)?.columns {
+        if other.id == column {
+            other.owned_sequence = Some(sequence);
         }
-        self.put(relation)?;
-        Ok((table, column))
     }
+    change.put(relation)?;
+    Ok((table, column))
+}
 
-    /// Nobody owns the sequence any more.
-    fn disown(&mut self, sequence: TableId) -> Result<()> {
-        let owners: Vec<TableId> = self
-            .catalog
-            .snapshot
-            .relations()
-            .filter(|relation| relation.columns().iter().any(|column| column.owned_sequence == Some(sequence)))
-            .map(|relation| relation.id)
-            .collect();
-        for owner in owners {
-            let mut relation = self.stored(owner)?;
-            for column in &mut super::table_mut(&mut relation)?.columns {
-                if column.owned_sequence == Some(sequence) {
-                    column.owned_sequence = None;
-                }
-            }
-            self.put(relation)?;
-        }
-        Ok(())
-    }
-
-    /// `[schema.]table.column` of OWNED BY.
-    fn owner_column(&self, name: &ast::ObjectName) -> Result<(TableId, ColumnId)> {
-        let mut parts = name.0.clone();
-        let column = match parts.pop() {
-            Some(ast::ObjectNamePart::Identifier(ident)) if !parts.is_empty() => crate::names::fold(&ident),
-            _ => {
-                return Err(SqlError::new(SqlState::SYNTAX_ERROR, "invalid OWNED BY option")
-                    .hint("Specify OWNED BY table.column or OWNED BY NONE."));
-            }
-        };
-        let relation = self.find_table(&ast::ObjectName(parts))?;
-        self.must_own_relation(&relation)?;
-        let found = relation.columns().iter().find(|other| other.name == column);
-        let found = found.ok_or_else(|| no_column(&relation, &column))?;
-        Ok((relation.id, found.id))
-    }
-
-    /// A sequence descriptor from its options.
-    pub(super) fn sequence_of(
-        &self,
-        name: &str,
-        ty: Option<DataType>,
-        options: &[SequenceOptions],
-        owned_by: Option<(TableId, ColumnId)>,
-    ) -> Result<Sequence> {
-        let ty = ty.unwrap_or(DataType::INT8);
-        let (low, high) = limits(ty)?;
-        let (mut increment, mut min, mut max, mut start, mut cache, mut cycle) = (1, None, None, None, 1, false);
-        for option in options {
-            match option {
-                SequenceOptions::IncrementBy(value, _) => increment = number(value)?,
-                SequenceOptions::MinValue(value) => min = value.as_ref().map(number).transpose()?,
-                SequenceOptions::MaxValue(value) => max = value.as_ref().map(number).transpose()?,
-                SequenceOptions::StartWith(value, _) => start = Some(number(value)?),
-                SequenceOptions::Cache(value) => cache = number(value)?,
-                // The parser's flag says whether it is `NO CYCLE`.
-                SequenceOptions::Cycle(no) => cycle = !no,
+/// Nobody owns the sequence any more.
+fn disown(change: &mut SchemaChange<'_>, sequence: TableId) -> Result<()> {
+    let owners: Vec<TableId> = change
+        .catalog
+        .snapshot
+        .relations()
+        .filter(|relation| relation.columns().iter().any(|column| column.owned_sequence == Some(sequence)))
+        .map(|relation| relation.id)
+        .collect();
+    for owner in owners {
+        let mut relation = stored(change, owner)?;
+        for column in &mut super::table_mut(&mut relation)?.columns {
+            if column.owned_sequence == Some(sequence) {
+                column.owned_sequence = None;
             }
         }
-        if increment == 0 {
-            return Err(invalid("INCREMENT must not be zero"));
-        }
-        if cache < 1 {
-            return Err(invalid(&format!("CACHE ({cache}) must be greater than zero")));
-        }
-        let ascending = increment > 0;
-        let min = min.unwrap_or(if ascending { 1 } else { low });
-        let max = max.unwrap_or(if ascending { high } else { -1 });
-        let type_name = crate::types::format_type(ty, -1);
-        if min < low {
-            return Err(invalid(&format!("MINVALUE ({min}) is out of range for sequence data type {type_name}")));
-        }
-        if max > high {
-            return Err(invalid(&format!("MAXVALUE ({max}) is out of range for sequence data type {type_name}")));
-        }
-        if min >= max {
-            return Err(invalid(&format!("MINVALUE ({min}) must be less than MAXVALUE ({max})")));
-        }
-        let start = start.unwrap_or(if ascending { min } else { max });
-        if start < min {
-            return Err(invalid(&format!("START value ({start}) cannot be less than MINVALUE ({min})")));
-        }
-        if start > max {
-            return Err(invalid(&format!("START value ({start}) cannot be greater than MAXVALUE ({max})")));
-        }
-        if name.is_empty() {
-            return Err(invalid("a sequence needs a name"));
-        }
-        Ok(Sequence { ty, start, increment, min, max, cycle, cache, owned_by })
+        change.put(relation)?;
     }
+    Ok(())
+}
 
-    /// Stores a new sequence with its first state.
-    pub(super) async fn store_sequence(
-        &mut self,
-        schema_oid: u32,
-        schema: &str,
-        name: &str,
-        sequence: Sequence,
-    ) -> Result<TableId> {
-        let start = sequence.start;
-        let oid = self.oid().await?;
-        let owner = self.environment.eval.session.user.clone();
-        let schema = Schema { oid: schema_oid, name: schema.to_owned(), owner, acl: None };
-        let relation = self.relation(oid, &schema, name, RelationKind::Sequence(sequence));
-        let id = self.put(relation)?.id;
-        let state = SequenceState { last: start, called: false, generation: 1 };
-        self.txn.put_blind(store::sequence_key(id), store::encode(&state)?)?;
-        self.state.own_sequences.insert(id);
-        Ok(id)
+/// `[schema.]table.column` of OWNED BY.
+fn owner_column(change: &SchemaChange<'_>, name: &ast::ObjectName) -> Result<(TableId, ColumnId)> {
+    let mut parts = name.0.clone();
+    let column = match parts.pop() {
+        Some(ast::ObjectNamePart::Identifier(ident)) if !parts.is_empty() => crate::names::fold(&ident),
+        _ => {
+            return Err(SqlError::new(SqlState::SYNTAX_ERROR, "invalid OWNED BY option")
+                .hint("Specify OWNED BY table.column or OWNED BY NONE."));
+        }
+    };
+    let relation = change.find_table(&ast::ObjectName(parts))?;
+    must_own_relation(change, &relation)?;
+    let found = relation.columns().iter().find(|other| other.name == column);
+    let found = found.ok_or_else(|| no_column(&relation, &column))?;
+    Ok((relation.id, found.id))
+}
+
+/// A sequence descriptor from its options.
+pub(super) fn sequence_of(
+    name: &str,
+    ty: Option<DataType>,
+    options: &[SequenceOptions],
+    owned_by: Option<(TableId, ColumnId)>,
+) -> Result<Sequence> {
+    let ty = ty.unwrap_or(DataType::INT8);
+    let (low, high) = limits(ty)?;
+    let (mut increment, mut min, mut max, mut start, mut cache, mut cycle) = (1, None, None, None, 1, false);
+    for option in options {
+        match option {
+            SequenceOptions::IncrementBy(value, _) => increment = number(value)?,
+            SequenceOptions::MinValue(value) => min = value.as_ref().map(number).transpose()?,
+            SequenceOptions::MaxValue(value) => max = value.as_ref().map(number).transpose()?,
+            SequenceOptions::StartWith(value, _) => start = Some(number(value)?),
+            SequenceOptions::Cache(value) => cache = number(value)?,
+            // The parser's flag says whether it is `NO CYCLE`.
+            SequenceOptions::Cycle(no) => cycle = !no,
+        }
     }
+    if increment == 0 {
+        return Err(invalid("INCREMENT must not be zero"));
+    }
+    if cache < 1 {
+        return Err(invalid(&format!("CACHE ({cache}) must be greater than zero")));
+    }
+    let ascending = increment > 0;
+    let min = min.unwrap_or(if ascending { 1 } else { low });
+    let max = max.unwrap_or(if ascending { high } else { -1 });
+    let type_name = crate::types::format_type(ty, -1);
+    if min < low {
+        return Err(invalid(&format!("MINVALUE ({min}) is out of range for sequence data type {type_name}")));
+    }
+    if max > high {
+        return Err(invalid(&format!("MAXVALUE ({max}) is out of range for sequence data type {type_name}")));
+    }
+    if min >= max {
+        return Err(invalid(&format!("MINVALUE ({min}) must be less than MAXVALUE ({max})")));
+    }
+    let start = start.unwrap_or(if ascending { min } else { max });
+    if start < min {
+        return Err(invalid(&format!("START value ({start}) cannot be less than MINVALUE ({min})")));
+    }
+    if start > max {
+        return Err(invalid(&format!("START value ({start}) cannot be greater than MAXVALUE ({max})")));
+    }
+    if name.is_empty() {
+        return Err(invalid("a sequence needs a name"));
+    }
+    Ok(Sequence { ty, start, increment, min, max, cycle, cache, owned_by })
+}
+
+/// Stores a new sequence with its first state.
+pub(super) async fn store_sequence(
+    change: &mut SchemaChange<'_>,
+    schema_oid: u32,
+    schema: &str,
+    name: &str,
+    sequence: Sequence,
+) -> Result<TableId> {
+    let start = sequence.start;
+    let oid = change.oid().await?;
+    let owner = change.environment.eval.session.user.clone();
+    let schema = Schema { oid: schema_oid, name: schema.to_owned(), owner, acl: None };
+    let relation = change.relation(oid, &schema, name, RelationKind::Sequence(sequence));
+    let id = change.put(relation)?.id;
+    let state = SequenceState { last: start, called: false, generation: 1 };
+    change.txn.put_blind(store::sequence_key(id), store::encode(&state)?)?;
+    change.state.own_sequences.insert(id);
+    Ok(id)
 }
 
 /// The least and the greatest number of a type.

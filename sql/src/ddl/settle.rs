@@ -8,7 +8,7 @@
 //! | has it rest on another object | the other's descriptor, shared | an entry among the other's dependents |
 //! | changes a table's definition | the table: waits for all who have written it or hold it by LOCK TABLE | |
 //!
-//! A statement works on the newest catalog there is, computes all it writes, and locks it then ([`Change::settle`]); before it looks at
+//! A statement works on the newest catalog there is, computes all it writes, and locks it then ([`SchemaChange::settle`]); before it looks at
 //! many rows, and at its end. If somebody else has come first with any of it, what it has computed is worth nothing: it is *overtaken*,
 //! and begins anew on the catalog of then, with its locks (`Session::change_schema`). So locks make statements wait and not fail. No
 //! rule rests on them: should they be lost with a leader, the commit finds what is not as it was seen.
@@ -23,7 +23,7 @@ use base::{Span, TableId};
 use bytes::Bytes;
 use txn::{LockMode, RetryReason, SpanMode, WaitPolicy};
 
-use super::Change;
+use super::{SchemaChange, online::must_not_be_rekeying};
 use crate::{
     catalog::{
         Routine,
@@ -56,12 +56,12 @@ struct Before {
     rows: Option<Span>,
 }
 
-impl Change<'_> {
+impl SchemaChange<'_> {
     /// Stores an object, new or changed.
     pub(super) fn store(&mut self, object: Stored) -> Result<()> {
         let oid = object.oid();
         if let Stored::Relation(changed) = &object {
-            self.must_not_be_rekeying(changed)?;
+            must_not_be_rekeying(self, changed)?;
         }
         let value = store::encode(&object.clone().within(self.catalog.snapshot.database().oid))?;
         let before = self.before(oid)?;
@@ -209,7 +209,7 @@ impl Change<'_> {
         self.hold_rows(rows.into_iter().collect(), mode).await
     }
 
-    /// As [`Change::hold`] in SHARE mode. New writers queue behind whoever waits for that, so it waits for moments only, each a little
+    /// As [`SchemaChange::hold`] in SHARE mode. New writers queue behind whoever waits for that, so it waits for moments only, each a little
     /// longer than the last. With a `lock_timeout` it waits once.
     pub(super) async fn hold_between_writers(&mut self, id: TableId) -> Result<()> {
         const MOMENT: Duration = Duration::from_millis(50);

@@ -3,7 +3,7 @@
 use base::TableId;
 use sqlparser::ast;
 
-use super::{Change, no_column, table_mut, table_of};
+use super::{SchemaChange, foreign::stored, no_column, table_mut, table_of, view::set_view_options};
 use crate::{
     catalog::{Relation, RelationKind, details::ColumnDetails},
     error::{Result, SqlError, SqlState},
@@ -21,141 +21,148 @@ const OPTIONS: [&str; 6] = [
     "vacuum_truncate",
 ];
 
-impl Change<'_> {
-    pub(super) async fn change_table(&mut self, id: TableId, change: &TableChange) -> Result<()> {
-        let relation = self.stored(id)?;
-        self.must_be_settled(&relation, "ALTER TABLE")?;
-        match change {
-            TableChange::Constraint { name, deferrable } => self.retime_constraint(relation, name, *deferrable),
-            TableChange::Statistics { column, target } => {
-                self.describe_column(relation, column, |details| details.statistics = *target)
-            }
-            TableChange::Storage { column, storage } => {
-                self.describe_column(relation, column, |details| details.storage = Some(*storage))
-            }
-            TableChange::Options(options) if relation.view().is_some() => self.set_view_options(relation, options),
-            TableChange::DropExpression { column, if_exists } => {
-                self.drop_expression(relation, &fold(column), *if_exists)
-            }
-            TableChange::Options(options) => self.set_options(relation, options),
-            TableChange::Schema(name) => self.move_to_schema(relation, name),
-            TableChange::Cluster(index) => self.note_cluster(relation, index.as_deref()),
+pub(super) async fn change_table(change: &mut SchemaChange<'_>, id: TableId, alteration: &TableChange) -> Result<()> {
+    let relation = stored(change, id)?;
+    must_be_settled(change, &relation, "ALTER TABLE")?;
+    match alteration {
+        TableChange::Constraint { name, deferrable } => retime_constraint(change, relation, name, *deferrable),
+        TableChange::Statistics { column, target } => {
+            describe_column(change, relation, column, |details| details.statistics = *target)
         }
+        TableChange::Storage { column, storage } => {
+            describe_column(change, relation, column, |details| details.storage = Some(*storage))
+        }
+        TableChange::Options(options) if relation.view().is_some() => set_view_options(change, relation, options),
+        TableChange::DropExpression { column, if_exists } => {
+            drop_expression(change, relation, &fold(column), *if_exists)
+        }
+        TableChange::Options(options) => set_options(change, relation, options),
+        TableChange::Schema(name) => move_to_schema(change, relation, name),
+        TableChange::Cluster(index) => note_cluster(change, relation, index.as_deref()),
     }
+}
 
-    /// Makes a generated column an ordinary one that keeps its values.
-    fn drop_expression(&mut self, mut relation: Relation, name: &str, if_exists: bool) -> Result<()> {
-        let id = relation
-            .columns()
-            .iter()
-            .find(|column| column.name == name)
-            .ok_or_else(|| super::no_column(&relation, name))?
-            .id;
-        if let RelationKind::Table(table) = &mut relation.kind
-            && table.details.generated.remove(&id).is_some()
-        {
-            return self.put(relation).map(drop);
-        }
-        let message = format!("column \"{name}\" of relation \"{}\" is not a stored generated column", relation.name);
-        if !if_exists {
-            return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message));
-        }
-        self.notice(SqlState("00000"), format!("{message}, skipping"));
-        Ok(())
+/// Makes a generated column an ordinary one that keeps its values.
+fn drop_expression(change: &mut SchemaChange<'_>, mut relation: Relation, name: &str, if_exists: bool) -> Result<()> {
+    let id = relation
+        .columns()
+        .iter()
+        .find(|column| column.name == name)
+        .ok_or_else(|| super::no_column(&relation, name))?
+        .id;
+    if let RelationKind::Table(table) = &mut relation.kind
+        && table.details.generated.remove(&id).is_some()
+    {
+        return change.put(relation).map(drop);
     }
+    let message = format!("column \"{name}\" of relation \"{}\" is not a stored generated column", relation.name);
+    if !if_exists {
+        return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message));
+    }
+    change.notice(SqlState("00000"), format!("{message}, skipping"));
+    Ok(())
+}
 
-    fn describe_column(
-        &mut self,
-        mut relation: Relation,
-        name: &ast::Ident,
-        describe: impl FnOnce(&mut ColumnDetails),
-    ) -> Result<()> {
-        let name = fold(name);
-        let Some(id) = relation.columns().iter().find(|column| column.name == name).map(|column| column.id) else {
-            return Err(no_column(&relation, &name));
+fn describe_column(
+    change: &mut SchemaChange<'_>,
+    mut relation: Relation,
+    name: &ast::Ident,
+    describe: impl FnOnce(&mut ColumnDetails),
+) -> Result<()> {
+    let name = fold(name);
+    let Some(id) = relation.columns().iter().find(|column| column.name == name).map(|column| column.id) else {
+        return Err(no_column(&relation, &name));
+    };
+    describe(table_mut(&mut relation)?.details.columns.entry(id).or_default());
+    change.put(relation).map(|_| ())
+}
+
+fn set_options(
+    change: &mut SchemaChange<'_>,
+    mut relation: Relation,
+    options: &[(String, Option<String>)],
+) -> Result<()> {
+    let known = |name: &str| {
+        let name = name.strip_prefix("toast.").unwrap_or(name);
+        name.starts_with("autovacuum_") || OPTIONS.contains(&name)
+    };
+    let details = &mut table_mut(&mut relation)?.details;
+    for (name, value) in options {
+        if !known(name) {
+            let message = format!("unrecognized parameter \"{name}\"");
+            return Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message));
+        }
+        match value {
+            Some(value) => details.options.insert(name.clone(), value.clone()),
+            None => details.options.remove(name),
         };
-        describe(table_mut(&mut relation)?.details.columns.entry(id).or_default());
-        self.put(relation).map(|_| ())
     }
+    change.put(relation).map(|_| ())
+}
 
-    fn set_options(&mut self, mut relation: Relation, options: &[(String, Option<String>)]) -> Result<()> {
-        let known = |name: &str| {
-            let name = name.strip_prefix("toast.").unwrap_or(name);
-            name.starts_with("autovacuum_") || OPTIONS.contains(&name)
+fn note_cluster(change: &mut SchemaChange<'_>, mut relation: Relation, name: Option<&str>) -> Result<()> {
+    let table = table_mut(&mut relation)?;
+    let found = table.indexes.iter().find(|index| Some(&*index.name) == name).map(|index| index.oid);
+    if let (Some(name), None) = (name, found) {
+        let message = format!("index \"{name}\" for table \"{}\" does not exist", relation.name);
+        return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, message));
+    }
+    table.details.clustered = found;
+    change.put(relation).map(|_| ())
+}
+
+/// Moves a table with its indexes and the sequences of its columns.
+fn move_to_schema(change: &mut SchemaChange<'_>, relation: Relation, name: &str) -> Result<()> {
+    let schema = change.target_schema(Some(name), &relation.name)?;
+    if schema.oid == relation.schema_oid {
+        return Ok(());
+    }
+    let owned = relation.columns().iter().filter_map(|column| column.owned_sequence);
+    let mut moving = vec![relation.clone()];
+    for sequence in owned {
+        moving.push(stored(change, sequence)?);
+    }
+    for mut relation in moving {
+        let indexes = relation.table().into_iter().flat_map(|table| &table.indexes).map(|index| &index.name);
+        let mut names = std::iter::once(&relation.name).chain(indexes);
+        if let Some(taken) = names.find(|name| change.catalog.snapshot.named(&schema.name, name).is_some()) {
+            let message = format!("relation \"{taken}\" already exists in schema \"{}\"", schema.name);
+            return Err(SqlError::new(SqlState::DUPLICATE_TABLE, message));
+        }
+        (relation.schema_oid, relation.schema) = (schema.oid, schema.name.clone());
+        change.put(relation)?;
+    }
+    Ok(())
+}
+
+/// Checks that were put off are about the rows as they are stored now.
+pub(super) fn must_be_settled(change: &SchemaChange<'_>, relation: &Relation, command: &str) -> Result<()> {
+    if !change.environment.deferral.has_written(relation.id) {
+        return Ok(());
+    }
+    let message = format!("cannot {command} \"{}\" because it has pending trigger events", relation.name);
+    Err(SqlError::new(SqlState("55006"), message))
+}
+
+fn retime_constraint(
+    change: &mut SchemaChange<'_>,
+    mut relation: Relation,
+    name: &str,
+    deferrable: Option<bool>,
+) -> Result<()> {
+    let table = table_of(&relation)?;
+    let Some(key) = table.foreign_keys.iter().find(|key| key.name == name).map(|key| key.oid) else {
+        let (message, state) = match table.constraint_oid(name) {
+            Some(_) => ("is not a foreign key constraint", SqlState::WRONG_OBJECT_TYPE),
+            None => ("does not exist", SqlState::UNDEFINED_OBJECT),
         };
-        let details = &mut table_mut(&mut relation)?.details;
-        for (name, value) in options {
-            if !known(name) {
-                let message = format!("unrecognized parameter \"{name}\"");
-                return Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message));
-            }
-            match value {
-                Some(value) => details.options.insert(name.clone(), value.clone()),
-                None => details.options.remove(name),
-            };
-        }
-        self.put(relation).map(|_| ())
-    }
-
-    fn note_cluster(&mut self, mut relation: Relation, name: Option<&str>) -> Result<()> {
-        let table = table_mut(&mut relation)?;
-        let found = table.indexes.iter().find(|index| Some(&*index.name) == name).map(|index| index.oid);
-        if let (Some(name), None) = (name, found) {
-            let message = format!("index \"{name}\" for table \"{}\" does not exist", relation.name);
-            return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, message));
-        }
-        table.details.clustered = found;
-        self.put(relation).map(|_| ())
-    }
-
-    /// Moves a table with its indexes and the sequences of its columns.
-    fn move_to_schema(&mut self, relation: Relation, name: &str) -> Result<()> {
-        let schema = self.target_schema(Some(name), &relation.name)?;
-        if schema.oid == relation.schema_oid {
-            return Ok(());
-        }
-        let owned = relation.columns().iter().filter_map(|column| column.owned_sequence);
-        let mut moving = vec![relation.clone()];
-        for sequence in owned {
-            moving.push(self.stored(sequence)?);
-        }
-        for mut relation in moving {
-            let indexes = relation.table().into_iter().flat_map(|table| &table.indexes).map(|index| &index.name);
-            let mut names = std::iter::once(&relation.name).chain(indexes);
-            if let Some(taken) = names.find(|name| self.catalog.snapshot.named(&schema.name, name).is_some()) {
-                let message = format!("relation \"{taken}\" already exists in schema \"{}\"", schema.name);
-                return Err(SqlError::new(SqlState::DUPLICATE_TABLE, message));
-            }
-            (relation.schema_oid, relation.schema) = (schema.oid, schema.name.clone());
-            self.put(relation)?;
-        }
-        Ok(())
-    }
-
-    /// Checks that were put off are about the rows as they are stored now.
-    pub(super) fn must_be_settled(&self, relation: &Relation, command: &str) -> Result<()> {
-        if !self.environment.deferral.has_written(relation.id) {
-            return Ok(());
-        }
-        let message = format!("cannot {command} \"{}\" because it has pending trigger events", relation.name);
-        Err(SqlError::new(SqlState("55006"), message))
-    }
-
-    fn retime_constraint(&mut self, mut relation: Relation, name: &str, deferrable: Option<bool>) -> Result<()> {
-        let table = table_of(&relation)?;
-        let Some(key) = table.foreign_keys.iter().find(|key| key.name == name).map(|key| key.oid) else {
-            let (message, state) = match table.constraint_oid(name) {
-                Some(_) => ("is not a foreign key constraint", SqlState::WRONG_OBJECT_TYPE),
-                None => ("does not exist", SqlState::UNDEFINED_OBJECT),
-            };
-            let message = format!("constraint \"{name}\" of relation \"{}\" {message}", relation.name);
-            return Err(SqlError::new(state, message));
-        };
-        let details = &mut table_mut(&mut relation)?.details;
-        match deferrable {
-            Some(deferred) => details.deferrable.insert(key, deferred),
-            None => details.deferrable.remove(&key),
-        };
-        self.put(relation).map(|_| ())
-    }
+        let message = format!("constraint \"{name}\" of relation \"{}\" {message}", relation.name);
+        return Err(SqlError::new(state, message));
+    };
+    let details = &mut table_mut(&mut relation)?.details;
+    match deferrable {
+        Some(deferred) => details.deferrable.insert(key, deferred),
+        None => details.deferrable.remove(&key),
+    };
+    change.put(relation).map(|_| ())
 }

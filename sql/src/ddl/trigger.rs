@@ -6,7 +6,13 @@ use auth::privilege::Privileges;
 use base::TableId;
 use sqlparser::ast::{self, AlterTableOperation as Op};
 
-use super::{Change, no_column};
+use super::{
+    SchemaChange,
+    callers::qualify_routines,
+    no_column,
+    owner::{may, must_own_relation},
+    role::acting,
+};
 use crate::{
     bind,
     catalog::{
@@ -19,36 +25,37 @@ use crate::{
     parse::{self, trigger::CreateTrigger},
 };
 
-impl Change<'_> {
-    pub(super) async fn create_trigger(&mut self, create: &CreateTrigger) -> Result<()> {
-        let relation = self.find(&create.table)?;
-        self.may(&relation, Privileges::TRIGGER)?;
-        check_relation(create, &relation)?;
-        check_form(create)?;
-        if create.events.contains(&Event::Truncate) && create.condition.is_some() {
-            return Err(SqlError::unsupported("a condition for a trigger on TRUNCATE"));
+pub(super) async fn create_trigger(change: &mut SchemaChange<'_>, create: &CreateTrigger) -> Result<()> {
+    let relation = change.find(&create.table)?;
+    may(change, &relation, Privileges::TRIGGER)?;
+    check_relation(create, &relation)?;
+    check_form(create)?;
+    if create.events.contains(&Event::Truncate) && create.condition.is_some() {
+        return Err(SqlError::unsupported("a condition for a trigger on TRUNCATE"));
+    }
+    let function = trigger_function(change, create)?;
+    let mut columns = Vec::new();
+    for name in &create.columns {
+        let found = relation.columns().iter().find(|column| column.name == *name);
+        columns.push(found.ok_or_else(|| no_column(&relation, name))?.id);
+    }
+    let condition = create.condition.as_ref().map(|text| condition(change, create, text, &relation)).transpose()?;
+    let known = change.catalog.snapshot.routines.triggers_of(relation.id);
+    let known = known.iter().find(|trigger| trigger.name == create.name).cloned();
+    let oid = match &known {
+        Some(known) if create.or_replace => known.oid,
+        Some(_) => {
+            let message = format!("trigger \"{}\" for relation \"{}\" already exists", create.name, relation.name);
+            return Err(SqlError::new(SqlState::DUPLICATE_OBJECT, message));
         }
-        let function = self.trigger_function(create)?;
-        let mut columns = Vec::new();
-        for name in &create.columns {
-            let found = relation.columns().iter().find(|column| column.name == *name);
-            columns.push(found.ok_or_else(|| no_column(&relation, name))?.id);
-        }
-        let condition = create.condition.as_ref().map(|text| self.condition(create, text, &relation)).transpose()?;
-        let known = self.catalog.snapshot.routines.triggers_of(relation.id);
-        let known = known.iter().find(|trigger| trigger.name == create.name).cloned();
-        let oid = match &known {
-            Some(known) if create.or_replace => known.oid,
-            Some(_) => {
-                let message = format!("trigger \"{}\" for relation \"{}\" already exists", create.name, relation.name);
-                return Err(SqlError::new(SqlState::DUPLICATE_OBJECT, message));
-            }
-            None => self.oid().await?,
-        };
-        let mut events = create.events.clone();
-        events.sort();
-        events.dedup();
-        self.put_trigger(Trigger {
+        None => change.oid().await?,
+    };
+    let mut events = create.events.clone();
+    events.sort();
+    events.dedup();
+    put_trigger(
+        change,
+        Trigger {
             oid,
             table: relation.id,
             name: create.name.clone(),
@@ -61,124 +68,136 @@ impl Change<'_> {
             arguments: create.arguments.clone(),
             enabled: 'O',
             options: create.options.clone(),
-        })
-    }
+        },
+    )
+}
 
-    fn trigger_function(&self, create: &CreateTrigger) -> Result<u32> {
-        let (schema, name) = object_name(&create.function)?;
-        let routines = self.catalog.routines(schema.as_deref(), &name);
-        let Some(function) = routines.iter().find(|routine| routine.inputs().next().is_none()) else {
-            let message = format!("function {name}() does not exist");
-            return Err(SqlError::new(SqlState::UNDEFINED_FUNCTION, message));
-        };
-        if !function.is_trigger() {
-            let message = format!("function {name} must return type trigger");
-            return Err(SqlError::new(SqlState("42P17"), message));
+fn trigger_function(change: &SchemaChange<'_>, create: &CreateTrigger) -> Result<u32> {
+    let (schema, name) = object_name(&create.function)?;
+    let routines = change.catalog.routines(schema.as_deref(), &name);
+    let Some(function) = routines.iter().find(|routine| routine.inputs().next().is_none()) else {
+        let message = format!("function {name}() does not exist");
+        return Err(SqlError::new(SqlState::UNDEFINED_FUNCTION, message));
+    };
+    if !function.is_trigger() {
+        let message = format!("function {name} must return type trigger");
+        return Err(SqlError::new(SqlState("42P17"), message));
+    }
+    crate::access::check_routine(&change.catalog.snapshot, acting(change), function.oid)?;
+    Ok(function.oid)
+}
+
+fn condition(
+    change: &SchemaChange<'_>,
+    create: &CreateTrigger,
+    text: &str,
+    relation: &Arc<Relation>,
+) -> Result<String> {
+    let mut syntax = parse::parse_expression(text)?;
+    qualify_routines(change, &mut syntax);
+    let text = deparse::expression(&syntax);
+    let condition = bind::bind_trigger_condition(&text, relation, &change.catalog)?;
+    let width = relation.columns().len();
+    let slots = condition.columns();
+    let message = if !create.each_row && !slots.is_empty() {
+        "statement trigger's WHEN condition cannot reference column values"
+    } else if create.events.contains(&Event::Insert) && slots.iter().any(|slot| *slot < width) {
+        "INSERT trigger's WHEN condition cannot reference OLD values"
+    } else if create.events.contains(&Event::Delete) && slots.iter().any(|slot| *slot >= width) {
+        "DELETE trigger's WHEN condition cannot reference NEW values"
+    } else {
+        return Ok(text);
+    };
+    Err(SqlError::new(SqlState("42P17"), message))
+}
+
+/// Whoever writes to the table must notice.
+fn put_trigger(change: &mut SchemaChange<'_>, trigger: Trigger) -> Result<()> {
+    let table = trigger.table;
+    change.store(Stored::Trigger(trigger))?;
+    change.redefine(table)
+}
+
+pub(super) fn remove_trigger(change: &mut SchemaChange<'_>, trigger: &Trigger) -> Result<()> {
+    change.remove(trigger.oid)?;
+    change.redefine(trigger.table)
+}
+
+/// The triggers of a table go with it.
+pub(super) fn remove_triggers_of(change: &mut SchemaChange<'_>, table: TableId) -> Result<()> {
+    for trigger in change.catalog.snapshot.routines.triggers_of(table).to_vec() {
+        change.remove(trigger.oid)?;
+    }
+    Ok(())
+}
+
+pub(super) fn find_trigger(change: &SchemaChange<'_>, name: &str, table: &ast::ObjectName) -> Result<Arc<Trigger>> {
+    let relation = change.find(table)?;
+    must_own_relation(change, &relation)?;
+    let triggers = change.catalog.snapshot.routines.triggers_of(relation.id);
+    triggers.iter().find(|trigger| trigger.name == name).cloned().ok_or_else(|| {
+        let message = format!("trigger \"{name}\" for table \"{}\" does not exist", relation.name);
+        SqlError::new(SqlState::UNDEFINED_OBJECT, message)
+    })
+}
+
+pub(super) fn drop_trigger(
+    change: &mut SchemaChange<'_>,
+    name: &str,
+    table: &ast::ObjectName,
+    if_exists: bool,
+) -> Result<()> {
+    match find_trigger(change, name, table) {
+        Ok(trigger) => remove_trigger(change, &trigger),
+        Err(error) if if_exists => {
+            let message = match error.state() {
+                SqlState::UNDEFINED_OBJECT => {
+                    format!("trigger \"{name}\" for relation \"{}\" does not exist", table.to_string().to_lowercase())
+                }
+                SqlState::UNDEFINED_TABLE | SqlState::INVALID_SCHEMA_NAME => error.fields().message.clone(),
+                _ => return Err(error),
+            };
+            change.notice(SqlState("00000"), format!("{message}, skipping"));
+            Ok(())
         }
-        crate::access::check_routine(&self.catalog.snapshot, self.acting(), function.oid)?;
-        Ok(function.oid)
+        Err(error) => Err(error),
     }
+}
 
-    fn condition(&self, create: &CreateTrigger, text: &str, relation: &Arc<Relation>) -> Result<String> {
-        let mut syntax = parse::parse_expression(text)?;
-        self.qualify_routines(&mut syntax);
-        let text = deparse::expression(&syntax);
-        let condition = bind::bind_trigger_condition(&text, relation, &self.catalog)?;
-        let width = relation.columns().len();
-        let slots = condition.columns();
-        let message = if !create.each_row && !slots.is_empty() {
-            "statement trigger's WHEN condition cannot reference column values"
-        } else if create.events.contains(&Event::Insert) && slots.iter().any(|slot| *slot < width) {
-            "INSERT trigger's WHEN condition cannot reference OLD values"
-        } else if create.events.contains(&Event::Delete) && slots.iter().any(|slot| *slot >= width) {
-            "DELETE trigger's WHEN condition cannot reference NEW values"
-        } else {
-            return Ok(text);
-        };
-        Err(SqlError::new(SqlState("42P17"), message))
+pub(super) fn rename_trigger(
+    change: &mut SchemaChange<'_>,
+    name: &str,
+    table: &ast::ObjectName,
+    to: &str,
+) -> Result<()> {
+    let trigger = find_trigger(change, name, table)?;
+    if change.catalog.snapshot.routines.triggers_of(trigger.table).iter().any(|other| other.name == to) {
+        let message = format!("trigger \"{to}\" for relation \"{table}\" already exists");
+        return Err(SqlError::new(SqlState::DUPLICATE_OBJECT, message));
     }
+    put_trigger(change, Trigger { name: to.to_owned(), ..Trigger::clone(&trigger) })
+}
 
-    /// Whoever writes to the table must notice.
-    fn put_trigger(&mut self, trigger: Trigger) -> Result<()> {
-        let table = trigger.table;
-        self.store(Stored::Trigger(trigger))?;
-        self.redefine(table)
+/// `ALTER TABLE … ENABLE | DISABLE TRIGGER`
+pub(super) fn enable_triggers(change: &mut SchemaChange<'_>, relation: &Relation, operation: &Op) -> Result<()> {
+    let (name, enabled) = match operation {
+        Op::EnableTrigger { name } => (name, 'O'),
+        Op::EnableAlwaysTrigger { name } => (name, 'A'),
+        Op::EnableReplicaTrigger { name } => (name, 'R'),
+        Op::DisableTrigger { name } => (name, 'D'),
+        _ => return Err(SqlError::internal("no triggers are enabled here")),
+    };
+    let all = name.quote_style.is_none() && ["all", "user"].contains(&fold(name).as_str());
+    let triggers = change.catalog.snapshot.routines.triggers_of(relation.id).iter();
+    let meant: Vec<_> = triggers.filter(|trigger| all || trigger.name == fold(name)).cloned().collect();
+    if meant.is_empty() && !all {
+        let message = format!("trigger \"{}\" for table \"{}\" does not exist", fold(name), relation.name);
+        return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, message));
     }
-
-    pub(super) fn remove_trigger(&mut self, trigger: &Trigger) -> Result<()> {
-        self.remove(trigger.oid)?;
-        self.redefine(trigger.table)
+    for trigger in meant {
+        put_trigger(change, Trigger { enabled, ..Trigger::clone(&trigger) })?;
     }
-
-    /// The triggers of a table go with it.
-    pub(super) fn remove_triggers_of(&mut self, table: TableId) -> Result<()> {
-        for trigger in self.catalog.snapshot.routines.triggers_of(table).to_vec() {
-            self.remove(trigger.oid)?;
-        }
-        Ok(())
-    }
-
-    pub(super) fn find_trigger(&self, name: &str, table: &ast::ObjectName) -> Result<Arc<Trigger>> {
-        let relation = self.find(table)?;
-        self.must_own_relation(&relation)?;
-        let triggers = self.catalog.snapshot.routines.triggers_of(relation.id);
-        triggers.iter().find(|trigger| trigger.name == name).cloned().ok_or_else(|| {
-            let message = format!("trigger \"{name}\" for table \"{}\" does not exist", relation.name);
-            SqlError::new(SqlState::UNDEFINED_OBJECT, message)
-        })
-    }
-
-    pub(super) fn drop_trigger(&mut self, name: &str, table: &ast::ObjectName, if_exists: bool) -> Result<()> {
-        match self.find_trigger(name, table) {
-            Ok(trigger) => self.remove_trigger(&trigger),
-            Err(error) if if_exists => {
-                let message = match error.state() {
-                    SqlState::UNDEFINED_OBJECT => {
-                        format!(
-                            "trigger \"{name}\" for relation \"{}\" does not exist",
-                            table.to_string().to_lowercase()
-                        )
-                    }
-                    SqlState::UNDEFINED_TABLE | SqlState::INVALID_SCHEMA_NAME => error.fields().message.clone(),
-                    _ => return Err(error),
-                };
-                self.notice(SqlState("00000"), format!("{message}, skipping"));
-                Ok(())
-            }
-            Err(error) => Err(error),
-        }
-    }
-
-    pub(super) fn rename_trigger(&mut self, name: &str, table: &ast::ObjectName, to: &str) -> Result<()> {
-        let trigger = self.find_trigger(name, table)?;
-        if self.catalog.snapshot.routines.triggers_of(trigger.table).iter().any(|other| other.name == to) {
-            let message = format!("trigger \"{to}\" for relation \"{table}\" already exists");
-            return Err(SqlError::new(SqlState::DUPLICATE_OBJECT, message));
-        }
-        self.put_trigger(Trigger { name: to.to_owned(), ..Trigger::clone(&trigger) })
-    }
-
-    /// `ALTER TABLE … ENABLE | DISABLE TRIGGER`
-    pub(super) fn enable_triggers(&mut self, relation: &Relation, operation: &Op) -> Result<()> {
-        let (name, enabled) = match operation {
-            Op::EnableTrigger { name } => (name, 'O'),
-            Op::EnableAlwaysTrigger { name } => (name, 'A'),
-            Op::EnableReplicaTrigger { name } => (name, 'R'),
-            Op::DisableTrigger { name } => (name, 'D'),
-            _ => return Err(SqlError::internal("no triggers are enabled here")),
-        };
-        let all = name.quote_style.is_none() && ["all", "user"].contains(&fold(name).as_str());
-        let triggers = self.catalog.snapshot.routines.triggers_of(relation.id).iter();
-        let meant: Vec<_> = triggers.filter(|trigger| all || trigger.name == fold(name)).cloned().collect();
-        if meant.is_empty() && !all {
-            let message = format!("trigger \"{}\" for table \"{}\" does not exist", fold(name), relation.name);
-            return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, message));
-        }
-        for trigger in meant {
-            self.put_trigger(Trigger { enabled, ..Trigger::clone(&trigger) })?;
-        }
-        Ok(())
-    }
+    Ok(())
 }
 
 /// Fails with 42809 if a relation of this kind cannot have the trigger.

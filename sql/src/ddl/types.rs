@@ -6,11 +6,16 @@ use auth::privilege::{self, Object, Privileges};
 use sqlparser::ast;
 
 use super::{
-    Change,
-    drop::{Dependent, still_needed},
-    grant::denied,
+    SchemaChange,
+    alter::checks_using,
+    composite::{alter_attributes, new_attributes},
+    domain::{alter_domain, create_domain},
+    drop::{Dependent, drop_dependents, still_needed},
+    grant::{denied, initial_acl},
+    labels::put_renamed_label,
     no_schema,
-    role::DENIED,
+    owner::{must_own, new_owner},
+    role::{DENIED, acting, acts_as},
 };
 use crate::{
     catalog::{
@@ -31,310 +36,309 @@ use crate::{
 
 const LABEL_BYTES_MAX: usize = 63;
 
-impl Change<'_> {
-    pub(super) async fn type_statement(&mut self, statement: &TypeStatement) -> Result<()> {
-        match statement {
-            TypeStatement::CreateEnum { name, labels } => {
-                let definition = Definition::Enum(self.labels(labels).await?);
-                self.create_type(name, Kind::Enum, definition).await
-            }
-            TypeStatement::CreateComposite { name, attributes } => {
-                let definition = Definition::Composite(self.attributes(attributes)?);
-                self.create_type(name, Kind::Composite, definition).await
-            }
-            TypeStatement::CreateDomain { name, domain } => self.create_domain(name, domain).await,
-            TypeStatement::Alter { name, change, .. } => self.alter_type(name, change).await,
-            TypeStatement::AlterDomain { name, change } => self.alter_domain(name, change).await,
-            TypeStatement::Drop { .. } => self.drop_types(statement).await,
+pub(super) async fn type_statement(change: &mut SchemaChange<'_>, statement: &TypeStatement) -> Result<()> {
+    match statement {
+        TypeStatement::CreateEnum { name, labels } => {
+            let definition = Definition::Enum(new_labels(change, labels).await?);
+            create_type(change, name, Kind::Enum, definition).await
         }
+        TypeStatement::CreateComposite { name, attributes } => {
+            let definition = Definition::Composite(new_attributes(change, attributes)?);
+            create_type(change, name, Kind::Composite, definition).await
+        }
+        TypeStatement::CreateDomain { name, domain } => create_domain(change, name, domain).await,
+        TypeStatement::Alter { name, change: alteration, .. } => alter_type(change, name, alteration).await,
+        TypeStatement::AlterDomain { name, change: alteration } => alter_domain(change, name, alteration).await,
+        TypeStatement::Drop { .. } => drop_types(change, statement).await,
     }
+}
 
-    pub(super) async fn create_type(
-        &mut self,
-        name: &ast::ObjectName,
-        kind: Kind,
-        definition: Definition,
-    ) -> Result<()> {
-        let (schema, name) = object_name(name)?;
-        let schema = self.target_schema(schema.as_deref(), &name)?;
-        if !is_type_name_free(&self.catalog, &schema.name, &name) {
-            return Err(exists(&name));
-        }
-        let number = self.database.sequences.numbers(store::Counter::Type, 1).await?;
-        let oid = kind
-            .oid(number)
-            .ok_or_else(|| SqlError::new(SqlState::PROGRAM_LIMIT_EXCEEDED, "out of object identifiers for types"))?;
-        self.put_type(UserType {
+pub(super) async fn create_type(
+    change: &mut SchemaChange<'_>,
+    name: &ast::ObjectName,
+    kind: Kind,
+    definition: Definition,
+) -> Result<()> {
+    let (schema, name) = object_name(name)?;
+    let schema = change.target_schema(schema.as_deref(), &name)?;
+    if !is_type_name_free(&change.catalog, &schema.name, &name) {
+        return Err(exists(&name));
+    }
+    let number = change.database.sequences.numbers(store::Counter::Type, 1).await?;
+    let oid = kind
+        .oid(number)
+        .ok_or_else(|| SqlError::new(SqlState::PROGRAM_LIMIT_EXCEEDED, "out of object identifiers for types"))?;
+    put_type(
+        change,
+        UserType {
             oid,
             schema_oid: schema.oid,
             schema: schema.name.clone(),
             name,
-            owner: self.environment.eval.session.user.clone(),
-            acl: self.initial_acl(Object::Type, schema.oid),
+            owner: change.environment.eval.session.user.clone(),
+            acl: initial_acl(change, Object::Type, schema.oid),
             definition,
-        })
-    }
+        },
+    )
+}
 
-    /// Stores a type, or its next version.
-    pub(super) fn put_type(&mut self, ty: UserType) -> Result<()> {
-        self.store(Stored::Type(ty))
-    }
+/// Stores a type, or its next version.
+pub(super) fn put_type(change: &mut SchemaChange<'_>, ty: UserType) -> Result<()> {
+    change.store(Stored::Type(ty))
+}
 
-    async fn labels(&self, names: &[String]) -> Result<Vec<Label>> {
-        let count = u32::try_from(names.len()).map_err(|_| SqlError::too_deep())?;
-        if let Some(twice) = (1..names.len()).find(|at| names[..*at].contains(&names[*at])) {
-            // PostgreSQL leaves it to an index of its catalog to find this.
-            let message = "duplicate key value violates unique constraint \"pg_enum_typid_label_index\"";
-            return Err(SqlError::new(SqlState::UNIQUE_VIOLATION, message)
-                .detail(format!("Key (enumlabel)=({}) already exists.", names[twice])));
+async fn new_labels(change: &SchemaChange<'_>, names: &[String]) -> Result<Vec<Label>> {
+    let count = u32::try_from(names.len()).map_err(|_| SqlError::too_deep())?;
+    if let Some(twice) = (1..names.len()).find(|at| names[..*at].contains(&names[*at])) {
+        // PostgreSQL leaves it to an index of its catalog to find this.
+        let message = "duplicate key value violates unique constraint \"pg_enum_typid_label_index\"";
+        return Err(SqlError::new(SqlState::UNIQUE_VIOLATION, message)
+            .detail(format!("Key (enumlabel)=({}) already exists.", names[twice])));
+    }
+    names.iter().try_for_each(|name| check_label(name))?;
+    let first = match count {
+        0 => 0,
+        count => change.oids(count).await?,
+    };
+    let labels = names.iter().zip(Rank::spread(count)).zip(first..);
+    Ok(labels.map(|((name, rank), oid)| Label { oid, rank, name: name.clone() }).collect())
+}
+
+/// A type by name, as statements about types name it.
+fn find_type(change: &SchemaChange<'_>, name: &ast::ObjectName) -> Result<DataType> {
+    let (schema, _) = object_name(name)?;
+    change.may_look_into(schema.as_deref())?;
+    if let Some(schema) = schema.filter(|schema| !system::is_system_schema(schema))
+        && change.catalog.snapshot.schema(&schema).is_none()
+    {
+        return Err(no_schema(&schema));
+    }
+    Ok(data_type(&name.to_string(), &change.catalog)?.0)
+}
+
+/// The same, for whoever wants to change it.
+pub(super) fn own_type(change: &SchemaChange<'_>, name: &ast::ObjectName) -> Result<UserType> {
+    let ty = find_type(change, name)?;
+    let Some(found) = change.catalog.snapshot.user_type(ty) else {
+        return Err(match ty.element().filter(|_| ty.user_kind().is_some()) {
+            Some(element) => SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("cannot alter array type {ty}"))
+                .hint(format!("You can alter type {element}, which will alter the array type as well.")),
+            None => SqlError::new(DENIED, format!("must be owner of type {ty}")),
+        });
+    };
+    must_own(change, &found.owner, "type", &found.name)?;
+    Ok(UserType::clone(found))
+}
+
+/// Whether the acting role may make columns of this type.
+pub(super) fn may_use_type(change: &SchemaChange<'_>, ty: DataType) -> Result<()> {
+    let Some(found) = change.catalog.snapshot.user_type(ty.element().unwrap_or(ty)) else { return Ok(()) };
+    let roles = &change.catalog.snapshot.roles;
+    let owner = roles.oid(&found.owner);
+    let held = privilege::held(roles.facts(), acting(change), Object::Type, owner, found.acl.as_ref());
+    if held.contains(Privileges::USAGE) { Ok(()) } else { Err(denied(Object::Type, &found.name)) }
+}
+
+async fn alter_type(change: &mut SchemaChange<'_>, name: &ast::ObjectName, alteration: &TypeChange) -> Result<()> {
+    let mut ty = own_type(change, name)?;
+    match alteration {
+        TypeChange::AddValue { label, if_not_exists, place } => {
+            return add_value(change, ty, label, *if_not_exists, place.as_ref()).await;
         }
-        names.iter().try_for_each(|name| check_label(name))?;
-        let first = match count {
-            0 => 0,
-            count => self.oids(count).await?,
-        };
-        let labels = names.iter().zip(Rank::spread(count)).zip(first..);
-        Ok(labels.map(|((name, rank), oid)| Label { oid, rank, name: name.clone() }).collect())
-    }
-
-    /// A type by name, as statements about types name it.
-    fn find_type(&self, name: &ast::ObjectName) -> Result<DataType> {
-        let (schema, _) = object_name(name)?;
-        self.may_look_into(schema.as_deref())?;
-        if let Some(schema) = schema.filter(|schema| !system::is_system_schema(schema))
-            && self.catalog.snapshot.schema(&schema).is_none()
-        {
-            return Err(no_schema(&schema));
+        TypeChange::RenameValue { from, to } => {
+            check_label(to)?;
+            let labels = labels_mut(&mut ty)?;
+            let position = find_label(labels, from)?;
+            if labels.iter().any(|label| label.name == *to) {
+                return Err(label_exists(to));
+            }
+            labels[position].name.clone_from(to);
+            return put_renamed_label(change, ty, from, to);
         }
-        Ok(data_type(&name.to_string(), &self.catalog)?.0)
-    }
-
-    /// The same, for whoever wants to change it.
-    pub(super) fn own_type(&self, name: &ast::ObjectName) -> Result<UserType> {
-        let ty = self.find_type(name)?;
-        let Some(found) = self.catalog.snapshot.user_type(ty) else {
-            return Err(match ty.element().filter(|_| ty.user_kind().is_some()) {
-                Some(element) => SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("cannot alter array type {ty}"))
-                    .hint(format!("You can alter type {element}, which will alter the array type as well.")),
-                None => SqlError::new(DENIED, format!("must be owner of type {ty}")),
-            });
-        };
-        self.must_own(&found.owner, "type", &found.name)?;
-        Ok(UserType::clone(found))
-    }
-
-    /// Whether the acting role may make columns of this type.
-    pub(super) fn may_use_type(&self, ty: DataType) -> Result<()> {
-        let Some(found) = self.catalog.snapshot.user_type(ty.element().unwrap_or(ty)) else { return Ok(()) };
-        let roles = &self.catalog.snapshot.roles;
-        let owner = roles.oid(&found.owner);
-        let held = privilege::held(roles.facts(), self.acting(), Object::Type, owner, found.acl.as_ref());
-        if held.contains(Privileges::USAGE) { Ok(()) } else { Err(denied(Object::Type, &found.name)) }
-    }
-
-    async fn alter_type(&mut self, name: &ast::ObjectName, change: &TypeChange) -> Result<()> {
-        let mut ty = self.own_type(name)?;
-        match change {
-            TypeChange::AddValue { label, if_not_exists, place } => {
-                return self.add_value(ty, label, *if_not_exists, place.as_ref()).await;
+        TypeChange::Attributes(changes) => return alter_attributes(change, ty, changes),
+        TypeChange::Rename(to) => {
+            if !is_type_name_free(&change.catalog, &ty.schema, to) {
+                return Err(exists(to));
             }
-            TypeChange::RenameValue { from, to } => {
-                check_label(to)?;
-                let labels = labels_mut(&mut ty)?;
-                let position = find_label(labels, from)?;
-                if labels.iter().any(|label| label.name == *to) {
-                    return Err(label_exists(to));
-                }
-                labels[position].name.clone_from(to);
-                return self.put_renamed_label(ty, from, to);
-            }
-            TypeChange::Attributes(changes) => return self.alter_attributes(ty, changes),
-            TypeChange::Rename(to) => {
-                if !is_type_name_free(&self.catalog, &ty.schema, to) {
-                    return Err(exists(to));
-                }
-                ty.name.clone_from(to);
-            }
-            TypeChange::SetSchema(schema) => {
-                let schema = self.target_schema(Some(schema), &ty.name)?;
-                if schema.oid == ty.schema_oid {
-                    return Ok(());
-                }
-                if !is_type_name_free(&self.catalog, &schema.name, &ty.name) {
-                    let message = format!("type \"{}\" already exists in schema \"{}\"", ty.name, schema.name);
-                    return Err(SqlError::new(SqlState::DUPLICATE_OBJECT, message));
-                }
-                (ty.schema_oid, ty.schema) = (schema.oid, schema.name.clone());
-            }
-            TypeChange::Owner(role) => {
-                let owner = self.new_owner(role)?;
-                return self.give_type(ty, &owner);
-            }
+            ty.name.clone_from(to);
         }
-        self.put_type(ty)
-    }
-
-    /// Gives a type to another role: what its owner has granted is now granted by the new one.
-    pub(super) fn give_type(&mut self, mut ty: UserType, to: &str) -> Result<()> {
-        let roles = &self.catalog.snapshot.roles;
-        let (old, new) = (roles.oid(&ty.owner), roles.oid(to));
-        if let Some(acl) = ty.acl.as_mut() {
-            acl.change_owner(old, new);
-        }
-        ty.owner = to.to_owned();
-        self.put_type(ty)
-    }
-
-    async fn add_value(
-        &mut self,
-        mut ty: UserType,
-        name: &str,
-        if_not_exists: bool,
-        place: Option<&(String, bool)>,
-    ) -> Result<()> {
-        check_label(name)?;
-        let labels = labels_mut(&mut ty)?;
-        if labels.iter().any(|label| label.name == name) {
-            if if_not_exists {
-                let message = format!("enum label \"{name}\" already exists, skipping");
-                self.notice(SqlState::DUPLICATE_OBJECT, message);
+        TypeChange::SetSchema(schema) => {
+            let schema = change.target_schema(Some(schema), &ty.name)?;
+            if schema.oid == ty.schema_oid {
                 return Ok(());
             }
-            return Err(label_exists(name));
+            if !is_type_name_free(&change.catalog, &schema.name, &ty.name) {
+                let message = format!("type \"{}\" already exists in schema \"{}\"", ty.name, schema.name);
+                return Err(SqlError::new(SqlState::DUPLICATE_OBJECT, message));
+            }
+            (ty.schema_oid, ty.schema) = (schema.oid, schema.name.clone());
         }
-        let position = match place {
-            None => labels.len(),
-            Some((neighbour, after)) => find_label(labels, neighbour)? + usize::from(*after),
-        };
-        let below = position.checked_sub(1).map(|below| &labels[below].rank);
-        let rank = Rank::between(below, labels.get(position).map(|above| &above.rank));
-        let oid = self.oids(1).await?;
-        labels_mut(&mut ty)?.insert(position, Label { oid, rank, name: name.to_owned() });
-        self.put_type(ty)
+        TypeChange::Owner(role) => {
+            let owner = new_owner(change, role)?;
+            return give_type(change, ty, &owner);
+        }
     }
+    put_type(change, ty)
+}
 
-    async fn drop_types(&mut self, statement: &TypeStatement) -> Result<()> {
-        let TypeStatement::Drop { names, if_exists, cascade, domain } = statement else { return Ok(()) };
-        let mut dropped = Vec::new();
-        for name in names {
-            match self.find_type(name) {
-                Ok(ty) if *domain && !ty.is_domain() => {
-                    let (_, name) = object_name(name)?;
-                    return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("\"{name}\" is not a domain")));
-                }
-                Ok(ty) => dropped.push(self.droppable_type(ty)?),
-                Err(error)
-                    if *if_exists
-                        && matches!(error.state(), SqlState::UNDEFINED_OBJECT | SqlState::INVALID_SCHEMA_NAME) =>
-                {
-                    self.notice(SqlState("00000"), format!("{}, skipping", error.fields().message));
-                }
-                Err(error) => return Err(error),
-            }
-        }
-        for found in dropped {
-            // It may have gone with the one before.
-            if self.catalog.snapshot.user_type(found.oid).is_some() {
-                self.drop_type(&found, *cascade).await?;
-            }
-        }
-        Ok(())
+/// Gives a type to another role: what its owner has granted is now granted by the new one.
+pub(super) fn give_type(change: &mut SchemaChange<'_>, mut ty: UserType, to: &str) -> Result<()> {
+    let roles = &change.catalog.snapshot.roles;
+    let (old, new) = (roles.oid(&ty.owner), roles.oid(to));
+    if let Some(acl) = ty.acl.as_mut() {
+        acl.change_owner(old, new);
     }
+    ty.owner = to.to_owned();
+    put_type(change, ty)
+}
 
-    /// Owners of a type may drop it, and owners of its schema.
-    fn droppable_type(&self, ty: DataType) -> Result<Arc<UserType>> {
-        let Some(found) = self.catalog.snapshot.user_type(ty) else {
-            let state = SqlState::DEPENDENT_OBJECTS_STILL_EXIST;
-            if let Some(relation) = ty.relation().and_then(|id| self.catalog.snapshot.get(id)) {
-                let owner = format!("{} {}", kind_word(relation), relation.name);
-                return Err(SqlError::new(state, format!("cannot drop type {ty} because {owner} requires it"))
-                    .hint(format!("You can drop {owner} instead.")));
-            }
-            return Err(match ty.element().filter(|_| ty.user_kind().is_some()) {
-                Some(element) => {
-                    SqlError::new(state, format!("cannot drop type {ty} because type {element} requires it"))
-                        .hint(format!("You can drop type {element} instead."))
-                }
-                None => {
-                    let message = format!("cannot drop type {ty} because it is required by the database system");
-                    SqlError::new(state, message)
-                }
-            });
-        };
-        let schema = self.catalog.snapshot.schema_by_oid(found.schema_oid);
-        if !schema.is_some_and(|schema| self.acts_as(&schema.owner)) {
-            self.must_own(&found.owner, "type", &found.name)?;
+async fn add_value(
+    change: &mut SchemaChange<'_>,
+    mut ty: UserType,
+    name: &str,
+    if_not_exists: bool,
+    place: Option<&(String, bool)>,
+) -> Result<()> {
+    check_label(name)?;
+    let labels = labels_mut(&mut ty)?;
+    if labels.iter().any(|label| label.name == name) {
+        if if_not_exists {
+            let message = format!("enum label \"{name}\" already exists, skipping");
+            change.notice(SqlState::DUPLICATE_OBJECT, message);
+            return Ok(());
         }
-        Ok(Arc::clone(found))
+        return Err(label_exists(name));
     }
+    let position = match place {
+        None => labels.len(),
+        Some((neighbour, after)) => find_label(labels, neighbour)? + usize::from(*after),
+    };
+    let below = position.checked_sub(1).map(|below| &labels[below].rank);
+    let rank = Rank::between(below, labels.get(position).map(|above| &above.rank));
+    let oid = change.oids(1).await?;
+    labels_mut(&mut ty)?.insert(position, Label { oid, rank, name: name.to_owned() });
+    put_type(change, ty)
+}
 
-    pub(super) async fn drop_type(&mut self, ty: &UserType, cascade: bool) -> Result<()> {
-        let dependents = self.type_dependents(ty);
-        if !cascade && !dependents.is_empty() {
-            return Err(still_needed(&format!("type {}", ty.name), &dependents));
+async fn drop_types(change: &mut SchemaChange<'_>, statement: &TypeStatement) -> Result<()> {
+    let TypeStatement::Drop { names, if_exists, cascade, domain } = statement else { return Ok(()) };
+    let mut dropped = Vec::new();
+    for name in names {
+        match find_type(change, name) {
+            Ok(ty) if *domain && !ty.is_domain() => {
+                let (_, name) = object_name(name)?;
+                return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("\"{name}\" is not a domain")));
+            }
+            Ok(ty) => dropped.push(droppable_type(change, ty)?),
+            Err(error)
+                if *if_exists
+                    && matches!(error.state(), SqlState::UNDEFINED_OBJECT | SqlState::INVALID_SCHEMA_NAME) =>
+            {
+                change.notice(SqlState("00000"), format!("{}, skipping", error.fields().message));
+            }
+            Err(error) => return Err(error),
         }
-        self.drop_dependents(dependents).await?;
-        self.remove(ty.oid.0)?;
-        Ok(())
     }
+    for found in dropped {
+        // It may have gone with the one before.
+        if change.catalog.snapshot.user_type(found.oid).is_some() {
+            drop_type(change, &found, *cascade).await?;
+        }
+    }
+    Ok(())
+}
 
-    /// Columns of the type or its array type, views, domains made over it, and expressions of other columns that mention it.
-    fn type_dependents(&self, ty: &UserType) -> Vec<Dependent> {
-        let uses = |column: DataType| column == ty.oid || column.element() == Some(ty.oid);
-        let names: Vec<String> = [Some(ty.oid), ty.oid.array()].iter().flatten().map(DataType::to_string).collect();
-        let mentions = |text: &str| names.iter().any(|name| text.contains(name));
-        let on = format!("type {}", ty.name);
-        let over = |other: &&Arc<UserType>| {
-            let attributes = other.attributes().unwrap_or_default();
-            other.domain().is_some_and(|domain| domain.over.is_some_and(uses) || uses(domain.base))
-                || attributes.iter().any(|attribute| uses(attribute.ty))
-        };
-        let mut dependents: Vec<Dependent> = self
-            .catalog
-            .snapshot
-            .types()
-            .filter(over)
-            .map(|other| Dependent::Type { ty: Arc::clone(other), on: on.clone() })
-            .collect();
-        let takes = |routine: &&Arc<Routine>| {
-            uses(routine.returns) || routine.parameters.iter().any(|parameter| uses(parameter.ty))
-        };
-        let routines = self.catalog.snapshot.routines.all().filter(takes).cloned();
-        dependents.extend(routines.map(|routine| Dependent::Routine { routine, on: on.clone() }));
-        for relation in self.catalog.snapshot.relations() {
-            if let Some(view) = relation.view() {
-                if mentions(&view.query) || view.columns.iter().any(|column| uses(column.ty)) {
-                    dependents.push(Dependent::View { view: Arc::clone(relation), on: on.clone() });
-                }
-                continue;
+/// Owners of a type may drop it, and owners of its schema.
+fn droppable_type(change: &SchemaChange<'_>, ty: DataType) -> Result<Arc<UserType>> {
+    let Some(found) = change.catalog.snapshot.user_type(ty) else {
+        let state = SqlState::DEPENDENT_OBJECTS_STILL_EXIST;
+        if let Some(relation) = ty.relation().and_then(|id| change.catalog.snapshot.get(id)) {
+            let owner = format!("{} {}", kind_word(relation), relation.name);
+            return Err(SqlError::new(state, format!("cannot drop type {ty} because {owner} requires it"))
+                .hint(format!("You can drop {owner} instead.")));
+        }
+        return Err(match ty.element().filter(|_| ty.user_kind().is_some()) {
+            Some(element) => SqlError::new(state, format!("cannot drop type {ty} because type {element} requires it"))
+                .hint(format!("You can drop type {element} instead.")),
+            None => {
+                let message = format!("cannot drop type {ty} because it is required by the database system");
+                SqlError::new(state, message)
             }
-            let Some(table) = relation.table() else { continue };
-            let mut gone = BTreeSet::new();
-            for column in &table.columns {
-                let (table, name, on) = (Arc::clone(relation), column.name.clone(), on.clone());
-                let of_domain =
-                    relation.table().is_some_and(|table| table.domains.get(&column.id).copied().is_some_and(uses));
-                if of_domain || uses(column.ty) {
-                    gone.insert(column.id);
-                    dependents.push(Dependent::Column { table, column: name, on });
-                } else if column.default.as_ref().is_some_and(|default| mentions(default)) {
-                    dependents.push(Dependent::Default { table, column: name, on });
-                }
+        });
+    };
+    let schema = change.catalog.snapshot.schema_by_oid(found.schema_oid);
+    if !schema.is_some_and(|schema| acts_as(change, &schema.owner)) {
+        must_own(change, &found.owner, "type", &found.name)?;
+    }
+    Ok(Arc::clone(found))
+}
+
+pub(super) async fn drop_type(change: &mut SchemaChange<'_>, ty: &UserType, cascade: bool) -> Result<()> {
+    let dependents = type_dependents(change, ty);
+    if !cascade && !dependents.is_empty() {
+        return Err(still_needed(&format!("type {}", ty.name), &dependents));
+    }
+    drop_dependents(change, dependents).await?;
+    change.remove(ty.oid.0)?;
+    Ok(())
+}
+
+/// Columns of the type or its array type, views, domains made over it, and expressions of other columns that mention it.
+fn type_dependents(change: &SchemaChange<'_>, ty: &UserType) -> Vec<Dependent> {
+    let uses = |column: DataType| column == ty.oid || column.element() == Some(ty.oid);
+    let names: Vec<String> = [Some(ty.oid), ty.oid.array()].iter().flatten().map(DataType::to_string).collect();
+    let mentions = |text: &str| names.iter().any(|name| text.contains(name));
+    let on = format!("type {}", ty.name);
+    let over = |other: &&Arc<UserType>| {
+        let attributes = other.attributes().unwrap_or_default();
+        other.domain().is_some_and(|domain| domain.over.is_some_and(uses) || uses(domain.base))
+            || attributes.iter().any(|attribute| uses(attribute.ty))
+    };
+    let mut dependents: Vec<Dependent> = change
+        .catalog
+        .snapshot
+        .types()
+        .filter(over)
+        .map(|other| Dependent::Type { ty: Arc::clone(other), on: on.clone() })
+        .collect();
+    let takes = |routine: &&Arc<Routine>| {
+        uses(routine.returns) || routine.parameters.iter().any(|parameter| uses(parameter.ty))
+    };
+    let routines = change.catalog.snapshot.routines.all().filter(takes).cloned();
+    dependents.extend(routines.map(|routine| Dependent::Routine { routine, on: on.clone() }));
+    for relation in change.catalog.snapshot.relations() {
+        if let Some(view) = relation.view() {
+            if mentions(&view.query) || view.columns.iter().any(|column| uses(column.ty)) {
+                dependents.push(Dependent::View { view: Arc::clone(relation), on: on.clone() });
             }
-            for check in table.checks.iter().filter(|check| mentions(&check.expression)) {
-                // A check of such a column goes with the column.
-                let of_column = |relation: &Relation| {
-                    gone.iter()
-                        .any(|id| self.checks_using(relation, *id).is_ok_and(|checks| checks.contains(&check.oid)))
-                };
-                if !of_column(relation) {
-                    let (table, name, on) = (Arc::clone(relation), check.name.clone(), on.clone());
-                    dependents.push(Dependent::Check { table, name, on });
-                }
+            continue;
+        }
+        let Some(table) = relation.table() else { continue };
+        let mut gone = BTreeSet::new();
+        for column in &table.columns {
+            let (table, name, on) = (Arc::clone(relation), column.name.clone(), on.clone());
+            let of_domain =
+                relation.table().is_some_and(|table| table.domains.get(&column.id).copied().is_some_and(uses));
+            if of_domain || uses(column.ty) {
+                gone.insert(column.id);
+                dependents.push(Dependent::Column { table, column: name, on });
+            } else if column.default.as_ref().is_some_and(|default| mentions(default)) {
+                dependents.push(Dependent::Default { table, column: name, on });
             }
         }
-        dependents
+        for check in table.checks.iter().filter(|check| mentions(&check.expression)) {
+            // A check of such a column goes with the column.
+            let of_column = |relation: &Relation| {
+                gone.iter()
+                    .any(|id| checks_using(change, relation, *id).is_ok_and(|checks| checks.contains(&check.oid)))
+            };
+            if !of_column(relation) {
+                let (table, name, on) = (Arc::clone(relation), check.name.clone(), on.clone());
+                dependents.push(Dependent::Check { table, name, on });
+            }
+        }
     }
+    dependents
 }
 
 fn labels_mut(ty: &mut UserType) -> Result<&mut Vec<Label>> {

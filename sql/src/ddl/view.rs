@@ -8,7 +8,16 @@ use std::{
 use base::TableId;
 use sqlparser::ast;
 
-use super::{Change, qualified};
+use super::{
+    SchemaChange,
+    callers::qualify_routines,
+    create::is_no_type,
+    foreign::stored,
+    literal::{read_literal, settle_times, settle_types},
+    owner::must_own_relation,
+    qualified,
+    temporary::schema_for,
+};
 use crate::{
     access::Needs,
     bind::{self, BindOptions},
@@ -23,220 +32,212 @@ use crate::{
     types::{DataType, FormatOptions, Value, decode_text, registry, user::Kind},
 };
 
-impl Change<'_> {
-    pub(super) async fn create_view(&mut self, create: &ast::CreateView) -> Result<()> {
-        if create.materialized {
-            return Err(SqlError::unsupported("CREATE MATERIALIZED VIEW"));
-        }
-        let (schema, name) = object_name(&create.name)?;
-        let names: Vec<String> = create.columns.iter().map(|column| fold(&column.name)).collect();
-        let mut view = View { options: view_options(&create.options)?, ..self.bind_view(&create.query, &names)? };
-        let rests_on_temporary = schema.is_none() && self.reads_temporary(&view);
-        if rests_on_temporary && !create.temporary {
-            self.notice(SqlState("00000"), format!("view \"{name}\" will be a temporary view"));
-        }
-        let schema = self.schema_for(create.temporary || rests_on_temporary, schema.as_deref(), &name).await?;
-        let existing = match self.catalog.snapshot.named(&schema.name, &name) {
-            None => None,
-            Some(Named::Relation(id)) if create.or_replace => Some(self.stored(id)?),
-            Some(_) => {
-                let message = format!("relation \"{name}\" already exists");
-                return Err(SqlError::new(SqlState::DUPLICATE_TABLE, message));
-            }
-        };
-        let relation = match existing {
-            None => {
-                self.is_no_type(&schema.name, &name)?;
-                let id = self.oid().await?;
-                self.relation(id, &schema, &name, RelationKind::View(view))
-            }
-            Some(mut relation) => {
-                let RelationKind::View(old) = &relation.kind else {
-                    let message = format!("\"{name}\" is not a view");
-                    return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message));
-                };
-                check_replacement(old, &view)?;
-                view.columns.iter_mut().zip(&old.columns).for_each(|(new, old)| new.default.clone_from(&old.default));
-                self.must_own_relation(&relation)?;
-                relation.kind = RelationKind::View(view);
-                relation
-            }
-        };
-        self.put_view(relation)
+pub(super) async fn create_view(change: &mut SchemaChange<'_>, create: &ast::CreateView) -> Result<()> {
+    if create.materialized {
+        return Err(SqlError::unsupported("CREATE MATERIALIZED VIEW"));
     }
-
-    fn put_view(&mut self, relation: Relation) -> Result<()> {
-        let relation = self.put(relation)?;
-        if relation.view().is_some_and(|view| view.options.contains_key(View::CHECK_OPTION))
-            && let Err(error) = bind::updatable_columns(&relation, Event::Insert, &self.catalog)
-            && error.fields().message.ends_with(&format!("\"{}\"", relation.name))
-        {
-            let message = "WITH CHECK OPTION is supported only on automatically updatable views";
-            return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message)
-                .hint(error.fields().detail.clone().unwrap_or_default()));
-        }
-        Ok(())
+    let (schema, name) = object_name(&create.name)?;
+    let names: Vec<String> = create.columns.iter().map(|column| fold(&column.name)).collect();
+    let mut view = View { options: view_options(&create.options)?, ..bind_view(change, &create.query, &names)? };
+    let rests_on_temporary = schema.is_none() && reads_temporary(change, &view);
+    if rests_on_temporary && !create.temporary {
+        change.notice(SqlState("00000"), format!("view \"{name}\" will be a temporary view"));
     }
-
-    /// `SET (name = value)`, and `RESET (name)` where there is no value.
-    pub(super) fn set_view_options(
-        &mut self,
-        mut relation: Relation,
-        options: &[(String, Option<String>)],
-    ) -> Result<()> {
-        if let RelationKind::View(view) = &mut relation.kind {
-            for (name, value) in options {
-                match value {
-                    Some(value) => view.options.insert(name.clone(), option_value(name, value)?),
-                    None => view.options.remove(name),
-                };
-            }
+    let schema = schema_for(change, create.temporary || rests_on_temporary, schema.as_deref(), &name).await?;
+    let existing = match change.catalog.snapshot.named(&schema.name, &name) {
+        None => None,
+        Some(Named::Relation(id)) if create.or_replace => Some(stored(change, id)?),
+        Some(_) => {
+            let message = format!("relation \"{name}\" already exists");
+            return Err(SqlError::new(SqlState::DUPLICATE_TABLE, message));
         }
-        self.put_view(relation)
-    }
-
-    pub(super) fn alter_view(&mut self, mut relation: Relation, operation: &ast::AlterTableOperation) -> Result<()> {
-        use ast::{AlterColumnOperation as Change, AlterTableOperation as Op};
-        let mut columns = relation.columns().to_vec();
-        let position = |name: &ast::Ident| {
+    };
+    let relation = match existing {
+        None => {
+            is_no_type(change, &schema.name, &name)?;
+            let id = change.oid().await?;
+            change.relation(id, &schema, &name, RelationKind::View(view))
+        }
+        Some(mut relation) => {
+            let RelationKind::View(old) = &relation.kind else {
+                let message = format!("\"{name}\" is not a view");
+                return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message));
+            };
+            check_replacement(old, &view)?;
+            view.columns.iter_mut().zip(&old.columns).for_each(|(new, old)| new.default.clone_from(&old.default));
+            must_own_relation(change, &relation)?;
+            relation.kind = RelationKind::View(view);
             relation
-                .columns()
-                .iter()
-                .position(|column| column.name == fold(name))
-                .ok_or_else(|| super::no_column(&relation, &fold(name)))
-        };
-        match operation {
-            Op::AlterColumn { column_name, op: Change::DropDefault } => columns[position(column_name)?].default = None,
-            Op::AlterColumn { column_name, op: Change::SetDefault { value } } => {
-                let (column, mut value) = (&mut columns[position(column_name)?], value.clone());
-                self.settle_types(&mut value);
-                self.qualify_routines(&mut value);
-                column.default = deparse::default_text(&value, column.ty);
-            }
-            Op::RenameColumn { new_column_name: new, .. } if position(new).is_ok() => {
-                let message = format!("column \"{}\" of relation \"{}\" already exists", fold(new), relation.name);
-                return Err(SqlError::new(SqlState::DUPLICATE_COLUMN, message));
-            }
-            Op::RenameColumn { old_column_name: old, new_column_name: new } => columns[position(old)?].name = fold(new),
-            _ => {
-                return Err(SqlError::new(
-                    SqlState::WRONG_OBJECT_TYPE,
-                    format!("\"{}\" is not a table", relation.name),
-                ));
-            }
         }
-        if let RelationKind::View(view) = &mut relation.kind {
-            view.columns = columns;
-        }
-        self.put(relation).map(drop)
-    }
+    };
+    put_view(change, relation)
+}
 
-    fn reads_temporary(&self, view: &View) -> bool {
-        let mut read = view.meanings.relations.iter().filter_map(|named| self.catalog.snapshot.get(named.id));
-        read.any(|relation| is_temporary(&relation.schema))
+fn put_view(change: &mut SchemaChange<'_>, relation: Relation) -> Result<()> {
+    let relation = change.put(relation)?;
+    if relation.view().is_some_and(|view| view.options.contains_key(View::CHECK_OPTION))
+        && let Err(error) = bind::updatable_columns(&relation, Event::Insert, &change.catalog)
+        && error.fields().message.ends_with(&format!("\"{}\"", relation.name))
+    {
+        let message = "WITH CHECK OPTION is supported only on automatically updatable views";
+        return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message)
+            .hint(error.fields().detail.clone().unwrap_or_default()));
     }
+    Ok(())
+}
 
-    fn bind_view(&self, query: &ast::Query, names: &[String]) -> Result<View> {
-        let ctes = query.with.iter().flat_map(|with| &with.cte_tables);
-        if ctes.into_iter().any(|cte| changes_rows(&cte.query)) {
-            let message = "views must not contain data-modifying statements in WITH";
-            return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
+/// `SET (name = value)`, and `RESET (name)` where there is no value.
+pub(super) fn set_view_options(
+    change: &mut SchemaChange<'_>,
+    mut relation: Relation,
+    options: &[(String, Option<String>)],
+) -> Result<()> {
+    if let RelationKind::View(view) = &mut relation.kind {
+        for (name, value) in options {
+            match value {
+                Some(value) => view.options.insert(name.clone(), option_value(name, value)?),
+                None => view.options.remove(name),
+            };
         }
-        let options = BindOptions { source: self.source, parameters: &[] };
-        let mut bound = bind::bind_view(query, &self.catalog, &options)?;
-        if !bound.parameters.is_empty() {
-            return Err(SqlError::new(SqlState::UNDEFINED_PARAMETER, "there is no parameter $1"));
-        }
-        let literals = bind::unread_literals(&mut bound.statement);
-        let meanings = Meanings {
-            relations: bind::named_relations(std::mem::take(&mut bound.mentions)),
-            objects: self.named_objects(&literals)?,
-        };
-        let outputs = bound.columns.unwrap_or_default();
-        if names.len() > outputs.len() {
-            let message = "CREATE VIEW specifies more column names than columns";
-            return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
-        }
-        let mut columns: Vec<Column> = Vec::new();
-        for (position, output) in outputs.into_iter().enumerate() {
-            let name = names.get(position).cloned().unwrap_or(output.name);
-            if columns.iter().any(|other| other.name == name) {
-                let message = format!("column \"{name}\" specified more than once");
-                return Err(SqlError::new(SqlState::DUPLICATE_COLUMN, message));
-            }
-            let ty = if output.ty == DataType::UNKNOWN { DataType::TEXT } else { output.ty };
-            columns.push(Column::plain(ColumnId(position as u16 + 1), name, ty, output.typmod));
-        }
-        let mut kept = query.clone();
-        self.settle_types(&mut kept);
-        self.settle_times(&mut kept, &literals)?;
-        self.qualify_routines(&mut kept);
-        Ok(View { columns, query: kept.to_string(), meanings, options: BTreeMap::new() })
     }
+    put_view(change, relation)
+}
 
-    /// Looks up what literals name.
-    fn named_objects(&self, literals: &[(DataType, String)]) -> Result<Vec<NamedObject>> {
-        let look_up = |(ty, name): (DataType, String)| match self.read_literal(ty, &name)? {
-            Value::Oid(oid) => Ok(NamedObject { ty, name, oid }),
-            other => Err(SqlError::internal(format!("an object's name gives {other:?}"))),
-        };
-        literals
+pub(super) fn alter_view(
+    change: &mut SchemaChange<'_>,
+    mut relation: Relation,
+    operation: &ast::AlterTableOperation,
+) -> Result<()> {
+    use ast::{AlterColumnOperation as ColumnOp, AlterTableOperation as Op};
+    let mut columns = relation.columns().to_vec();
+    let position = |name: &ast::Ident| {
+        relation
+            .columns()
             .iter()
-            .filter(|(ty, _)| registry::is_oid_like(*ty) && *ty != DataType::OID)
-            .cloned()
-            .map(look_up)
-            .collect()
-    }
-
-    /// The views whose own texts read a column of a table.
-    pub(super) fn views_reading(&self, table: TableId, column: ColumnId) -> Vec<Arc<Relation>> {
-        let mut views = self.dependent_views(&[table]);
-        views.retain(|view| {
-            let needs = self.needs_of(&format!("SELECT FROM {}", qualified(view)));
-            // What cannot be read any more may use anything.
-            needs.map_or(true, |needs| needs.view_reads(view.id, table, column))
-        });
-        views
-    }
-
-    fn needs_of(&self, query: &str) -> Result<Needs> {
-        let parsed = crate::parse::parse(query)?;
-        let Some(Body::Sql(syntax)) = parsed.first().map(|parsed| &parsed.body) else {
-            return Err(SqlError::internal("an internal query is not a statement"));
-        };
-        let options = BindOptions { source: query, parameters: &[] };
-        Ok(bind::bind_statement(syntax, &self.catalog, &options)?.needs)
-    }
-
-    /// The views that rest on one of these relations, directly or through other views.
-    pub(super) fn dependent_views(&self, ids: &[TableId]) -> Vec<Arc<Relation>> {
-        let snapshot = &self.catalog.snapshot;
-        let mut resting: BTreeSet<TableId> = ids.iter().copied().collect();
-        let rests_on = |view: &View, resting: &BTreeSet<TableId>| {
-            let meanings = &view.meanings;
-            let objects = meanings.objects.iter().filter(|object| object.ty == DataType::REGCLASS);
-            let row_types = resting.iter().filter_map(|id| Kind::Row.oid(u64::from(id.0)));
-            if row_types.flat_map(|ty| [Some(ty), ty.array()]).flatten().any(|ty| view.query.contains(&ty.to_string()))
-            {
-                return true;
-            }
-            let mut named =
-                meanings.relations.iter().map(|named| named.id).chain(objects.map(|object| TableId(object.oid)));
-            named.any(|id| resting.contains(&id))
-        };
-        loop {
-            let views = snapshot.relations().filter_map(|relation| Some((relation.id, relation.view()?)));
-            let more = views.filter(|(id, view)| !resting.contains(id) && rests_on(view, &resting)).map(|(id, _)| id);
-            let more: Vec<TableId> = more.collect();
-            if more.is_empty() {
-                break;
-            }
-            resting.extend(more);
+            .position(|column| column.name == fold(name))
+            .ok_or_else(|| super::no_column(&relation, &fold(name)))
+    };
+    match operation {
+        Op::AlterColumn { column_name, op: ColumnOp::DropDefault } => columns[position(column_name)?].default = None,
+        Op::AlterColumn { column_name, op: ColumnOp::SetDefault { value } } => {
+            let (column, mut value) = (&mut columns[position(column_name)?], value.clone());
+            settle_types(change, &mut value);
+            qualify_routines(change, &mut value);
+            column.default = deparse::default_text(&value, column.ty);
         }
-        let found =
-            snapshot.relations().filter(|relation| resting.contains(&relation.id) && !ids.contains(&relation.id));
-        found.cloned().collect()
+        Op::RenameColumn { new_column_name: new, .. } if position(new).is_ok() => {
+            let message = format!("column \"{}\" of relation \"{}\" already exists", fold(new), relation.name);
+            return Err(SqlError::new(SqlState::DUPLICATE_COLUMN, message));
+        }
+        Op::RenameColumn { old_column_name: old, new_column_name: new } => columns[position(old)?].name = fold(new),
+        _ => {
+            return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("\"{}\" is not a table", relation.name)));
+        }
     }
+    if let RelationKind::View(view) = &mut relation.kind {
+        view.columns = columns;
+    }
+    change.put(relation).map(drop)
+}
+
+fn reads_temporary(change: &SchemaChange<'_>, view: &View) -> bool {
+    let mut read = view.meanings.relations.iter().filter_map(|named| change.catalog.snapshot.get(named.id));
+    read.any(|relation| is_temporary(&relation.schema))
+}
+
+fn bind_view(change: &SchemaChange<'_>, query: &ast::Query, names: &[String]) -> Result<View> {
+    let ctes = query.with.iter().flat_map(|with| &with.cte_tables);
+    if ctes.into_iter().any(|cte| changes_rows(&cte.query)) {
+        let message = "views must not contain data-modifying statements in WITH";
+        return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
+    }
+    let options = BindOptions { source: change.source, parameters: &[] };
+    let mut bound = bind::bind_view(query, &change.catalog, &options)?;
+    if !bound.parameters.is_empty() {
+        return Err(SqlError::new(SqlState::UNDEFINED_PARAMETER, "there is no parameter $1"));
+    }
+    let literals = bind::unread_literals(&mut bound.statement);
+    let meanings = Meanings {
+        relations: bind::named_relations(std::mem::take(&mut bound.mentions)),
+        objects: named_objects(change, &literals)?,
+    };
+    let outputs = bound.columns.unwrap_or_default();
+    if names.len() > outputs.len() {
+        let message = "CREATE VIEW specifies more column names than columns";
+        return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
+    }
+    let mut columns: Vec<Column> = Vec::new();
+    for (position, output) in outputs.into_iter().enumerate() {
+        let name = names.get(position).cloned().unwrap_or(output.name);
+        if columns.iter().any(|other| other.name == name) {
+            let message = format!("column \"{name}\" specified more than once");
+            return Err(SqlError::new(SqlState::DUPLICATE_COLUMN, message));
+        }
+        let ty = if output.ty == DataType::UNKNOWN { DataType::TEXT } else { output.ty };
+        columns.push(Column::plain(ColumnId(position as u16 + 1), name, ty, output.typmod));
+    }
+    let mut kept = query.clone();
+    settle_types(change, &mut kept);
+    settle_times(change, &mut kept, &literals)?;
+    qualify_routines(change, &mut kept);
+    Ok(View { columns, query: kept.to_string(), meanings, options: BTreeMap::new() })
+}
+
+/// Looks up what literals name.
+fn named_objects(change: &SchemaChange<'_>, literals: &[(DataType, String)]) -> Result<Vec<NamedObject>> {
+    let look_up = |(ty, name): (DataType, String)| match read_literal(change, ty, &name)? {
+        Value::Oid(oid) => Ok(NamedObject { ty, name, oid }),
+        other => Err(SqlError::internal(format!("an object's name gives {other:?}"))),
+    };
+    literals.iter().filter(|(ty, _)| registry::is_oid_like(*ty) && *ty != DataType::OID).cloned().map(look_up).collect()
+}
+
+/// The views whose own texts read a column of a table.
+pub(super) fn views_reading(change: &SchemaChange<'_>, table: TableId, column: ColumnId) -> Vec<Arc<Relation>> {
+    let mut views = dependent_views(change, &[table]);
+    views.retain(|view| {
+        let needs = needs_of(change, &format!("SELECT FROM {}", qualified(view)));
+        // What cannot be read any more may use anything.
+        needs.map_or(true, |needs| needs.view_reads(view.id, table, column))
+    });
+    views
+}
+
+fn needs_of(change: &SchemaChange<'_>, query: &str) -> Result<Needs> {
+    let parsed = crate::parse::parse(query)?;
+    let Some(Body::Sql(syntax)) = parsed.first().map(|parsed| &parsed.body) else {
+        return Err(SqlError::internal("an internal query is not a statement"));
+    };
+    let options = BindOptions { source: query, parameters: &[] };
+    Ok(bind::bind_statement(syntax, &change.catalog, &options)?.needs)
+}
+
+/// The views that rest on one of these relations, directly or through other views.
+pub(super) fn dependent_views(change: &SchemaChange<'_>, ids: &[TableId]) -> Vec<Arc<Relation>> {
+    let snapshot = &change.catalog.snapshot;
+    let mut resting: BTreeSet<TableId> = ids.iter().copied().collect();
+    let rests_on = |view: &View, resting: &BTreeSet<TableId>| {
+        let meanings = &view.meanings;
+        let objects = meanings.objects.iter().filter(|object| object.ty == DataType::REGCLASS);
+        let row_types = resting.iter().filter_map(|id| Kind::Row.oid(u64::from(id.0)));
+        if row_types.flat_map(|ty| [Some(ty), ty.array()]).flatten().any(|ty| view.query.contains(&ty.to_string())) {
+            return true;
+        }
+        let mut named =
+            meanings.relations.iter().map(|named| named.id).chain(objects.map(|object| TableId(object.oid)));
+        named.any(|id| resting.contains(&id))
+    };
+    loop {
+        let views = snapshot.relations().filter_map(|relation| Some((relation.id, relation.view()?)));
+        let more = views.filter(|(id, view)| !resting.contains(id) && rests_on(view, &resting)).map(|(id, _)| id);
+        let more: Vec<TableId> = more.collect();
+        if more.is_empty() {
+            break;
+        }
+        resting.extend(more);
+    }
+    let found = snapshot.relations().filter(|relation| resting.contains(&relation.id) && !ids.contains(&relation.id));
+    found.cloned().collect()
 }
 
 fn view_options(written: &ast::CreateTableOptions) -> Result<BTreeMap<String, String>> {

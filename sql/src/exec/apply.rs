@@ -8,6 +8,7 @@ use async_trait::async_trait;
 use super::{
     Run, mismatch,
     operator::{Batch, Input, Operator},
+    shortcut::{Members, Memo},
 };
 use crate::{
     error::{Result, SqlError, SqlState},
@@ -16,6 +17,9 @@ use crate::{
     types::{DataType, Row, Value},
 };
 
+/// Rows after which a shortcut is worth preparing.
+const ROWS_BEFORE_SHORTCUT: u64 = 4;
+
 pub(crate) struct Apply {
     input: Box<Input>,
     /// The rows of a subplan that is the same for every row; whether it is, once known.
@@ -23,6 +27,14 @@ pub(crate) struct Apply {
     correlated: Option<bool>,
     /// LATERAL: the row that is being joined.
     joining: Option<Joining>,
+    /// Rows that have been given their value.
+    rows: u64,
+    shortcut: Option<Shortcut>,
+}
+
+enum Shortcut {
+    Members(Members),
+    Memo(Memo),
 }
 
 struct Joining {
@@ -68,7 +80,38 @@ pub(super) async fn map_row(subplan: Option<&Plan>, row: Row, run: &mut Run<'_>)
 
 impl Apply {
     pub fn new(input: Box<Input>) -> Apply {
-        Apply { input, constant: None, correlated: None, joining: None }
+        Apply { input, constant: None, correlated: None, joining: None, rows: 0, shortcut: None }
+    }
+
+    /// Returns the subquery's value for a row.
+    async fn evaluate(&mut self, row: &Row, subplan: &Plan, kind: &ApplyKind, run: &mut Run<'_>) -> Result<Value> {
+        if self.rows == ROWS_BEFORE_SHORTCUT {
+            self.shortcut = match (kind, &self.constant) {
+                (ApplyKind::Quantified { comparison, all: false }, Some(constant)) => {
+                    Members::new(comparison, row.len(), &constant.rows, run).await?.map(Shortcut::Members)
+                }
+                (ApplyKind::Quantified { .. }, _) | (_, Some(_)) => None,
+                (_, None) => (!subplan.is_volatile()).then(|| Shortcut::Memo(Memo::new(subplan, run.reservation()))),
+            };
+        }
+        self.rows += 1;
+        let key = match &self.shortcut {
+            Some(Shortcut::Members(members)) => return members.contains(row, run).await,
+            Some(Shortcut::Memo(memo)) => {
+                let key = memo.key(row);
+                if let Some(known) = key.as_ref().and_then(|key| memo.get(key)) {
+                    return Ok(known);
+                }
+                key
+            }
+            None => None,
+        };
+        let subrows = self.subrows(row, subplan, kind, run).await?;
+        let value = value(kind, row, subrows, subplan, run).await?;
+        if let (Some(Shortcut::Memo(memo)), Some(key)) = (&mut self.shortcut, key) {
+            memo.insert(key, &value);
+        }
+        Ok(value)
     }
 
     async fn subrows(&mut self, row: &Row, subplan: &Plan, kind: &ApplyKind, run: &mut Run<'_>) -> Result<Subrows> {
@@ -157,8 +200,7 @@ impl Operator for Apply {
         while self.input.may_fill(&output)
             && let Some(mut row) = self.input.row(input, run).await?
         {
-            let subrows = self.subrows(&row, subplan, kind, run).await?;
-            let value = value(kind, &row, subrows, subplan, run).await?;
+            let value = self.evaluate(&row, subplan, kind, run).await?;
             row.push(value);
             output.push(row)?;
         }

@@ -38,6 +38,7 @@ mod search;
 mod seen;
 mod sequence;
 mod set;
+mod shortcut;
 mod sort;
 mod sorter;
 mod sorting;

@@ -1,6 +1,7 @@
 //! Helpers on conditions.
 
 use super::{Expr, function};
+use crate::types::DataType;
 
 /// The parts of a conjunction.
 pub(crate) fn split(expr: Expr) -> Vec<Expr> {
@@ -74,5 +75,40 @@ pub(crate) fn conjunction(parts: impl Iterator<Item = Expr>) -> Expr {
         0 => Expr::boolean(true),
         1 => flat.remove(0),
         _ => Expr::And(flat),
+    }
+}
+
+/// `a = b` with `a` over the first `width` columns and `b` over the others (or the other way round), each in its own side's slots.
+pub(crate) fn equality_sides(condition: &Expr, width: usize) -> Option<(Expr, Expr)> {
+    let (a, b) = equality(condition)?;
+    let (a, b) = (&in_common_zone(a.clone(), b.ty()), &in_common_zone(b.clone(), a.ty()));
+    if condition.is_volatile() {
+        return None;
+    }
+    let (on_a, on_b) = (a.columns(), b.columns());
+    let left = |slots: &[usize]| !slots.is_empty() && slots.iter().all(|slot| *slot < width);
+    let right = |slots: &[usize]| !slots.is_empty() && slots.iter().all(|slot| *slot >= width);
+    let lowered = |expr: &Expr| {
+        expr.clone().transform(&mut |part| match part {
+            Expr::Column { slot, ty } => Expr::Column { slot: slot - width, ty },
+            other => other,
+        })
+    };
+    if left(&on_a) && right(&on_b) {
+        Some((a.clone(), lowered(b)))
+    } else if left(&on_b) && right(&on_a) {
+        Some((b.clone(), lowered(a)))
+    } else {
+        None
+    }
+}
+
+/// Casts a date or timestamp that is compared with a `timestamptz`, so that equal moments are equal values.
+pub(super) fn in_common_zone(operand: Expr, other: DataType) -> Expr {
+    match (operand.ty(), other) {
+        (DataType::DATE | DataType::TIMESTAMP, DataType::TIMESTAMPTZ) => {
+            Expr::Cast { expr: Box::new(operand), to: other, typmod: -1, explicit: false }
+        }
+        _ => operand,
     }
 }

@@ -5,7 +5,7 @@ use crate::{
     error::Result,
     expr::{
         Expr,
-        predicates::{combine, equality, split},
+        predicates::{combine, equality_sides, split},
     },
     plan::{JoinKind, Plan},
 };
@@ -16,7 +16,7 @@ pub(super) fn apply(plan: Plan) -> Result<Plan> {
         let width = join.left.width();
         let mut rest = Vec::new();
         for condition in join.on.take().into_iter().flat_map(split) {
-            match sides(&condition, width) {
+            match equality_sides(&condition, width) {
                 Some(pair) => join.keys.push(pair),
                 None => rest.push(condition),
             }
@@ -28,30 +28,6 @@ pub(super) fn apply(plan: Plan) -> Result<Plan> {
         }
         Ok(Plan::Join(join))
     })
-}
-
-/// `a = b` with `a` over the left side and `b` over the right (or the other way round), each in its own side's slots.
-pub(super) fn sides(condition: &Expr, width: usize) -> Option<(Expr, Expr)> {
-    let (a, b) = equality(condition)?;
-    if condition.is_volatile() {
-        return None;
-    }
-    let (on_a, on_b) = (a.columns(), b.columns());
-    let left = |slots: &[usize]| !slots.is_empty() && slots.iter().all(|slot| *slot < width);
-    let right = |slots: &[usize]| !slots.is_empty() && slots.iter().all(|slot| *slot >= width);
-    let lowered = |expr: &Expr| {
-        expr.clone().transform(&mut |part| match part {
-            Expr::Column { slot, ty } => Expr::Column { slot: slot - width, ty },
-            other => other,
-        })
-    };
-    if left(&on_a) && right(&on_b) {
-        Some((a.clone(), lowered(b)))
-    } else if left(&on_b) && right(&on_a) {
-        Some((b.clone(), lowered(a)))
-    } else {
-        None
-    }
 }
 
 /// A right join as a left join with its columns put back in order.

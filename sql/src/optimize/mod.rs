@@ -10,6 +10,7 @@ mod estimate;
 mod fold;
 mod join_keys;
 mod join_order;
+mod lateral;
 mod limits;
 mod locks;
 mod lookup_join;
@@ -35,6 +36,7 @@ pub const RULES: &[Rule] = &[
     Rule { name: "ctes", apply: ctes::apply },
     Rule { name: "decorrelate", apply: decorrelate::apply },
     Rule { name: "push_filters", apply: push_filters::apply },
+    Rule { name: "lateral", apply: lateral::apply },
     Rule { name: "join_order", apply: join_order::apply },
     Rule { name: "join_keys", apply: join_keys::apply },
     Rule { name: "prune", apply: prune::apply },

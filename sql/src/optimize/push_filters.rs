@@ -165,7 +165,7 @@ fn partition(conditions: Vec<Expr>, slots: &dyn Fn(usize) -> bool) -> (Vec<Expr>
     conditions.into_iter().partition(|condition| condition.columns().into_iter().all(slots))
 }
 
-fn filtered(plan: Plan, conditions: Vec<Expr>) -> Plan {
+pub(super) fn filtered(plan: Plan, conditions: Vec<Expr>) -> Plan {
     match combine(conditions) {
         Some(predicate) => Plan::Filter { input: Box::new(plan), predicate },
         None => plan,

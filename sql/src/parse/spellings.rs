@@ -233,7 +233,8 @@ pub(super) fn view_options(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpa
 
 pub(super) fn column_names(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
     const HEAD_TOKENS_MAX: usize = 12;
-    let is_head = output.len() <= HEAD_TOKENS_MAX && !output.iter().any(|token| is_word(token, "AS"));
+    let is_head = output.len() <= HEAD_TOKENS_MAX
+        && !output.iter().any(|token| is_word(token, "AS") || token.token == Token::LParen);
     if rest.first()?.token != Token::LParen || !is_head || !creates(output, "TABLE") {
         return None;
     }

@@ -1,5 +1,7 @@
 //! Walking plans: children, and all expressions with the number of `Apply` levels between them and the root.
 
+use std::collections::BTreeSet;
+
 use txn::LockMode;
 
 use super::{
@@ -157,6 +159,16 @@ impl Plan {
             (at, slot)
         });
         found
+    }
+
+    /// The slots that it reads of the nearest row above the root.
+    pub fn outer_columns(&self) -> BTreeSet<usize> {
+        let mut slots = BTreeSet::new();
+        self.clone().rewrite_outer(&mut |depth, slot| {
+            slots.extend((depth == 1).then_some(slot));
+            (depth, slot)
+        });
+        slots
     }
 
     /// Whether it gives other rows each time it runs, or changes something.

@@ -15,7 +15,7 @@ use super::{
 };
 use crate::{
     catalog::{Snapshot, routine::Timing},
-    ddl::{self, Change, Done},
+    ddl::{self, Done, SchemaChange},
     error::{Result, SqlError, SqlState},
     parse::Parsed,
 };
@@ -88,7 +88,7 @@ impl Session {
         let Some(transaction) = self.transaction() else { return Err(failed_block()) };
         let as_of = transaction.txn.stamp().await?;
         let (start, before) = (transaction.txn.savepoint(), transaction.changes.clone());
-        let change = Change::new(
+        let change = SchemaChange::new(
             &database,
             (&mut transaction.txn, &mut transaction.changes),
             (as_of, start),

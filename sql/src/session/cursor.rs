@@ -254,11 +254,8 @@ pub(super) fn declared(statements: &[ast::Declare]) -> Result<(&ast::Declare, St
         [declare @ ast::Declare { for_query: Some(query), names, binary: None | Some(false), .. }]
             if names.len() == 1 =>
         {
-            let mut query = query.clone();
-            if declare.hold != Some(true) {
-                crate::bind::identify_rows(&mut query);
-            }
-            Ok((declare, fold(&names[0]), synthetic(&Ast::Query(query))))
+            let query = synthetic(&Ast::Query(query.clone()));
+            Ok((declare, fold(&names[0]), if declare.hold == Some(true) { query } else { query.for_cursor() }))
         }
         _ => Err(SqlError::unsupported("this form of DECLARE")),
     }

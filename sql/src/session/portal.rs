@@ -41,6 +41,11 @@ impl Statement {
         }
         self
     }
+
+    pub(super) fn is_for_cursor(&self) -> bool {
+        let Body::Sql(syntax) = &self.parsed.body else { return false };
+        matches!(&**syntax, ast::Statement::Query(query) if crate::bind::identifies_rows(query))
+    }
 }
 
 /// A statement that is bound: its parameter and column types are known. Bound again when the catalog has changed.

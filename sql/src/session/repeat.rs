@@ -273,7 +273,8 @@ impl Session {
 
     fn statement_again(&self, text: &Text) -> Result<Statement> {
         let found = self.parse(&text.source)?.into_iter().find(|statement| statement.text == text.text);
-        found.ok_or_else(|| SqlError::internal("a statement that is not in its text"))
+        let found = found.ok_or_else(|| SqlError::internal("a statement that is not in its text"))?;
+        Ok(if text.is_for_cursor { found.for_cursor() } else { found })
     }
 
     /// The digest of as many rows as before.

@@ -79,6 +79,7 @@ pub(super) struct Text {
     pub source: Arc<str>,
     pub text: Arc<str>,
     pub types: Vec<DataType>,
+    pub is_for_cursor: bool,
 }
 
 /// What makes another run of a statement the same as the first.
@@ -203,7 +204,12 @@ impl Transcript {
 impl Text {
     pub(super) fn new(statement: &Statement, types: &[DataType]) -> Text {
         let source = Arc::clone(&statement.parsed.source);
-        Text { source, text: Arc::clone(&statement.text), types: types.to_vec() }
+        Text {
+            source,
+            text: Arc::clone(&statement.text),
+            types: types.to_vec(),
+            is_for_cursor: statement.is_for_cursor(),
+        }
     }
 }
 

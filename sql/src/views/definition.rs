@@ -33,6 +33,10 @@ pub(super) fn with_shown_index(
         for text in table.details.texts_of(&[index]) {
             *text = expression(catalog, text, Subject::Row(relation), is_pretty);
         }
+        // A definition encloses a key even if its text has parentheses of its own.
+        for key in table.details.expressions.get_mut(&index).into_iter().flatten().filter(|key| !key.is_call()) {
+            key.text = format!("({})", key.text);
+        }
     }
     shown
 }
