@@ -16,13 +16,20 @@ fn all_green(workload: &str) {
     assert!(committed > SEEDS * 50, "the workload hardly got anything done: {committed} commits");
 }
 
-/// A test for each workload.
+/// Two tests for each workload.
 macro_rules! green {
     ($($test:ident $workload:literal)*) => {
         $(
-            #[test]
-            fn $test() {
-                all_green($workload);
+            mod $test {
+                #[test]
+                fn is_green() {
+                    super::all_green($workload);
+                }
+
+                #[test]
+                fn replays_exactly() {
+                    super::replays_exactly($workload);
+                }
             }
         )*
 
@@ -38,42 +45,40 @@ macro_rules! green {
 }
 
 green! {
-    advisory_is_green "advisory"
-    ambiguous_commit_is_green "ambiguous-commit"
-    bank_is_green "bank"
-    bulk_is_green "bulk"
-    causal_reverse_is_green "causal-reverse"
-    collected_is_green "collected"
-    counter_is_green "counter"
-    ddl_is_green "ddl"
-    deferred_is_green "deferred"
-    foreign_key_is_green "foreign-key"
-    interactive_is_green "interactive"
-    kv_append_is_green "kv-append"
-    list_append_is_green "list-append"
-    long_fork_is_green "long-fork"
-    migrations_is_green "migrations"
-    monotonic_is_green "monotonic"
-    mutex_is_green "mutex"
-    notify_is_green "notify"
-    past_is_green "past"
-    predicate_is_green "predicate"
-    queue_is_green "queue"
-    register_is_green "register"
-    rw_register_is_green "rw-register"
-    savepoints_is_green "savepoints"
-    sequence_is_green "sequence"
-    sequential_is_green "sequential"
-    set_is_green "set"
-    set_by_index_is_green "set-by-index"
-    triggers_is_green "triggers"
-    unique_is_green "unique"
+    advisory "advisory"
+    ambiguous_commit "ambiguous-commit"
+    bank "bank"
+    bulk "bulk"
+    causal_reverse "causal-reverse"
+    collected "collected"
+    counter "counter"
+    ddl "ddl"
+    deferred "deferred"
+    foreign_key "foreign-key"
+    interactive "interactive"
+    kv_append "kv-append"
+    list_append "list-append"
+    long_fork "long-fork"
+    migrations "migrations"
+    monotonic "monotonic"
+    mutex "mutex"
+    notify "notify"
+    past "past"
+    predicate "predicate"
+    queue "queue"
+    register "register"
+    rw_register "rw-register"
+    savepoints "savepoints"
+    sequence "sequence"
+    sequential "sequential"
+    set "set"
+    set_by_index "set-by-index"
+    triggers "triggers"
+    unique "unique"
 }
 
-#[test]
-fn a_seed_replays_exactly() {
-    for (seed, name) in NAMES.iter().enumerate() {
-        let options = RunOptions::new(1000 + seed as u64, name);
-        assert_eq!(run(&options).trace_hash, run(&options).trace_hash, "{name}");
-    }
+fn replays_exactly(workload: &str) {
+    let place = NAMES.iter().take_while(|name| **name != workload).count();
+    let options = RunOptions::new(1000 + place as u64, workload);
+    assert_eq!(run(&options).trace_hash, run(&options).trace_hash);
 }

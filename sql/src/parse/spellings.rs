@@ -139,6 +139,7 @@ pub(super) fn substring_similar(output: &mut Vec<TokenWithSpan>, rest: &[TokenWi
     Some(escape + 1)
 }
 
+#[allow(clippy::ptr_arg, reason = "the signature of all rewrites")]
 pub(super) fn collated_cast(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
     let ([.., cast, _], [collate, name, ..]) = (&output[..], rest) else { return None };
     let is_bytewise = || ["\"C\"", "\"POSIX\"", "\"default\""].contains(&&*name.token.to_string());

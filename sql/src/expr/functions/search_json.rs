@@ -34,7 +34,7 @@ fn to_tsvector(call: &Call<'_>, args: &[Value]) -> Result<Value> {
     let kinds = args.get(1).map_or(Ok(vec!["string"]), |filter| kinds(Document::of(filter)))?;
     let mut words = Words { config: config(oid)?, kinds, found: Vec::new(), before: 0 };
     words.document(Document::of(&args[0]))?;
-    TsVector::new(words.found.into_iter()).map(IntoValue::into_value)
+    TsVector::new(words.found).map(IntoValue::into_value)
 }
 
 /// Reads a filter: one name of a kind, or an array of them.
