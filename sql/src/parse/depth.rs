@@ -81,7 +81,7 @@ fn raw_levels(tokens: &[TokenWithSpan]) -> Option<usize> {
         match token {
             Token::LParen | Token::LBracket | Token::LBrace => {
                 here.dimensions += usize::from((before, token) == (&Token::RBracket, &Token::LBracket));
-                if here.dimensions > LEVELS_MAX {
+                if here.dimensions > LEVELS_MAX || open.len() + 1 >= NESTING_MAX {
                     return None;
                 }
                 open.push(std::mem::take(&mut here));

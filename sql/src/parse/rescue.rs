@@ -47,17 +47,19 @@ const CLAUSES: &[Rewrite] = &[
     spellings::current_of,
     spellings::substring_similar,
     spellings::collated_cast,
-    spellings::values_subquery,
     spellings::check_option,
     spellings::frame_offset,
     spellings::qualified_quantifier,
-    spellings::nested_sets,
     spellings::view_options,
     spellings::column_names,
     spellings::select_into,
 ];
 
+/// Rewrites that search backwards from every closing bracket, and the word without which a statement is spared that.
+const CLOSINGS: [(&str, Rewrite); 2] = [("VALUES", spellings::values_subquery), ("SETS", spellings::nested_sets)];
+
 pub(super) fn rescue(tokens: Vec<TokenWithSpan>) -> Vec<TokenWithSpan> {
+    let closings = CLOSINGS.map(|(word, rewrite)| tokens.iter().any(|token| is_word(token, word)).then_some(rewrite));
     let mut output: Vec<TokenWithSpan> = Vec::with_capacity(tokens.len());
     let mut rest = tokens.as_slice();
     if let Some((vacuum, options)) = rest.split_first()
@@ -103,7 +105,9 @@ pub(super) fn rescue(tokens: Vec<TokenWithSpan>) -> Vec<TokenWithSpan> {
         } else if let Some(switch) = copy_switch(&output, token) {
             output.push(switch);
             rest = tail;
-        } else if let Some(length) = CLAUSES.iter().find_map(|rewrite| rewrite(&mut output, rest)) {
+        } else if let Some(length) =
+            CLAUSES.iter().chain(closings.iter().flatten()).find_map(|rewrite| rewrite(&mut output, rest))
+        {
             rest = &rest[length..];
         } else if let Some(function) = defined_function(&output, rest) {
             output.extend([token.clone(), function]);
@@ -235,7 +239,7 @@ fn defined_function(output: &[TokenWithSpan], rest: &[TokenWithSpan]) -> Option<
         && open.token == Token::LParen
         && matches!((&name.token, &ty.token), (Token::Word(_), Token::Word(_)))
         && !["SELECT", "WITH", "VALUES", "TABLE", "INSERT", "UPDATE", "DELETE"].iter().any(|word| is_word(name, word));
-    let function = opening(output).filter(|_| is_list)?.checked_sub(1)?;
+    let function = is_list.then(|| opening(output))??.checked_sub(1)?;
     let is_call = function > 0
         && (["FROM", "JOIN", "LATERAL"].iter().any(|word| is_word(&output[function - 1], word))
             || matches!(output[function - 1].token, Token::Comma | Token::Period));
