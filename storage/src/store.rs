@@ -3,53 +3,57 @@
 //!
 //! One step takes many events: their proposals, log records and messages are gathered, so that one fsync and one message
 //! per node serve them all.
+//!
+//! The store hands events to its parts. A part keeps its state to itself, and its methods take the other parts that they need.
 
 mod asks;
 pub mod events;
+mod flushes;
+mod host;
 mod housekeeping;
 mod introductions;
 pub mod options;
+mod oracle_service;
 pub(crate) mod output;
+mod peers;
+mod placement;
 mod quiescence;
+mod replicas;
 mod requests;
+mod schedule;
 mod snapshots;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
-    time::Duration,
 };
 
 use base::{Monotonic, NodeId, RangeId, Rng};
-use bytes::Bytes;
 
 pub use options::{Faults, Options};
 
 use crate::{
     engine::{ColumnFamily, Engine, WriteBatch},
-    error::{Error, Result},
+    error::Result,
     evaluate::EvaluateFactory,
     job::Finished,
     keys,
-    liveness::Liveness,
-    log::{Loaded, LogState},
+    log::Loaded,
     message::{Effects, Event},
-    oracle::{Oracle, SystemState},
     peer::{self, Envelope, PeerMessage},
-    range::{
-        SYSTEM_RANGE, admin,
-        amnesia::UNKNOWN,
-        apply::ReplicaState,
-        inbound,
-        replica::{Origin, Replica},
-    },
+    range::{SYSTEM_RANGE, admin, apply::ReplicaState, inbound, replica::Replica},
     store::{
         asks::Asks,
-        events::{EventKind, Events},
-        housekeeping::Housekeeping,
-        introductions::Introductions,
-        output::{Context, Output, SplitApplied, Upcall},
-        quiescence::Quiescence,
+        events::EventKind,
+        flushes::Flushes,
+        host::Host,
+        introductions::{Introductions, warn_of_lost_log},
+        oracle_service::OracleService,
+        output::{Target, Upcall},
+        peers::Peers,
+        placement::Placement,
+        replicas::Replicas,
+        schedule::Schedule,
         snapshots::Snapshots,
     },
 };
@@ -58,36 +62,17 @@ use crate::{
 const PEER_MESSAGE_BYTES: usize = 4 << 20;
 
 pub struct Store {
-    options: Options,
-    engine: Arc<dyn Engine>,
-    factory: EvaluateFactory,
-    rng: Rng,
-    replicas: BTreeMap<RangeId, Replica>,
-    /// Initialised replicas by their first key, which never changes.
-    by_start: BTreeMap<Bytes, RangeId>,
-    quiescence: Quiescence,
-    oracle: Oracle,
-    liveness: Liveness,
-    events: Events,
+    host: Host,
+    replicas: Replicas,
+    peers: Peers,
+    introductions: Introductions,
+    oracle: OracleService,
     asks: Asks,
     snapshots: Snapshots,
-    introductions: Introductions,
-    housekeeping: Housekeeping,
-    out: Output,
-    /// Replicas that may have something ready.
-    dirty: BTreeSet<RangeId>,
-    /// Replicas with log records or a snapshot on the way to the disk.
-    unsynced: BTreeSet<RangeId>,
-    clock: Clock,
+    flushes: Flushes,
+    placement: Placement,
+    schedule: Schedule,
     failed: Option<String>,
-}
-
-/// The time of the current step.
-#[derive(Clone, Copy, Debug)]
-struct Clock {
-    now: Monotonic,
-    wall_ms: u64,
-    opened_at: Monotonic,
 }
 
 /// The core from outside, for tests and logs.
@@ -106,14 +91,6 @@ pub struct ReplicaStatus {
     pub is_asleep: bool,
 }
 
-/// Splits the borrow of a store: a context for calls of its replicas.
-macro_rules! context {
-    ($store:expr) => {
-        &mut Context { now: $store.clock.now, options: &$store.options, engine: &$store.engine, out: &mut $store.out }
-    };
-}
-pub(crate) use context;
-
 impl Store {
     /// Opens what the engine and the log hold; on empty storage, the first ranges with the members of `options`.
     pub fn open(
@@ -129,34 +106,27 @@ impl Store {
         let introductions = Introductions::open(&options, &mut loaded, &states, rng.next_u64())?;
         bootstrap(&options, &*engine, &mut states)?;
         let mut store = Store {
-            housekeeping: Housekeeping::new(now),
-            options,
-            engine,
-            factory,
-            replicas: BTreeMap::new(),
-            by_start: BTreeMap::new(),
-            quiescence: Quiescence::default(),
-            oracle: Oracle::default(),
-            liveness: Liveness::default(),
-            events: Events::default(),
+            replicas: Replicas::new(factory),
+            peers: Peers::default(),
+            introductions,
+            oracle: OracleService::default(),
             asks: Asks::new(rng.next_u64()),
             snapshots: Snapshots::new(rng.next_u64()),
-            introductions,
-            out: Output { sequence: 1, ..Output::default() },
-            dirty: BTreeSet::new(),
-            unsynced: BTreeSet::new(),
-            clock: Clock { now, wall_ms: 0, opened_at: now },
+            flushes: Flushes::new(now),
+            placement: Placement::default(),
+            schedule: Schedule::new(now),
+            host: Host::new(options, engine, rng, now),
             failed: None,
-            rng,
         };
-        store.begin_incarnation();
+        store.introductions.begin_incarnation(&mut store.host);
         if let Some(lost) = loaded.lost {
-            store.lost_promises(&lost);
+            warn_of_lost_log(&lost, &mut store.host);
         }
         let ranges: BTreeSet<RangeId> = states.keys().chain(loaded.ranges.keys()).copied().collect();
         for range in ranges {
             let log = loaded.ranges.remove(&range).unwrap_or_default();
-            store.create(range, states.remove(&range), log)?;
+            let amnesia = store.introductions.amnesia(range);
+            store.replicas.create(range, states.remove(&range), log, amnesia, &mut store.host)?;
         }
         Ok(store)
     }
@@ -169,8 +139,8 @@ impl Store {
     /// Takes events in order. `now` must have been read after the last of them arrived: leases rest on it. After an effect
     /// that is fatal the store does nothing any more.
     pub fn step_all(&mut self, events: impl IntoIterator<Item = Event>, now: Monotonic, wall_ms: u64) -> Effects {
-        self.clock.now = now.max(self.clock.now);
-        self.clock.wall_ms = wall_ms;
+        self.host.now = now.max(self.host.now);
+        self.host.wall_ms = wall_ms;
         if self.failed.is_none() {
             let result = events.into_iter().try_for_each(|event| self.handle(event)).and_then(|()| self.settle());
             if let Err(error) = result {
@@ -184,36 +154,46 @@ impl Store {
     }
 
     pub fn status(&self) -> Vec<ReplicaStatus> {
-        self.replicas.values().map(|replica| replica_status(replica, self.quiescence.is_asleep(replica.id()))).collect()
+        self.replicas.iter().map(|replica| replica_status(replica, self.replicas.is_asleep(replica.id()))).collect()
     }
 
     /// What has happened since the start, by name.
     pub fn counters(&self) -> &BTreeMap<&'static str, u64> {
-        &self.out.counters
+        &self.host.out.counters
+    }
+
+    /// Whether the node was heard of lately; a hint.
+    pub fn is_live(&self, node: NodeId) -> bool {
+        self.peers.is_live(node, &self.host)
+    }
+
+    /// Whether this node votes and all others know it as it is now.
+    pub fn is_trusted(&self) -> bool {
+        self.introductions.is_trusted()
     }
 
     fn handle(&mut self, event: Event) -> Result<()> {
         match event {
             Event::Tick => self.tick(),
-            Event::Request { client, request } => {
-                self.admit(client, request).map_or(Ok(()), |request| self.request(client, request))
-            }
+            Event::Request { client, request } => self
+                .replicas
+                .admit(client, request, &mut self.host)
+                .map_or(Ok(()), |request| self.request(client, request)),
             Event::ClientGone { client } => {
-                let ranges: Vec<RangeId> = self.quiescence.awake().collect();
-                ranges.into_iter().try_for_each(|range| self.with(range, |replica, cx| replica.client_gone(client, cx)))
+                let ranges = self.replicas.awake_ids();
+                ranges.into_iter().try_for_each(|range| {
+                    self.replicas.with(range, &mut self.host, |replica, cx| replica.client_gone(client, cx))
+                })
             }
             Event::Peer { from, message } => self.peer(from, &message),
             Event::Persisted { sequence } => {
-                self.persisted_introductions(sequence);
-                let cx = context!(self);
-                for range in &self.unsynced {
-                    if self.replicas.get_mut(range).is_some_and(|replica| replica.persisted(sequence, cx)) {
-                        self.dirty.insert(*range);
-                    }
-                }
-                self.finish_restores()
+                self.introductions.persisted(sequence, &mut self.replicas, &mut self.host);
+                self.replicas.persisted(sequence, &mut self.host);
+                self.replicas.finish_restores(self.flushes.completed(), &mut self.host)
             }
-            Event::Flushed { sequence } => self.flushed(sequence),
+            Event::Flushed { sequence } => {
+                self.flushes.flushed(sequence, &self.snapshots, &self.peers, &mut self.replicas, &mut self.host)
+            }
             Event::Finished(finished) => self.finished(*finished),
         }
     }
@@ -221,264 +201,171 @@ impl Store {
     fn finished(&mut self, finished: Finished) -> Result<()> {
         match finished {
             Finished::Computed { range, term, token, result } => {
-                self.with(range, |replica, cx| replica.computed((term, token), result, cx))
+                self.replicas.with(range, &mut self.host, |replica, cx| replica.computed((term, token), result, cx))
             }
-            Finished::Applied { range } => self.with(range, Replica::applied_by_job),
+            Finished::Applied { range } => self.replicas.with(range, &mut self.host, Replica::applied_by_job),
             Finished::ChunkRead { chunk, next } => {
-                self.chunk_read(chunk, next);
+                self.snapshots.chunk_read(chunk, next, &mut self.host);
                 Ok(())
             }
-            Finished::Restored { range } => self.with(range, |replica, cx| {
+            Finished::Restored { range } => self.replicas.with(range, &mut self.host, |replica, cx| {
                 replica.restore_written(cx);
                 Ok(())
             }),
         }
     }
 
-    /// Calls one replica, if it exists, and has it looked after.
-    fn with(&mut self, range: RangeId, call: impl FnOnce(&mut Replica, &mut Context<'_>) -> Result<()>) -> Result<()> {
-        let Some(replica) = self.replicas.get_mut(&range) else { return Ok(()) };
-        self.dirty.insert(range);
-        call(replica, context!(self))
-    }
-
-    /// The replicas that do not sleep.
-    fn awake(&self) -> impl Iterator<Item = &Replica> {
-        self.quiescence.awake().filter_map(|range| self.replicas.get(&range))
-    }
-
     fn peer(&mut self, from: NodeId, message: &[u8]) -> Result<()> {
-        if from == self.options.node || !self.options.nodes.contains(&from) {
-            self.out.count("peer_messages_foreign");
+        if from == self.host.options.node || !self.host.options.nodes.contains(&from) {
+            self.host.out.count("peer_messages_foreign");
             return Ok(());
         }
         let Some(message) = peer::decode(message) else {
-            self.out.count("peer_messages_malformed");
+            self.host.out.count("peer_messages_malformed");
             return Ok(());
         };
-        self.liveness.heard(from, self.clock.now, self.dead_after());
+        self.peers.heard(from, &self.host);
         match message {
             PeerMessage::Raft { sender, receiver, envelopes } => {
                 self.raft_messages(from, (sender, receiver), envelopes)
             }
             PeerMessage::Heartbeat(heartbeat) => {
-                self.heard_mark(from, heartbeat.mark, heartbeat.votes);
-                let echo = heartbeat.echo.map(|(ours, held)| (Monotonic(ours), Duration::from_nanos(held)));
-                self.liveness.heartbeat(from, Monotonic(heartbeat.stamp), echo, self.clock.now);
+                self.introductions.heard_mark(from, heartbeat.mark, heartbeat.votes, &mut self.host);
+                self.peers.heartbeat(from, &heartbeat, self.host.now);
                 Ok(())
             }
-            PeerMessage::Ask { id, body } => self.asked(from, id, body),
-            PeerMessage::Answer { id, body } => self.answered(id, body),
+            PeerMessage::Ask { id, body } => {
+                self.oracle.serve_ask(Target::Peer { node: from, id }, body, &mut self.replicas, &mut self.host);
+                Ok(())
+            }
+            PeerMessage::Answer { id, body } => self.asks.answered(id, body, &mut self.replicas, &mut self.host),
             PeerMessage::MapReport { descriptor, leader } => {
-                self.map_reported(descriptor, leader);
+                self.oracle.map_reported(descriptor, leader, &mut self.replicas, &mut self.host);
                 Ok(())
             }
-            PeerMessage::SnapshotChunk(chunk) => self.snapshot_chunk(from, chunk),
-            PeerMessage::SnapshotAck(ack) => self.snapshot_ack(from, ack),
-            PeerMessage::HandOver { range, term, state } => self.with(range, |replica, _| {
+            PeerMessage::SnapshotChunk(chunk) => {
+                let amnesia = self.introductions.amnesia(chunk.header.descriptor.id);
+                self.snapshots.receive(from, chunk, amnesia, &mut self.replicas, &mut self.host)
+            }
+            PeerMessage::SnapshotAck(ack) => {
+                self.snapshots.acknowledged(from, ack, &mut self.host);
+                Ok(())
+            }
+            PeerMessage::HandOver { range, term, state } => self.replicas.with(range, &mut self.host, |replica, _| {
                 replica.inherit(term, state);
                 Ok(())
             }),
             PeerMessage::WhoAreYou { nonce, incarnation } => {
-                self.asked_who(from, nonce, incarnation);
+                self.introductions.asked_who(from, nonce, incarnation, &self.replicas, &mut self.host);
                 Ok(())
             }
-            PeerMessage::Introduction { nonce, introduction } => self.introduced(from, nonce, introduction),
-            PeerMessage::Recognition { incarnation, recognition } => self.recognised(from, incarnation, recognition),
+            PeerMessage::Introduction { nonce, introduction } => {
+                self.introductions.introduced(from, nonce, introduction, &mut self.replicas, &mut self.host)
+            }
+            PeerMessage::Recognition { incarnation, recognition } => {
+                self.introductions.recognised(from, incarnation, recognition, &mut self.replicas, &mut self.host)
+            }
             PeerMessage::Sleep { range, term, index } => {
-                self.leader_sleeps(from, range, (term, index));
+                self.replicas.leader_sleeps(from, range, (term, index), &mut self.host);
                 Ok(())
             }
             PeerMessage::Wake { range } => {
-                self.wake(range);
+                self.replicas.wake(range, &mut self.host);
                 Ok(())
             }
         }
+    }
+
+    fn raft_messages(&mut self, from: NodeId, incarnations: (u64, u64), envelopes: Vec<Envelope>) -> Result<()> {
+        if !self.introductions.admits(from, incarnations, &mut self.host) {
+            self.host.out.count("raft_messages_of_strangers");
+            return Ok(());
+        }
+        envelopes.into_iter().try_for_each(|envelope| self.raft_message(from, envelope))
     }
 
     fn raft_message(&mut self, from: NodeId, envelope: Envelope) -> Result<()> {
         let range = envelope.range;
-        if !self.replicas.contains_key(&range) {
-            if !inbound::is_contact(&envelope, from, self.options.node) {
+        if !self.replicas.contains(range) {
+            if !inbound::is_contact(&envelope, from, self.host.options.node) {
                 return Ok(());
             }
-            self.create_unknown(range)?;
+            self.replicas.create_late(range, None, self.introductions.amnesia(range), &mut self.host)?;
         }
         // An echo answers one of the leader's last heartbeats, and is no news.
-        if envelope.echo.is_none() && self.quiescence.is_asleep(range) {
-            self.wake(range);
+        if envelope.echo.is_none() && self.replicas.is_asleep(range) {
+            self.replicas.wake(range, &mut self.host);
         }
-        self.with(range, |replica, cx| replica.step(from, envelope, cx))
-    }
-
-    /// Makes the replica of a range that this node has not heard of: uninitialised.
-    fn create_unknown(&mut self, range: RangeId) -> Result<()> {
-        self.create(range, None, LogState::default())?;
-        self.set_quiet(range);
-        Ok(())
-    }
-
-    /// A replica that was created after the start has promised nothing since; before, perhaps, if the disk was lost.
-    fn set_quiet(&mut self, range: RangeId) {
-        let until = match !self.introductions.is_member() {
-            true => self.clock.opened_at + self.options.election_timeout(),
-            false => self.clock.opened_at,
-        };
-        if let Some(replica) = self.replicas.get_mut(&range) {
-            replica.quiet_until(until);
-        }
-    }
-
-    fn create(&mut self, range: RangeId, state: Option<ReplicaState>, log: LogState) -> Result<()> {
-        let system = if range == SYSTEM_RANGE { Some(SystemState::load(&*self.engine)?) } else { None };
-        let origin = Origin {
-            id: range,
-            state,
-            log,
-            evaluator: (self.factory)(),
-            system,
-            rng: self.rng.split(),
-            amnesia: self.introductions.amnesia(range),
-        };
-        let amnesia = origin.amnesia;
-        let (mut replica, record) = Replica::open(origin, self.out.sequence, &self.options, self.clock.now)?;
-        if let Some(floor) = amnesia.filter(|floor| *floor != UNKNOWN) {
-            replica.set_floor(floor, &self.options);
-        }
-        self.out.log.extend(record);
-        self.replicas.insert(range, replica);
-        self.enlist(range);
-        Ok(())
-    }
-
-    /// Registers a replica that is new, or has learned its span.
-    fn enlist(&mut self, range: RangeId) {
-        if let Some(descriptor) = self.replicas.get(&range).and_then(Replica::descriptor) {
-            self.by_start.insert(descriptor.span.start.clone(), range);
-        }
-        self.quiescence.touch(range, self.clock.now);
-        self.dirty.insert(range);
+        self.replicas.with(range, &mut self.host, |replica, cx| replica.step(from, envelope, cx))
     }
 
     /// Lets everything that follows from the events happen, until nothing more does.
     fn settle(&mut self) -> Result<()> {
-        self.campaign_alone()?;
+        self.replicas.campaign_alone(&mut self.host)?;
         loop {
-            while let Some(range) = self.dirty.pop_first() {
-                self.look_after(range)?;
+            while let Some(range) = self.replicas.look_after(&mut self.host)? {
+                for (client, request) in self.replicas.end_renewal(range, &self.host) {
+                    self.request(client, request)?;
+                }
             }
-            while let Some(upcall) = self.out.upcalls.pop_front() {
+            while let Some(upcall) = self.host.out.upcalls.pop_front() {
                 self.upcall(upcall)?;
             }
             self.serve_stamps();
-            if self.dirty.is_empty() && self.out.upcalls.is_empty() {
+            if self.replicas.is_settled() && self.host.out.upcalls.is_empty() {
                 return Ok(());
             }
         }
     }
 
-    /// Carries out what a replica has ready, and notes what it waits for then.
-    fn look_after(&mut self, range: RangeId) -> Result<()> {
-        let Some(replica) = self.replicas.get_mut(&range) else { return Ok(()) };
-        while replica.process_ready(context!(self))? {}
-        self.housekeeping.logs.note(range, replica.log().bytes());
-        if replica.waits_for_disk() {
-            self.unsynced.insert(range);
-        } else {
-            self.unsynced.remove(&range);
-        }
-        if self.quiescence.is_asleep(range) && !replica.is_at_rest() {
-            self.wake(range);
-        }
-        self.end_renewal(range)
-    }
-
     fn upcall(&mut self, upcall: Upcall) -> Result<()> {
         match upcall {
-            Upcall::NeedLowWater(range) => self.ask_low_water(range),
+            Upcall::NeedLowWater(range) => {
+                self.asks.ask_low_water(range, &mut self.oracle, &mut self.replicas, &mut self.host)
+            }
             Upcall::Serving(range) => {
-                self.out.count("leaderships_serving");
-                self.note(EventKind::LeaderGained, Some(range), None);
+                self.host.out.count("leaderships_serving");
+                self.host.note(EventKind::LeaderGained, Some(range), None);
             }
             Upcall::Unled(range) => {
-                self.note(EventKind::LeaderLost, Some(range), None);
+                self.host.note(EventKind::LeaderLost, Some(range), None);
                 if range == SYSTEM_RANGE {
-                    let waiting = self.oracle.unlead();
-                    self.dismiss(waiting);
+                    self.oracle.unlead(&self.replicas, &mut self.host);
                 }
             }
-            Upcall::Split(split) => self.split_applied(*split)?,
+            Upcall::Split(split) => {
+                let amnesia = self.introductions.amnesia(split.child.id);
+                self.replicas.split_applied(*split, amnesia, &mut self.host)?;
+            }
             Upcall::SystemApplied { target, range_id } => self.system_applied(target, range_id)?,
-            Upcall::SnapshotWanted { range, to } => self.snapshot_wanted(range, to)?,
+            Upcall::SnapshotWanted { range, to } => self.snapshots.wanted(range, to, &self.replicas, &mut self.host),
         }
         Ok(())
-    }
-
-    fn split_applied(&mut self, split: SplitApplied) -> Result<()> {
-        let range = split.child.id;
-        let state = ReplicaState::initial(split.child);
-        self.out.count("splits");
-        self.note(EventKind::Split, Some(range), None);
-        match self.replicas.get_mut(&range) {
-            Some(child) if child.descriptor().is_some() => {
-                return Err(Error::Corrupt(format!("{range} was created by a split and exists already")));
-            }
-            Some(child) => child.initialize(state, context!(self))?,
-            None => {
-                self.create(range, Some(state), LogState::default())?;
-                self.set_quiet(range);
-            }
-        }
-        if split.campaign
-            && let Some(child) = self.replicas.get_mut(&range)
-        {
-            child.inherit(child.term(), split.heritage);
-        }
-        self.out.reply(split.target, crate::message::ResponseBody::Done, None);
-        if split.campaign {
-            self.with(range, |child, cx| child.campaign(cx))?;
-        }
-        self.enlist(range);
-        Ok(())
-    }
-
-    fn note(&mut self, kind: EventKind, range: Option<RangeId>, node: Option<NodeId>) {
-        self.events.note(self.clock.wall_ms, kind, range, node);
-    }
-
-    /// The only member of its cluster need not wait for an election.
-    fn campaign_alone(&mut self) -> Result<()> {
-        if self.options.nodes.len() > 1 {
-            return Ok(());
-        }
-        let dirty = self.dirty.iter().filter_map(|range| self.replicas.get(range));
-        let idle: Vec<RangeId> = dirty.filter(|replica| !replica.is_leader()).map(Replica::id).collect();
-        idle.into_iter().try_for_each(|range| self.with(range, |replica, cx| replica.campaign(cx)))
     }
 
     fn effects(&mut self) -> Effects {
         self.answer_range_changed();
-        let flush = self.next_flush();
+        let flush = self.flushes.begin(&mut self.replicas, &mut self.host);
         let mut effects = Effects { flush, ..Effects::default() };
-        if !self.out.log.is_empty() {
-            effects.log = std::mem::take(&mut self.out.log);
-            effects.log_sequence = self.out.sequence;
-            self.out.sequence += 1;
-            self.out.count("log_batches");
+        if !self.host.out.log.is_empty() {
+            effects.log = std::mem::take(&mut self.host.out.log);
+            effects.log_sequence = self.host.out.sequence;
+            self.host.out.sequence += 1;
+            self.host.out.count("log_batches");
         }
-        for (node, envelopes) in std::mem::take(&mut self.out.envelopes) {
+        for (node, envelopes) in std::mem::take(&mut self.host.out.envelopes) {
             let Some((sender, receiver)) = self.introductions.addressed(node) else { continue };
             for envelopes in batches(envelopes) {
                 let message = PeerMessage::Raft { sender, receiver, envelopes };
                 effects.messages.push((node, peer::encode(&message)));
             }
         }
-        for (node, message) in std::mem::take(&mut self.out.messages) {
+        for (node, message) in std::mem::take(&mut self.host.out.messages) {
             effects.messages.push((node, peer::encode(&message)));
         }
-        effects.replies = std::mem::take(&mut self.out.replies);
-        effects.jobs = std::mem::take(&mut self.out.jobs);
-        effects.said = std::mem::take(&mut self.out.said);
+        effects.replies = std::mem::take(&mut self.host.out.replies);
+        effects.jobs = std::mem::take(&mut self.host.out.jobs);
+        effects.said = std::mem::take(&mut self.host.out.said);
         effects
     }
 }

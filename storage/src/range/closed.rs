@@ -18,17 +18,15 @@ use bytes::Bytes;
 
 use crate::{
     error::Result,
+    evaluate::Evaluate,
     message::ResponseBody,
     peer::Closed,
     range::{
+        apply::ReplicaState,
         panics,
         propose::{refuse, union},
-        replica::Replica,
     },
-    store::{
-        Options,
-        output::{Context, Target},
-    },
+    store::output::{Context, Target},
 };
 
 /// A range that nobody has asked for anything for so long makes no promises: an idle cluster keeps quiet. The first read wakes
@@ -43,15 +41,41 @@ pub struct Closing {
     /// The last one made, and in which term.
     made: Option<(u64, Closed)>,
     /// When this replica was last asked for anything as the leader.
-    pub(super) used_at: Option<Monotonic>,
+    used_at: Option<Monotonic>,
     /// Heard of, and not all applied yet; by timestamp.
     pending: VecDeque<Closed>,
     /// Kept by what is applied here.
     holds: Timestamp,
 }
 
+/// A read of the past at a replica that does not serve.
+pub(super) struct FollowerRead {
+    pub(super) target: Target,
+    pub(super) epoch: u64,
+    pub(super) command: Bytes,
+    /// The answer if the read is not possible here.
+    pub(super) ask_leader: ResponseBody,
+}
+
 impl Closing {
-    fn hear(&mut self, promise: Closed) {
+    pub(super) fn note_use(&mut self, now: Monotonic) {
+        self.used_at = Some(now);
+    }
+
+    pub(super) fn is_used(&self, now: Monotonic) -> bool {
+        self.used_at.is_some_and(|at| now.since(at) < IDLE_AFTER)
+    }
+
+    pub(super) fn make(&mut self, term: u64, promise: Closed) {
+        self.made = Some((term, promise));
+    }
+
+    /// The promise to tell followers. One of an earlier term is as good, but its index may be another entry in this log.
+    pub(super) fn promise(&self, leading_term: Option<u64>) -> Option<Closed> {
+        self.made.filter(|(term, _)| leading_term == Some(*term)).map(|(_, closed)| closed)
+    }
+
+    pub(super) fn hear(&mut self, promise: Closed) {
         let newest = self.pending.back().map_or(self.holds, |last| last.timestamp);
         if promise.timestamp > newest && self.pending.len() < PENDING_MAX {
             self.pending.push_back(promise);
@@ -66,56 +90,17 @@ impl Closing {
         }
         self.holds
     }
-}
 
-impl Replica {
-    /// Promises that nothing is written at or below `timestamp` any more, if this replica serves.
-    pub fn close(&mut self, timestamp: Timestamp, cx: &mut Context<'_>) {
-        if self.serves_until(cx.now, cx.options).is_none() || self.is_system() {
-            return;
-        }
-        if self.evaluator.close(timestamp) {
-            let index = self.raw.raft.raft_log.last_index();
-            self.closing.made = Some((self.term(), Closed { timestamp, index }));
-        }
-    }
-
-    /// Whether promises of this replica are of use to anybody.
-    pub fn wants_closing(&self, now: Monotonic) -> bool {
-        let used = self.closing.used_at.is_some_and(|at| now.since(at) < IDLE_AFTER);
-        used && self.is_leader() && !self.is_system()
-    }
-
-    /// What to tell followers. A promise of an earlier term is as good, but its index may be another entry in this log.
-    pub(super) fn promise(&self) -> Option<Closed> {
-        self.closing.made.filter(|(term, _)| self.leading_term() == Some(*term)).map(|(_, closed)| closed)
-    }
-
-    /// A message of the leader brought its promise.
-    pub(super) fn hear_promise(&mut self, promise: Option<Closed>) {
-        if let Some(promise) = promise {
-            self.closing.hear(promise);
-        }
-    }
-
-    /// A request that reads the past: answered here if this replica leads, or if all that it asks for is closed and applied.
-    pub fn read_closed(
+    /// Answers a read, if all that it asks for is closed and applied.
+    pub(super) fn read(
         &mut self,
-        target: Target,
-        deadline: Monotonic,
-        epoch: u64,
-        command: Bytes,
+        read: FollowerRead,
+        state: &ReplicaState,
+        evaluator: &dyn Evaluate,
         cx: &mut Context<'_>,
     ) -> Result<()> {
-        if self.serves_until(cx.now, cx.options).is_some() {
-            return self.evaluate(target, deadline, epoch, command, cx);
-        }
-        let ask_leader = ResponseBody::NotLeader { hint: self.leader_hint(), maybe_applied: false };
-        let Some(state) = self.state.as_ref().filter(|_| self.restore.is_none()) else {
-            cx.out.reply(target, ask_leader, None);
-            return Ok(());
-        };
-        let accesses = match panics::refusing(|| self.evaluator.access(&command)) {
+        let FollowerRead { target, epoch, command, ask_leader } = read;
+        let accesses = match panics::refusing(|| evaluator.access(&command)) {
             Ok(accesses) => accesses,
             Err(error) => return refuse(target, error, cx),
         };
@@ -129,11 +114,11 @@ impl Replica {
             }
             return Ok(());
         }
-        let descriptor = state.descriptor.clone();
-        let closed = self.closed(cx.options);
+        let closed = self.closed(state.applied_index);
+        let closed = if cx.options.faults.stale_follower { Timestamp::MAX } else { closed };
         // No latch keeps a job from applying an entry in the middle of this read.
         let view = cx.engine.snapshot();
-        let answer = panics::refusing(|| self.evaluator.read_closed(&command, closed, &descriptor, &*view));
+        let answer = panics::refusing(|| evaluator.read_closed(&command, closed, &state.descriptor, &*view));
         match answer {
             Err(error) => return refuse(target, error, cx),
             Ok(Some(reply)) => {
@@ -146,12 +131,6 @@ impl Replica {
             }
         }
         Ok(())
-    }
-
-    fn closed(&mut self, options: &Options) -> Timestamp {
-        let applied = self.applied_index();
-        let closed = self.closing.closed(applied);
-        if options.faults.stale_follower { Timestamp::MAX } else { closed }
     }
 }
 

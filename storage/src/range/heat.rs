@@ -5,8 +5,6 @@ use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
 
-use super::replica::Replica;
-
 /// The span of one bucket.
 pub const BUCKET_MS: u64 = 10_000;
 /// Buckets that are kept: ten minutes.
@@ -28,17 +26,6 @@ pub struct HeatCounter {
     reads: u64,
     writes: u64,
     buckets: VecDeque<Heat>,
-}
-
-impl Replica {
-    /// Looks at the counters of requests; about once a second.
-    pub fn sample_heat(&mut self, wall_ms: u64) {
-        self.heat.sample(wall_ms);
-    }
-
-    pub fn heat(&self, wall_ms: u64) -> Vec<Heat> {
-        self.heat.recent(wall_ms)
-    }
 }
 
 impl HeatCounter {

@@ -1,66 +1,57 @@
-//! Messages of other replicas: what is let through to `raft`, and what must be done beside it.
+//! Messages and snapshots of other replicas: what is let through to `raft`, and what must be done beside it.
 
 use base::{Monotonic, NodeId};
 use bytes::Bytes;
 use protobuf::Message as _;
-use raft::{
-    StateRole,
-    eraftpb::{EntryType, Message, MessageType},
-};
+use raft::eraftpb::{EntryType, Message, MessageType};
 
 use crate::{
-    error::{Error, Result},
-    peer::Envelope,
-    range::replica::Replica,
+    engine::WriteBatch,
+    error::Result,
+    peer::{Envelope, SnapshotHeader},
+    range::{Descriptor, replica::Replica, snapshot::Restore},
     store::output::Context,
 };
 
 impl Replica {
     /// A message of another replica. Anything that does not make sense is dropped.
     pub fn step(&mut self, from: NodeId, envelope: Envelope, cx: &mut Context<'_>) -> Result<()> {
-        let Some(mut message) = parse(&envelope.message, from, self.node) else {
+        let Some(mut message) = parse(&envelope.message, from, cx.options.node) else {
             cx.out.count("raft_messages_malformed");
             return Ok(());
         };
         if self.restore.is_some() || !self.may_step(&message, cx) {
             return Ok(());
         }
-        if self.state.is_none() {
+        if !self.machine.is_initialized() {
             // A vote request may bring news of what is committed; not for whoever cannot apply it.
             (message.commit, message.commit_term) = (0, 0);
         }
-        let raft = &mut self.raw.raft;
         match message.get_msg_type() {
-            MessageType::MsgAppend => self.check_committed(&message)?,
-            // A leader that remembers more of us than we do (a lost disk) must not make us commit what we do not have.
-            MessageType::MsgHeartbeat if message.commit > raft.raft_log.last_index() => {
-                let last = raft.raft_log.last_index();
-                self.reject(&message, message.commit, last, cx);
-                message.commit = last;
-            }
+            MessageType::MsgAppend => self.raft.check_committed(&message)?,
+            MessageType::MsgHeartbeat => self.raft.limit_commit(&mut message, cx),
             MessageType::MsgAppendResponse | MessageType::MsgHeartbeatResponse => {
                 if let (Some(leading), Some(echo)) = (&mut self.leading, envelope.echo)
                     && message.term == leading.term
                 {
                     leading.lease.acknowledge(from, Monotonic(echo));
                 }
-                if self.forget_progress(&message) {
+                if self.raft.forget_progress(&message) {
                     return Ok(());
                 }
             }
             _ => {}
         }
         let term = message.term;
-        // Errors are refusals of messages that came too late (an unknown peer, a dropped proposal): nothing to do.
-        let _ = self.raw.step(message);
-        self.pin(cx.options);
-        let raft = &self.raw.raft;
+        self.raft.step(message, cx.options);
         if let Some(stamp) = envelope.stamp
-            && (raft.term, raft.leader_id, raft.state) == (term, from.0, StateRole::Follower)
+            && self.raft.is_follower_of(from, term)
         {
-            self.echo.stepped(term, stamp);
-            self.note_covered(envelope.committed);
-            self.hear_promise(envelope.closed);
+            self.raft.note_stamp(term, stamp);
+            self.voter.note_covered(envelope.committed, &mut self.raft);
+            if let Some(promise) = envelope.closed {
+                self.closing.hear(promise);
+            }
         }
         self.observe_role(cx)
     }
@@ -68,86 +59,83 @@ impl Replica {
     /// Whether the message may reach `raft`. Answers for an uninitialised replica.
     fn may_step(&mut self, message: &Message, cx: &mut Context<'_>) -> bool {
         match message.get_msg_type() {
-            _ if self.is_silent() => false,
-            MessageType::MsgRequestVote | MessageType::MsgRequestPreVote => {
-                cx.now >= self.quiet_until && self.amnesia.is_none()
-            }
-            MessageType::MsgTimeoutNow => cx.now >= self.quiet_until && self.amnesia.is_none(),
-            MessageType::MsgAppend | MessageType::MsgHeartbeat if self.state.is_none() => {
-                self.ask_for_snapshot(message, cx);
+            _ if self.voter.is_silent() => false,
+            MessageType::MsgRequestVote | MessageType::MsgRequestPreVote => self.voter.may_vote(cx.now),
+            MessageType::MsgTimeoutNow => self.voter.may_vote(cx.now),
+            MessageType::MsgAppend | MessageType::MsgHeartbeat if !self.machine.is_initialized() => {
+                if message.term >= self.term() {
+                    self.contact = Some((NodeId(message.from), message.term));
+                    self.raft.ask_for_snapshot(message, cx);
+                }
                 false
             }
             // As if it were lost: the leader sends it again.
-            MessageType::MsgAppend => !self.backlog.is_full(),
-            _ => self.state.is_some(),
+            MessageType::MsgAppend => !self.machine.is_backlog_full(),
+            _ => self.machine.is_initialized(),
         }
     }
 
-    /// Tells the leader that there is nothing here to append to. Promises nothing: neither the term nor the leader is
-    /// noted, and the stamp is not echoed.
-    fn ask_for_snapshot(&mut self, message: &Message, cx: &mut Context<'_>) {
-        if message.term < self.raw.raft.term {
-            return;
-        }
-        self.contact = Some((NodeId(message.from), message.term));
-        self.reject(message, message.index.max(1), 0, cx);
-        if message.get_msg_type() == MessageType::MsgHeartbeat {
-            // Has the leader try again, should it have been busy with another snapshot.
-            let mut response = Message::default();
-            response.set_msg_type(MessageType::MsgHeartbeatResponse);
-            (response.from, response.to, response.term) = (self.node.0, message.from, message.term);
-            self.send(response, cx);
+    /// Whether a snapshot up to `index`, sent in `leader_term`, would bring this replica forward.
+    pub fn wants_snapshot(&self, index: u64, leader_term: u64) -> bool {
+        self.restore.is_none()
+            && !self.machine.has_backlog()
+            && !self.is_leader()
+            && !self.voter.is_silent()
+            && index > self.applied_index()
+            && leader_term >= self.term()
+    }
+
+    /// A snapshot was offered that this replica does not need.
+    pub fn decline_snapshot(&mut self, leader: NodeId, index: u64, term: u64, cx: &mut Context<'_>) {
+        let may = self.restore.is_none() && !self.is_leader() && !self.voter.is_silent();
+        if self.machine.is_initialized() && may && index <= self.applied_index() {
+            self.raft.announce(leader, term, cx);
         }
     }
 
-    /// Rejects an entry at `index`: the log here ends at `last`.
-    fn reject(&mut self, message: &Message, index: u64, last: u64, cx: &mut Context<'_>) {
-        let mut response = Message::default();
-        response.set_msg_type(MessageType::MsgAppendResponse);
-        (response.from, response.to, response.term) = (self.node.0, message.from, message.term);
-        (response.index, response.reject, response.reject_hint) = (index, true, last);
-        self.send(response, cx);
-    }
-
-    /// A follower that rejects what it had acknowledged has lost its disk (or the response is a late copy, then this costs
-    /// one more probe): its progress begins anew. `raft` would take the rejection for stale for ever.
-    fn forget_progress(&mut self, message: &Message) -> bool {
-        let raft = &mut self.raw.raft;
-        let stale = message.get_msg_type() != MessageType::MsgAppendResponse || !message.reject;
-        if stale || raft.state != StateRole::Leader || message.term != raft.term {
-            return false;
-        }
-        let last = raft.raft_log.last_index();
-        let Some(progress) = raft.mut_prs().get_mut(message.from) else { return false };
-        if message.index > progress.matched {
-            return false;
-        }
-        if message.reject_hint < progress.matched {
-            progress.matched = 0;
-            progress.become_probe();
-            progress.next_idx = message.reject_hint.min(last) + 1;
-            progress.recent_active = true;
-            raft.send_append(message.from);
-        }
-        true
-    }
-
-    /// Raft's promise, checked at the last moment: what was committed here is never replaced.
-    fn check_committed(&self, message: &Message) -> Result<()> {
-        let (log, committed) = (&self.raw.raft.raft_log, self.raw.raft.raft_log.committed);
-        if message.term < self.raw.raft.term {
-            return Ok(());
-        }
-        for entry in message.entries.iter().filter(|entry| entry.index <= committed) {
-            if log.term(entry.index).is_ok_and(|term| term != 0 && term != entry.term) {
-                return Err(Error::Corrupt(format!(
-                    "{}: entry {} was committed here, and the others have another one of term {}. Some of them have lost data, and \
-                     this node may have the only copy of it: keep its directory",
-                    self.id, entry.index, entry.term
-                )));
-            }
-        }
+    /// Has a job put a complete snapshot into the engine. The span that was this replica's before is cleared too.
+    pub fn begin_restore(
+        &mut self,
+        from: NodeId,
+        header: SnapshotHeader,
+        items: WriteBatch,
+        cx: &mut Context<'_>,
+    ) -> Result<()> {
+        self.restore = Some(Restore::begin(self.id, self.descriptor(), from, header, items, cx)?);
         Ok(())
+    }
+
+    /// The snapshot is in the engine.
+    pub fn restore_written(&mut self, cx: &mut Context<'_>) {
+        if let Some(restore) = &mut self.restore {
+            restore.written(cx.out);
+        }
+    }
+
+    /// Returns the descriptor of the snapshot that is being restored.
+    pub fn restoring(&self) -> Option<&Descriptor> {
+        self.restore.as_ref().map(Restore::descriptor)
+    }
+
+    /// The flush with this number will cover what was written before now.
+    pub fn restore_flush_asked(&mut self, sequence: u64) {
+        if let Some(restore) = &mut self.restore {
+            restore.flush_asked(sequence);
+        }
+    }
+
+    /// The engine has flushed up to `flushed`: if that covers the snapshot, the replica goes on from it. True when it did.
+    pub fn finish_restore(&mut self, flushed: u64, cx: &mut Context<'_>) -> Result<bool> {
+        let is_durable = |restore: &mut Restore| restore.is_flushed(flushed) && self.raft.is_persisted();
+        let Some(restore) = self.restore.take_if(is_durable) else { return Ok(false) };
+        let (leader, term) = restore.sender();
+        self.rebuild(restore.into_state(), cx)?;
+        self.voter.keep_quiet(cx.options, cx.now);
+        if self.is_system() {
+            self.machine.reload_system(&**cx.engine)?;
+        }
+        self.raft.announce(leader, term, cx);
+        Ok(true)
     }
 }
 

@@ -9,7 +9,7 @@
 //!
 //! Followers echo the leader's own clock, so no two clocks are ever compared; they only must not drift apart by more than
 //! the margin between `lease` and the election timeout within that time. So they must not stand still either while a machine is
-//! suspended (`shell::runtime`). The rest of the argument: `Options::validate`, `Replica::may_vote` (restarts), `Lease::forfeit`
+//! suspended (`shell::runtime`). The rest of the argument: `Options::validate`, `Voter::may_vote` (restarts), `Lease::forfeit`
 //! (leader transfer, where `raft` lets followers vote at once).
 
 use std::{collections::BTreeMap, time::Duration};

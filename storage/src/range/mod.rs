@@ -11,9 +11,11 @@ pub mod latch;
 mod leading;
 pub mod lease;
 pub mod log;
+mod machine;
 mod outbound;
 pub(crate) mod panics;
 pub mod propose;
+mod raft_node;
 pub mod replica;
 pub mod snapshot;
 

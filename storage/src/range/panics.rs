@@ -7,12 +7,7 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use crate::{
-    error::{Error, Result},
-    message::ResponseBody,
-    range::{leading::Phase, replica::Replica},
-    store::output::{Context, Upcall},
-};
+use crate::error::{Error, Result};
 
 /// A call of the evaluator that changes nothing: a panic refuses the command.
 pub(crate) fn refusing<T>(work: impl FnOnce() -> Result<T>) -> Result<T> {
@@ -26,20 +21,4 @@ pub(super) fn attempt<T>(work: impl FnOnce() -> Result<T>) -> Option<Result<T>> 
 
 pub(super) fn refusal() -> Error {
     Error::Refused("the evaluation has panicked; see the log of the node".into())
-}
-
-impl Replica {
-    /// The evaluator has panicked: its state is dropped, and until there is a new low-water mark nothing is served.
-    pub(super) fn begin_anew(&mut self, cx: &mut Context<'_>) {
-        cx.out.count("evaluations_panicked");
-        self.evaluator.unlead();
-        let hint = self.leader_hint();
-        let Some(leading) = &mut self.leading else { return };
-        leading.phase = Phase::AwaitingLowWater;
-        // Nobody would wake them any more.
-        for target in leading.take_parked() {
-            cx.out.reply(target, ResponseBody::NotLeader { hint, maybe_applied: false }, None);
-        }
-        cx.out.upcalls.push_back(Upcall::NeedLowWater(self.id));
-    }
 }

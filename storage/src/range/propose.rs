@@ -22,6 +22,7 @@ use crate::{
     oracle::SystemCommand,
     range::{
         apply::{Body, Proposal},
+        closed::FollowerRead,
         leading::{Pending, Phase, Stage, Work},
         panics,
         replica::Replica,
@@ -44,7 +45,7 @@ impl Replica {
             return Some(Monotonic(u64::MAX));
         }
         let voters = &self.descriptor()?.replicas;
-        leading.lease.valid_until(self.node, voters, now, options.lease).filter(|_| current)
+        leading.lease.valid_until(options.node, voters, now, options.lease).filter(|_| current)
     }
 
     /// Whether requests may be evaluated; until when.
@@ -71,7 +72,7 @@ impl Replica {
             _ => return Ok(()),
         }
         self.evaluator.lead(low_water, cx.now);
-        self.accept_heritage(term, cx);
+        self.heritage.accept(term, &mut *self.evaluator, cx);
         cx.out.upcalls.push_back(Upcall::Serving(self.id));
         self.resume(cx)
     }
@@ -86,7 +87,7 @@ impl Replica {
         cx: &mut Context<'_>,
     ) -> Result<()> {
         let not_leader = ResponseBody::NotLeader { hint: self.leader_hint(), maybe_applied: false };
-        let (Some(valid_until), Some(state)) = (self.serves_until(cx.now, cx.options), &self.state) else {
+        let (Some(valid_until), Some(state)) = (self.serves_until(cx.now, cx.options), self.machine.state()) else {
             cx.out.reply(target, not_leader, None);
             return Ok(());
         };
@@ -107,7 +108,7 @@ impl Replica {
             return Ok(());
         }
         cx.out.count("requests_evaluated");
-        self.closing.used_at = Some(cx.now);
+        self.closing.note_use(cx.now);
         let token = leading.token();
         let free = leading.latches.is_free(&accesses);
         let pending = Pending { target, deadline, work: Work::Command(command), accesses, stage: Stage::Latching };
@@ -119,6 +120,26 @@ impl Replica {
             leading.insert(token, pending);
         }
         self.resume(cx)
+    }
+
+    /// A request that reads the past: answered here if this replica leads, or if all that it asks for is closed and applied.
+    pub fn read_closed(
+        &mut self,
+        target: Target,
+        deadline: Monotonic,
+        epoch: u64,
+        command: Bytes,
+        cx: &mut Context<'_>,
+    ) -> Result<()> {
+        if self.serves_until(cx.now, cx.options).is_some() {
+            return self.evaluate(target, deadline, epoch, command, cx);
+        }
+        let ask_leader = ResponseBody::NotLeader { hint: self.leader_hint(), maybe_applied: false };
+        let Some(state) = self.machine.state().filter(|_| self.restore.is_none()) else {
+            cx.out.reply(target, ask_leader, None);
+            return Ok(());
+        };
+        self.closing.read(FollowerRead { target, epoch, command, ask_leader }, state, &*self.evaluator, cx)
     }
 
     /// Splits the range at `key`; answered when applied. The caller has checked that the key lies inside.
@@ -213,14 +234,14 @@ impl Replica {
     /// Proposes what the right part must hold of its own, to be applied just before the split. The latches keep everybody else
     /// out; should the split come to nothing, these writes do no harm. False: it is not possible now.
     fn prepare_split(&mut self, key: &Bytes, cx: &mut Context<'_>) -> Result<bool> {
-        let (Some(state), Some(leading)) = (&self.state, &mut self.leading) else { return Ok(false) };
+        let (Some(state), Some(leading)) = (self.machine.state(), &mut self.leading) else { return Ok(false) };
         let batch = self.evaluator.before_split(key, &state.descriptor, &**cx.engine)?;
         if batch.is_empty() {
             return Ok(true);
         }
-        let (proposer, id, epoch) = (self.node, leading.token(), state.descriptor.epoch);
+        let (proposer, id, epoch) = (cx.options.node, leading.token(), state.descriptor.epoch);
         let data = Proposal { proposer, id, epoch, body: Body::Write(batch) }.encode()?;
-        Ok(self.raw.propose(Vec::new(), data).is_ok())
+        Ok(self.raft.propose(data).is_ok())
     }
 
     fn execute(
@@ -231,7 +252,7 @@ impl Replica {
         valid_until: Monotonic,
         cx: &mut Context<'_>,
     ) -> Result<()> {
-        let (Some(state), Work::Command(command)) = (&self.state, &pending.work) else { return Ok(()) };
+        let (Some(state), Work::Command(command)) = (self.machine.state(), &pending.work) else { return Ok(()) };
         let context = EvaluateContext { now: cx.now, descriptor: &state.descriptor };
         let reader: &dyn Reader = &**cx.engine;
         let Some(outcome) = panics::attempt(|| self.evaluator.evaluate(token, command, context, reader)) else {
@@ -247,6 +268,20 @@ impl Replica {
             assert!(granted, "the latches were free");
         }
         self.conclude(token, pending, outcome, valid_until, cx)
+    }
+
+    /// The evaluator has panicked: its state is dropped, and until there is a new low-water mark nothing is served.
+    fn begin_anew(&mut self, cx: &mut Context<'_>) {
+        cx.out.count("evaluations_panicked");
+        self.evaluator.unlead();
+        let hint = self.leader_hint();
+        let Some(leading) = &mut self.leading else { return };
+        leading.phase = Phase::AwaitingLowWater;
+        // Nobody would wake them any more.
+        for target in leading.take_parked() {
+            cx.out.reply(target, ResponseBody::NotLeader { hint, maybe_applied: false }, None);
+        }
+        cx.out.upcalls.push_back(Upcall::NeedLowWater(self.id));
     }
 
     /// Goes on with a request whose job has ended, unless it was given up meanwhile.
@@ -343,14 +378,14 @@ impl Replica {
         cx: &mut Context<'_>,
     ) -> Option<Target> {
         let epoch = self.descriptor().map_or(0, |descriptor| descriptor.epoch);
-        let proposal = Proposal { proposer: self.node, id: token, epoch, body };
+        let proposal = Proposal { proposer: cx.options.node, id: token, epoch, body };
         let failure = match proposal.encode() {
             Err(error) => ResponseBody::Refused(error.to_string()),
             Ok(data) if data.len() > PROPOSAL_BYTES_MAX => ResponseBody::TooLarge(format!(
                 "a write of {} bytes, where {PROPOSAL_BYTES_MAX} are possible",
                 data.len()
             )),
-            Ok(data) => match self.raw.propose(Vec::new(), data) {
+            Ok(data) => match self.raft.propose(data) {
                 Ok(()) => {
                     cx.out.count("proposals");
                     if cx.options.faults.ack_before_quorum && matches!(pending.work, Work::Command(_)) {
@@ -363,7 +398,7 @@ impl Replica {
                     }
                     return None;
                 }
-                Err(_) if self.raw.raft.lead_transferee.is_some() || !self.is_leader() => {
+                Err(_) if self.raft.is_transferring() || !self.is_leader() => {
                     ResponseBody::NotLeader { hint: self.leader_hint(), maybe_applied: false }
                 }
                 Err(error) => ResponseBody::Overloaded(error.to_string()),
@@ -427,7 +462,7 @@ impl Replica {
 
     pub(super) fn tick_leader(&mut self, cx: &mut Context<'_>) -> Result<()> {
         let Some(leading) = &mut self.leading else { return Ok(()) };
-        if leading.lease.is_forfeited() && self.raw.raft.lead_transferee.is_none() {
+        if leading.lease.is_forfeited() && !self.raft.is_transferring() {
             return self.step_down(cx);
         }
         if leading.phase != Phase::Serving {

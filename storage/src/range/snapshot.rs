@@ -4,7 +4,7 @@
 //! time; the receiver stages them in memory, puts all of them into its engine in one write, has the engine flushed, and
 //! only then lets its Raft log begin after the snapshot and tells the leader that it has it.
 //!
-//! A crash in between leaves either the old state, or an engine that is ahead of its log, which `replica::align` repairs
+//! A crash in between leaves either the old state, or an engine that is ahead of its log, which `raft_node::align` repairs
 //! at the next start. Never the reverse: a log that begins after data that is not there.
 
 use std::{
@@ -20,9 +20,8 @@ use crate::{
     error::Result,
     job::{Finished, Priority},
     keys,
-    oracle::SystemState,
     peer::{SnapshotChunk, SnapshotHeader},
-    range::{Descriptor, apply::ReplicaState, replica::Replica},
+    range::{Descriptor, apply::ReplicaState},
     store::output::{Context, Output},
 };
 
@@ -46,6 +45,32 @@ pub struct Outgoing {
 }
 
 impl Outgoing {
+    /// Freezes a range. The engine must hold exactly what `state` says.
+    pub(super) fn new(
+        id: u64,
+        to: NodeId,
+        state: &ReplicaState,
+        leader_term: u64,
+        engine: &dyn Engine,
+        now: Monotonic,
+    ) -> Outgoing {
+        Outgoing {
+            id,
+            to,
+            progress_at: now,
+            header: SnapshotHeader {
+                descriptor: state.descriptor.clone(),
+                leader_term,
+                index: state.applied_index,
+                term: state.applied_term,
+            },
+            reader: engine.snapshot().into(),
+            position: Some((ColumnFamily::ALL[0], keys::replicated(&state.descriptor.span).start)),
+            next_number: 0,
+            unacknowledged: VecDeque::new(),
+        }
+    }
+
     pub fn range(&self) -> RangeId {
         self.header.descriptor.id
     }
@@ -169,61 +194,24 @@ impl Staging {
 pub struct Restore {
     is_written: bool,
     /// Of the flush.
-    pub flush: Option<u64>,
+    flush: Option<u64>,
     state: ReplicaState,
     leader: NodeId,
     leader_term: u64,
 }
 
-impl Replica {
-    /// Freezes the range as it is now.
-    pub fn snapshot(&self, id: u64, to: NodeId, engine: &dyn Engine, now: Monotonic) -> Option<Outgoing> {
-        let state = self.state.as_ref().filter(|_| self.is_leader() && self.backlog.is_empty())?;
-        Some(Outgoing {
-            id,
-            to,
-            progress_at: now,
-            header: SnapshotHeader {
-                descriptor: state.descriptor.clone(),
-                leader_term: self.term(),
-                index: state.applied_index,
-                term: state.applied_term,
-            },
-            reader: engine.snapshot().into(),
-            position: Some((ColumnFamily::ALL[0], keys::replicated(&state.descriptor.span).start)),
-            next_number: 0,
-            unacknowledged: VecDeque::new(),
-        })
-    }
-
-    /// Whether a snapshot up to `index`, sent in `leader_term`, would bring this replica forward.
-    pub fn wants_snapshot(&self, index: u64, leader_term: u64) -> bool {
-        self.restore.is_none()
-            && self.backlog.is_empty()
-            && !self.is_leader()
-            && !self.is_silent()
-            && index > self.applied_index()
-            && leader_term >= self.term()
-    }
-
-    /// A snapshot was offered that this replica does not need.
-    pub fn decline_snapshot(&mut self, leader: NodeId, index: u64, term: u64, cx: &mut Context<'_>) {
-        let may = self.restore.is_none() && !self.is_leader() && !self.is_silent();
-        if self.state.is_some() && may && index <= self.applied_index() {
-            self.announce(leader, term, cx);
-        }
-    }
-
-    /// Has a job put a complete snapshot into the engine. The span that was this replica's before is cleared too.
-    pub fn begin_restore(
-        &mut self,
+impl Restore {
+    /// Has a job put a complete snapshot into the engine. The span of `old` is cleared too.
+    pub(super) fn begin(
+        range: RangeId,
+        old: Option<&Descriptor>,
         from: NodeId,
         header: SnapshotHeader,
         items: WriteBatch,
         cx: &mut Context<'_>,
-    ) -> Result<()> {
+    ) -> Result<Restore> {
         let mut batch = WriteBatch::default();
-        let old = self.descriptor().map(|descriptor| descriptor.span.clone());
+        let old = old.map(|descriptor| descriptor.span.clone());
         for span in old.iter().chain([&header.descriptor.span]).map(keys::replicated) {
             for cf in ColumnFamily::ALL {
                 batch.delete_range(cf, span.start.clone(), span.end.clone());
@@ -232,51 +220,43 @@ impl Replica {
         let state =
             ReplicaState { descriptor: header.descriptor, applied_index: header.index, applied_term: header.term };
         state.put(&mut batch)?;
-        let (range, engine) = (self.id, Arc::clone(cx.engine));
+        let engine = Arc::clone(cx.engine);
         cx.out.job(Priority::High, move || {
             batch.ops.extend(items.ops);
             engine.await_room();
             engine.write(&batch).map(|()| Finished::Restored { range })
         });
         cx.out.count("snapshots_received");
-        self.restore =
-            Some(Restore { is_written: false, flush: None, state, leader: from, leader_term: header.leader_term });
-        Ok(())
+        Ok(Restore { is_written: false, flush: None, state, leader: from, leader_term: header.leader_term })
     }
 
-    /// The snapshot is in the engine.
-    pub fn restore_written(&mut self, cx: &mut Context<'_>) {
-        if let Some(restore) = &mut self.restore {
-            restore.is_written = true;
-            cx.out.flush_wanted = true;
+    pub(super) fn descriptor(&self) -> &Descriptor {
+        &self.state.descriptor
+    }
+
+    /// The leader that sent the snapshot, and its term.
+    pub(super) fn sender(&self) -> (NodeId, u64) {
+        (self.leader, self.leader_term)
+    }
+
+    /// Notes that the job has ended, and asks for a flush.
+    pub(super) fn written(&mut self, out: &mut Output) {
+        self.is_written = true;
+        out.flush_wanted = true;
+    }
+
+    /// Notes a flush. The first one after the write makes the snapshot durable.
+    pub(super) fn flush_asked(&mut self, sequence: u64) {
+        if self.is_written {
+            self.flush.get_or_insert(sequence);
         }
     }
 
-    /// Returns the descriptor of the snapshot that is being restored.
-    pub fn restoring(&self) -> Option<&Descriptor> {
-        self.restore.as_ref().map(|restore| &restore.state.descriptor)
+    pub(super) fn is_flushed(&self, flushed: u64) -> bool {
+        self.flush.is_some_and(|flush| flush <= flushed)
     }
 
-    /// The flush with this number will cover what was written before now.
-    pub fn restore_flush_asked(&mut self, sequence: u64) {
-        if let Some(restore) = self.restore.as_mut().filter(|restore| restore.is_written) {
-            restore.flush.get_or_insert(sequence);
-        }
-    }
-
-    /// The engine has flushed up to `flushed`: if that covers the snapshot, the replica goes on from it. True when it did.
-    pub fn finish_restore(&mut self, flushed: u64, cx: &mut Context<'_>) -> Result<bool> {
-        let durable = self.restore.as_ref().is_some_and(|restore| restore.flush.is_some_and(|flush| flush <= flushed));
-        if !durable || !self.is_persisted() {
-            return Ok(false);
-        }
-        let Some(restore) = self.restore.take() else { return Ok(false) };
-        let (leader, term) = (restore.leader, restore.leader_term);
-        self.rebuild(restore.state, cx)?;
-        if self.is_system() {
-            self.system = Some(SystemState::load(&**cx.engine)?);
-        }
-        self.announce(leader, term, cx);
-        Ok(true)
+    pub(super) fn into_state(self) -> ReplicaState {
+        self.state
     }
 }

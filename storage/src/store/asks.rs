@@ -10,32 +10,18 @@ use base::{Monotonic, NodeId, RangeId, Timestamp};
 use bytes::Bytes;
 
 use crate::{
-    cluster::Stamp,
     error::Result,
     message::ResponseBody,
-    oracle::{SystemCommand, Waiting},
     peer::{Answer, Ask, PeerMessage},
     range::{SYSTEM_RANGE, replica::Replica},
-    store::{
-        Store, context,
-        output::{Context, Target},
-    },
+    store::{host::Host, oracle_service::OracleService, output::Target, replicas::Replicas},
 };
 
 const ASK_AGAIN: Duration = Duration::from_millis(200);
-/// How long the oracle keeps a question of another node.
-const PATIENCE: Duration = Duration::from_secs(1);
 
 pub(super) struct Asks {
     next_id: u64,
     open: BTreeMap<u64, Open>,
-}
-
-impl Asks {
-    /// `first_id` must be random: a late answer to a question from before a restart must not be taken for a fresh one.
-    pub(super) fn new(first_id: u64) -> Asks {
-        Asks { next_id: first_id, open: BTreeMap::new() }
-    }
 }
 
 struct Open {
@@ -44,7 +30,7 @@ struct Open {
 }
 
 #[derive(Clone)]
-enum Purpose {
+pub(super) enum Purpose {
     LowWater {
         range: RangeId,
         term: u64,
@@ -59,173 +45,90 @@ enum Purpose {
     Close,
 }
 
-impl Store {
-    pub(super) fn ask_low_water(&mut self, range: RangeId) {
-        let Some(replica) = self.replicas.get(&range).filter(|replica| replica.is_leader()) else { return };
-        let term = replica.term();
-        if range == SYSTEM_RANGE
-            && !self.oracle.is_leading()
-            && let Some(state) = replica.system()
-        {
-            self.oracle.lead(state, self.options.faults.reuse_timestamps_after_failover);
-        }
-        self.ask(Purpose::LowWater { range, term });
+impl Asks {
+    /// `first_id` must be random: a late answer to a question from before a restart must not be taken for a fresh one.
+    pub(super) fn new(first_id: u64) -> Asks {
+        Asks { next_id: first_id, open: BTreeMap::new() }
     }
 
-    pub(super) fn ask_range_id(&mut self, range: RangeId, key: Bytes, target: Target, deadline: Monotonic) {
-        self.ask(Purpose::Split { range, key, target, deadline });
+    pub(super) fn ask_low_water(
+        &mut self,
+        range: RangeId,
+        oracle: &mut OracleService,
+        replicas: &mut Replicas,
+        host: &mut Host,
+    ) {
+        let Some(replica) = replicas.get(range).filter(|replica| replica.is_leader()) else { return };
+        let term = replica.term();
+        if range == SYSTEM_RANGE
+            && !oracle.is_leading()
+            && let Some(state) = replica.system()
+        {
+            oracle.lead(state, host);
+        }
+        self.ask(Purpose::LowWater { range, term }, oracle, replicas, host);
     }
 
     /// Whether a split of the range is on its way.
     pub(super) fn is_splitting(&self, range: RangeId) -> bool {
         let of_range = |open: &Open| matches!(open.purpose, Purpose::Split { range: other, .. } if other == range);
-        self.asks.open.values().any(of_range)
+        self.open.values().any(of_range)
     }
 
     /// Has timestamps closed in the ranges that are led here. One request for all of them; what is still open from the last
     /// time is forgotten.
-    pub(super) fn ask_to_close(&mut self) {
-        self.asks.open.retain(|_, open| !matches!(open.purpose, Purpose::Close));
-        let wanted = self.options.close_after.is_some();
-        if wanted && self.awake().any(|replica| replica.wants_closing(self.clock.now)) {
-            self.ask(Purpose::Close);
+    pub(super) fn ask_to_close(&mut self, oracle: &mut OracleService, replicas: &mut Replicas, host: &mut Host) {
+        self.open.retain(|_, open| !matches!(open.purpose, Purpose::Close));
+        let wanted = host.options.close_after.is_some();
+        if wanted && replicas.awake().any(|replica| replica.wants_closing(host.now)) {
+            self.ask(Purpose::Close, oracle, replicas, host);
         }
     }
 
-    fn close_timestamps(&mut self, now: Timestamp) -> Result<()> {
-        let Some(behind) = self.options.close_after else { return Ok(()) };
-        let behind = Timestamp::from_millis(behind.as_millis() as u64);
-        let timestamp = Timestamp(now.0.saturating_sub(behind.0));
-        let leading: Vec<RangeId> = self.awake().filter(|replica| replica.is_leader()).map(Replica::id).collect();
-        for range in leading {
-            self.with(range, |replica, cx| {
-                replica.close(timestamp, cx);
-                Ok(())
-            })?;
-        }
-        Ok(())
+    pub(super) fn ask(
+        &mut self,
+        purpose: Purpose,
+        oracle: &mut OracleService,
+        replicas: &mut Replicas,
+        host: &mut Host,
+    ) {
+        self.next_id = self.next_id.wrapping_add(1);
+        let id = self.next_id;
+        self.open.insert(id, Open { purpose: purpose.clone(), asked_at: host.now });
+        send_ask(id, &purpose, oracle, replicas, host);
     }
 
-    fn ask(&mut self, purpose: Purpose) {
-        self.asks.next_id = self.asks.next_id.wrapping_add(1);
-        let id = self.asks.next_id;
-        self.asks.open.insert(id, Open { purpose: purpose.clone(), asked_at: self.clock.now });
-        self.send_ask(id, &purpose);
-    }
-
-    fn send_ask(&mut self, id: u64, purpose: &Purpose) {
-        let body = match purpose {
-            Purpose::LowWater { .. } | Purpose::Close => Ask::Stamp,
-            Purpose::Split { .. } => Ask::RangeId,
-        };
-        if self.oracle.is_leading() {
-            self.serve_ask(Target::Myself { id }, body);
-            return;
-        }
-        let me = self.options.node;
-        let to: Vec<NodeId> = match self.oracle_hint().filter(|hint| *hint != me) {
-            Some(leader) => vec![leader],
-            None => self.options.nodes.iter().copied().filter(|node| *node != me).collect(),
-        };
-        for node in to {
-            self.out.messages.push((node, PeerMessage::Ask { id, body }));
-        }
-    }
-
-    /// Another node asks. Only the leader of the system range answers.
-    pub(super) fn asked(&mut self, from: NodeId, id: u64, body: Ask) -> Result<()> {
-        self.serve_ask(Target::Peer { node: from, id }, body);
-        Ok(())
-    }
-
-    fn serve_ask(&mut self, target: Target, body: Ask) {
-        if self.oracle_until().is_none() {
-            return;
-        }
-        match body {
-            Ask::Stamp => {
-                let deadline = self.clock.now + PATIENCE;
-                self.want_stamp(Waiting { target, count: 1, deadline, maybe_applied: false });
-            }
-            Ask::RangeId => {
-                if let Some(replica) = self.replicas.get_mut(&SYSTEM_RANGE) {
-                    self.dirty.insert(SYSTEM_RANGE);
-                    replica.propose_system(target, SystemCommand::AllocateRange, context!(self));
-                }
-            }
-        }
-    }
-
-    pub(super) fn deliver_stamp(&mut self, target: Target, stamp: Stamp, valid_until: Monotonic) {
-        match target {
-            Target::Client { .. } => self.out.reply(target, ResponseBody::Stamp(stamp), Some(valid_until)),
-            Target::Peer { node, id } => {
-                self.out.messages.push((node, PeerMessage::Answer { id, body: Answer::Stamp(stamp) }));
-            }
-            Target::Myself { id } => self.asks_answered_here(id, Answer::Stamp(stamp)),
-            Target::Nobody => {}
-        }
-    }
-
-    pub(super) fn deliver_range_id(&mut self, target: Target, range_id: RangeId) -> Result<()> {
-        match target {
-            Target::Peer { node, id } => {
-                self.out.messages.push((node, PeerMessage::Answer { id, body: Answer::RangeId(range_id) }));
-                Ok(())
-            }
-            Target::Myself { id } => self.answered(id, Answer::RangeId(range_id)),
-            Target::Client { .. } | Target::Nobody => Ok(()),
-        }
-    }
-
-    /// A timestamp for this node itself. An evaluator that fails over it reports the error with its next event.
-    fn asks_answered_here(&mut self, id: u64, answer: Answer) {
-        if let Err(error) = self.answered(id, answer) {
-            self.failed = Some(error.to_string());
-        }
-    }
-
-    pub(super) fn answered(&mut self, id: u64, answer: Answer) -> Result<()> {
-        match (self.asks.open.get(&id).map(|open| open.purpose.clone()), answer) {
+    pub(super) fn answered(&mut self, id: u64, answer: Answer, replicas: &mut Replicas, host: &mut Host) -> Result<()> {
+        match (self.open.get(&id).map(|open| open.purpose.clone()), answer) {
             (Some(Purpose::LowWater { range, term }), Answer::Stamp(stamp)) => {
-                self.asks.open.remove(&id);
-                self.with(range, |replica, cx| replica.set_low_water(term, stamp.timestamp, cx))
+                self.open.remove(&id);
+                replicas.with(range, host, |replica, cx| replica.set_low_water(term, stamp.timestamp, cx))
             }
             (Some(Purpose::Split { range, key, target, .. }), Answer::RangeId(child)) => {
-                self.asks.open.remove(&id);
-                self.begin_split(range, key, child, target)
+                self.open.remove(&id);
+                begin_split(range, key, child, target, replicas, host)
             }
             (Some(Purpose::Close), Answer::Stamp(stamp)) => {
-                self.asks.open.remove(&id);
-                self.close_timestamps(stamp.timestamp)
+                self.open.remove(&id);
+                close_timestamps(stamp.timestamp, replicas, host)
             }
             // Answered before, or given up.
             _ => Ok(()),
         }
     }
 
-    fn begin_split(&mut self, range: RangeId, key: Bytes, child: RangeId, target: Target) -> Result<()> {
-        let Some(replica) = self.replicas.get_mut(&range) else { return Ok(()) };
-        self.dirty.insert(range);
-        if !replica.split_at(target, key, child, context!(self))? {
-            let hint = replica.leader_hint();
-            self.out.reply(target, ResponseBody::NotLeader { hint, maybe_applied: false }, None);
-        }
-        Ok(())
-    }
-
     /// Asks again what was not answered, and gives up what is of no use any more.
-    pub(super) fn tick_asks(&mut self) {
-        let now = self.clock.now;
+    pub(super) fn tick(&mut self, oracle: &mut OracleService, replicas: &mut Replicas, host: &mut Host) {
+        let now = host.now;
         let mut again = Vec::new();
         let mut over = Vec::new();
-        for (id, open) in &mut self.asks.open {
+        for (id, open) in &mut self.open {
             let wanted = match &open.purpose {
                 Purpose::LowWater { range, term } => {
-                    self.replicas.get(range).is_some_and(|replica| replica.is_leader() && replica.term() == *term)
+                    replicas.get(*range).is_some_and(|replica| replica.is_leader() && replica.term() == *term)
                 }
                 Purpose::Split { range, deadline, .. } => {
-                    self.replicas.get(range).is_some_and(Replica::is_leader) && now < *deadline
+                    replicas.get(*range).is_some_and(Replica::is_leader) && now < *deadline
                 }
                 // Asked anew every second.
                 Purpose::Close => true,
@@ -238,12 +141,61 @@ impl Store {
             }
         }
         for id in over {
-            if let Some(Open { purpose: Purpose::Split { target, .. }, .. }) = self.asks.open.remove(&id) {
-                self.out.reply(target, ResponseBody::Timeout { maybe_applied: false }, None);
+            if let Some(Open { purpose: Purpose::Split { target, .. }, .. }) = self.open.remove(&id) {
+                host.out.reply(target, ResponseBody::Timeout { maybe_applied: false }, None);
             }
         }
         for (id, purpose) in again {
-            self.send_ask(id, &purpose);
+            send_ask(id, &purpose, oracle, replicas, host);
         }
     }
+}
+
+fn send_ask(id: u64, purpose: &Purpose, oracle: &mut OracleService, replicas: &mut Replicas, host: &mut Host) {
+    let body = match purpose {
+        Purpose::LowWater { .. } | Purpose::Close => Ask::Stamp,
+        Purpose::Split { .. } => Ask::RangeId,
+    };
+    if oracle.is_leading() {
+        oracle.serve_ask(Target::Myself { id }, body, replicas, host);
+        return;
+    }
+    let me = host.options.node;
+    let to: Vec<NodeId> = match replicas.oracle_hint().filter(|hint| *hint != me) {
+        Some(leader) => vec![leader],
+        None => host.options.nodes.iter().copied().filter(|node| *node != me).collect(),
+    };
+    for node in to {
+        host.out.messages.push((node, PeerMessage::Ask { id, body }));
+    }
+}
+
+fn close_timestamps(now: Timestamp, replicas: &mut Replicas, host: &mut Host) -> Result<()> {
+    let Some(behind) = host.options.close_after else { return Ok(()) };
+    let behind = Timestamp::from_millis(behind.as_millis() as u64);
+    let timestamp = Timestamp(now.0.saturating_sub(behind.0));
+    let leading: Vec<RangeId> = replicas.awake().filter(|replica| replica.is_leader()).map(Replica::id).collect();
+    for range in leading {
+        replicas.with(range, host, |replica, cx| {
+            replica.close(timestamp, cx);
+            Ok(())
+        })?;
+    }
+    Ok(())
+}
+
+fn begin_split(
+    range: RangeId,
+    key: Bytes,
+    child: RangeId,
+    target: Target,
+    replicas: &mut Replicas,
+    host: &mut Host,
+) -> Result<()> {
+    let Some(replica) = replicas.change(range) else { return Ok(()) };
+    if !replica.split_at(target, key, child, &mut host.context())? {
+        let hint = replica.leader_hint();
+        host.out.reply(target, ResponseBody::NotLeader { hint, maybe_applied: false }, None);
+    }
+    Ok(())
 }

@@ -11,7 +11,7 @@
 //! Raft messages carry the incarnations of both sides and are dropped when either is another by now: no vote and no
 //! acknowledgement outlives the memory of having given it.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
 
 use base::{Monotonic, NodeId, RangeId};
 
@@ -20,10 +20,13 @@ use crate::{
     incarnation::{Founder, Introduction, LogEnd, Mark, Memory, NODE_RECORD, Recognition, Standing},
     log::Loaded,
     message::Level,
-    peer::{Envelope, PeerMessage},
+    peer::PeerMessage,
     range::{amnesia::UNKNOWN, apply::ReplicaState, log::INITIAL_INDEX, replica::Replica},
-    store::{Options, Store, context, events::EventKind, housekeeping::COMPLAIN_AFTER, output::Context},
+    store::{Options, events::EventKind, host::Host, replicas::Replicas},
 };
+
+/// How often a node that does not vote says why.
+const COMPLAIN_AFTER: Duration = Duration::from_secs(10);
 
 pub(super) struct Introductions {
     memory: Memory,
@@ -119,7 +122,7 @@ impl Introductions {
         self.memory.mark().incarnation
     }
 
-    /// What a new replica has forgotten; see [`Replica::amnesia`].
+    /// What a new replica has forgotten; see [`crate::range::amnesia`].
     pub(super) fn amnesia(&self, range: RangeId) -> Option<u64> {
         match (self.memory.standing, &self.floors) {
             (Standing::Member, _) => None,
@@ -146,165 +149,153 @@ impl Introductions {
     pub(super) fn addressed(&self, to: NodeId) -> Option<(u64, u64)> {
         Some((self.incarnation(), self.others.get(&to)?.met?))
     }
-}
 
-impl Store {
     /// Whether this node votes and all others know it as it is now.
-    pub fn is_trusted(&self) -> bool {
-        self.introductions.is_member() && self.introductions.others.values().all(|other| other.recognition.is_some())
+    pub(super) fn is_trusted(&self) -> bool {
+        self.is_member() && self.others.values().all(|other| other.recognition.is_some())
     }
 
     /// For operators and tests, among the node's counters.
-    pub(super) fn introduction_counters(&self) -> [(String, u64); 2] {
-        let not_voting = self.replicas.values().filter(|replica| !replica.remembers_promises()).count();
-        let known = self.introductions.others.values().filter(|other| other.recognition.is_some()).count();
+    pub(super) fn counters(&self, replicas: &Replicas) -> [(String, u64); 2] {
+        let not_voting = replicas.iter().filter(|replica| !replica.remembers_promises()).count();
+        let known = self.others.values().filter(|other| other.recognition.is_some()).count();
         [("replicas_not_voting".to_owned(), not_voting as u64), ("nodes_that_know_this_one".to_owned(), known as u64)]
     }
 
     /// A new incarnation of this node; not known to anybody before it is durable.
-    pub(super) fn begin_incarnation(&mut self) {
-        let incarnation = self.rng.next_u64();
-        self.introductions.memory.begin(incarnation);
-        self.remember();
-        self.introductions.logged = self.out.sequence;
-        self.introductions.next_mark = self.clock.now + self.options.mark_interval;
+    pub(super) fn begin_incarnation(&mut self, host: &mut Host) {
+        let incarnation = host.rng.next_u64();
+        self.memory.begin(incarnation);
+        self.remember(host);
+        self.logged = host.out.sequence;
+        self.next_mark = host.now + host.options.mark_interval;
     }
 
-    /// The log says itself that something is missing.
-    pub(super) fn lost_promises(&mut self, lost: &str) {
-        self.out.say(
-            Level::Warn,
-            format!(
-                "the log on this node's disk has lost its end ({lost}), and with it writes that were reported as done. This node \
-                 does not vote until the others have brought it up to date. Leave the other nodes and their data as they are \
-                 until then"
-            ),
-        );
+    fn remember(&mut self, host: &mut Host) {
+        self.index += 1;
+        host.out.log.extend(self.memory.records(self.index));
     }
 
-    fn remember(&mut self) {
-        self.introductions.index += 1;
-        self.out.log.extend(self.introductions.memory.records(self.introductions.index));
-    }
-
-    pub(super) fn tick_introductions(&mut self) {
-        let now = self.clock.now;
-        let alone = self.introductions.others.is_empty();
-        if now >= self.introductions.next_mark && !alone {
-            self.introductions.next_mark = now + self.options.mark_interval;
-            self.introductions.memory.advance();
-            self.remember();
-            self.introductions.logged = self.out.sequence;
+    pub(super) fn tick(&mut self, replicas: &Replicas, host: &mut Host) {
+        let now = host.now;
+        let alone = self.others.is_empty();
+        if now >= self.next_mark && !alone {
+            self.next_mark = now + host.options.mark_interval;
+            self.memory.advance();
+            self.remember(host);
+            self.logged = host.out.sequence;
         }
-        let waits = !self.introductions.is_member() && self.introductions.floors.is_none();
+        let waits = !self.is_member() && self.floors.is_none();
         let strange = |other: &Other| {
             other.asked.is_some()
                 || other.met.is_none()
                 || other.recognition.as_ref().is_none_or(|known| waits && !known.member)
         };
         let unknown: Vec<NodeId> =
-            self.introductions.others.iter().filter(|(_, other)| strange(other)).map(|(node, _)| *node).collect();
+            self.others.iter().filter(|(_, other)| strange(other)).map(|(node, _)| *node).collect();
         for node in unknown {
-            self.ask_who(node);
+            self.ask_who(node, host);
         }
-        self.readmit();
+        self.readmit(replicas, host);
     }
 
     /// Asks, or repeats the question.
-    fn ask_who(&mut self, node: NodeId) {
-        let incarnation = self.introductions.incarnation();
-        let Some(other) = self.introductions.others.get_mut(&node) else { return };
+    fn ask_who(&mut self, node: NodeId, host: &mut Host) {
+        let incarnation = self.incarnation();
+        let Some(other) = self.others.get_mut(&node) else { return };
         let nonce = *other.asked.get_or_insert_with(|| {
-            self.introductions.next_nonce = self.introductions.next_nonce.wrapping_add(1);
-            self.introductions.next_nonce
+            self.next_nonce = self.next_nonce.wrapping_add(1);
+            self.next_nonce
         });
-        self.out.messages.push((node, PeerMessage::WhoAreYou { nonce, incarnation }));
+        host.out.messages.push((node, PeerMessage::WhoAreYou { nonce, incarnation }));
     }
 
     /// A message came from this incarnation of a node. False when it must not be taken up: the two have not met.
-    pub(super) fn has_met(&mut self, node: NodeId, incarnation: u64) -> bool {
-        let Some(other) = self.introductions.others.get(&node) else { return false };
+    fn has_met(&mut self, node: NodeId, incarnation: u64, host: &mut Host) -> bool {
+        let Some(other) = self.others.get(&node) else { return false };
         if other.met == Some(incarnation) {
             return true;
         }
         let known = other.introduced.is_some_and(|(introduced, _)| introduced == incarnation);
         if !known && other.asked.is_none() {
-            self.ask_who(node);
+            self.ask_who(node, host);
         }
         false
     }
 
-    pub(super) fn raft_messages(
-        &mut self,
-        from: NodeId,
-        (sender, receiver): (u64, u64),
-        envelopes: Vec<Envelope>,
-    ) -> Result<()> {
-        if !self.has_met(from, sender) || receiver != self.introductions.incarnation() || !self.is_vouched_for() {
-            self.out.count("raft_messages_of_strangers");
-            return Ok(());
-        }
-        envelopes.into_iter().try_for_each(|envelope| self.raft_message(from, envelope))
+    /// Returns true if Raft messages between these incarnations may be taken up.
+    pub(super) fn admits(&mut self, from: NodeId, (sender, receiver): (u64, u64), host: &mut Host) -> bool {
+        self.has_met(from, sender, host) && receiver == self.incarnation() && self.is_vouched_for(host)
     }
 
     /// After a start this node keeps out of everything until all others have said that it has forgotten nothing, as far as
     /// they are there to say so.
-    fn is_vouched_for(&self) -> bool {
-        self.clock.now >= self.clock.opened_at + self.options.election_timeout()
-            || self.introductions.others.values().all(|other| other.recognition.is_some())
+    fn is_vouched_for(&self, host: &Host) -> bool {
+        host.now >= host.opened_at + host.options.election_timeout()
+            || self.others.values().all(|other| other.recognition.is_some())
     }
 
     /// The newest mark of a node, and whether it votes.
-    pub(super) fn heard_mark(&mut self, from: NodeId, mark: Mark, votes: bool) {
-        if !self.has_met(from, mark.incarnation) {
+    pub(super) fn heard_mark(&mut self, from: NodeId, mark: Mark, votes: bool, host: &mut Host) {
+        if !self.has_met(from, mark.incarnation, host) {
             return;
         }
-        if let Some(other) = self.introductions.others.get_mut(&from) {
+        if let Some(other) = self.others.get_mut(&from) {
             other.votes = votes;
         }
-        let known = self.introductions.memory.known.get(&from);
+        let known = self.memory.known.get(&from);
         if known.is_some_and(|known| known.incarnation == mark.incarnation && known.count < mark.count) {
-            self.introductions.memory.known.insert(from, mark);
-            self.remember();
+            self.memory.known.insert(from, mark);
+            self.remember(host);
         }
     }
 
-    pub(super) fn asked_who(&mut self, from: NodeId, nonce: u64, incarnation: u64) {
-        let Some(other) = self.introductions.others.get_mut(&from) else { return };
+    pub(super) fn asked_who(
+        &mut self,
+        from: NodeId,
+        nonce: u64,
+        incarnation: u64,
+        replicas: &Replicas,
+        host: &mut Host,
+    ) {
+        let Some(other) = self.others.get_mut(&from) else { return };
         other.asks = Some(nonce);
-        self.introduce();
+        self.introduce(replicas, host);
         // Who asks again has perhaps not heard what was said to its introduction.
-        if self.has_met(from, incarnation) {
-            self.recognise(from);
+        if self.has_met(from, incarnation, host) {
+            self.recognise(from, replicas, host);
         }
     }
 
     /// Answers those who ask, as soon as this incarnation is durable: else a crash would make it look forgotten.
-    fn introduce(&mut self) {
-        let introductions = &mut self.introductions;
-        if introductions.durable < introductions.logged {
+    fn introduce(&mut self, replicas: &Replicas, host: &mut Host) {
+        if self.durable < self.logged {
             return;
         }
-        introductions.mark = introductions.memory.mark();
-        for (node, other) in &mut introductions.others {
+        self.mark = self.memory.mark();
+        for (node, other) in &mut self.others {
             let Some(nonce) = other.asks.take() else { continue };
-            let logs = self.replicas.iter().map(|(range, replica)| LogEnd {
-                range: *range,
+            let logs = replicas.iter().map(|replica| LogEnd {
+                range: replica.id(),
                 term: replica.term(),
                 last: replica.log().last(),
             });
-            let introduction = Introduction {
-                standing: introductions.memory.standing,
-                marks: introductions.memory.marks.clone(),
-                logs: logs.collect(),
-            };
-            self.out.messages.push((*node, PeerMessage::Introduction { nonce, introduction }));
+            let introduction =
+                Introduction { standing: self.memory.standing, marks: self.memory.marks.clone(), logs: logs.collect() };
+            host.out.messages.push((*node, PeerMessage::Introduction { nonce, introduction }));
         }
     }
 
-    pub(super) fn introduced(&mut self, from: NodeId, nonce: u64, introduction: Introduction) -> Result<()> {
+    pub(super) fn introduced(
+        &mut self,
+        from: NodeId,
+        nonce: u64,
+        introduction: Introduction,
+        replicas: &mut Replicas,
+        host: &mut Host,
+    ) -> Result<()> {
         let Some(mark) = introduction.marks.last().copied() else { return Ok(()) };
-        let Some(other) = self.introductions.others.get_mut(&from).filter(|other| other.asked == Some(nonce)) else {
+        let Some(other) = self.others.get_mut(&from).filter(|other| other.asked == Some(nonce)) else {
             return Ok(());
         };
         other.asked = None;
@@ -315,78 +306,84 @@ impl Store {
         (other.met, other.introduced, other.recognition) = (None, None, None);
         other.votes = introduction.standing == Standing::Member;
         // It leads nothing any more, and does not know who does.
-        self.wake_led_by(|_, _| true);
-        let trusting = self.options.faults.trust_own_memory;
-        if introduction.standing != Standing::Newcomer && !trusting && self.has_forgotten(from, &introduction) {
-            self.out.messages.push((
+        replicas.wake_led_by(|_| true, host);
+        let trusting = host.options.faults.trust_own_memory;
+        if introduction.standing != Standing::Newcomer && !trusting && self.has_forgotten(from, &introduction, replicas)
+        {
+            host.out.messages.push((
                 from,
                 PeerMessage::Recognition { incarnation: mark.incarnation, recognition: Recognition::Forgotten },
             ));
             return Ok(());
         }
         if introduction.standing != Standing::Member && !trusting {
-            for (range, replica) in &mut self.replicas {
-                replica.forget_follower(from, context!(self))?;
-                self.dirty.insert(*range);
+            for replica in replicas.change_all() {
+                replica.forget_follower(from, &mut host.context())?;
             }
         }
-        self.introductions.memory.known.insert(from, mark);
-        self.remember();
-        if let Some(other) = self.introductions.others.get_mut(&from) {
-            other.introduced = Some((mark.incarnation, self.out.sequence));
+        self.memory.known.insert(from, mark);
+        self.remember(host);
+        if let Some(other) = self.others.get_mut(&from) {
+            other.introduced = Some((mark.incarnation, host.out.sequence));
             other.marks = introduction.marks;
         }
         Ok(())
     }
 
     /// Whether a node has once had more than it says: a mark, or entries that it acknowledged to a leader here.
-    fn has_forgotten(&self, node: NodeId, introduction: &Introduction) -> bool {
+    fn has_forgotten(&self, node: NodeId, introduction: &Introduction, replicas: &Replicas) -> bool {
         let acknowledged_more = |end: &LogEnd| {
-            self.replicas.get(&end.range).is_some_and(|replica| {
+            replicas.get(end.range).is_some_and(|replica| {
                 end.term <= replica.term() && replica.matched(node).is_some_and(|matched| matched > end.last)
             })
         };
-        self.introductions.memory.misses(node, &introduction.marks) || introduction.logs.iter().any(acknowledged_more)
+        self.memory.misses(node, &introduction.marks) || introduction.logs.iter().any(acknowledged_more)
     }
 
     /// Log records up to `sequence` are durable: whoever is remembered by them may speak now.
-    pub(super) fn persisted_introductions(&mut self, sequence: u64) {
-        self.introductions.durable = sequence;
-        self.introduce();
+    pub(super) fn persisted(&mut self, sequence: u64, replicas: &mut Replicas, host: &mut Host) {
+        self.durable = sequence;
+        self.introduce(replicas, host);
         let ready =
             |other: &Other| other.met.is_none() && other.introduced.is_some_and(|(_, logged)| logged <= sequence);
-        let met: Vec<NodeId> =
-            self.introductions.others.iter().filter(|(_, other)| ready(other)).map(|(node, _)| *node).collect();
+        let met: Vec<NodeId> = self.others.iter().filter(|(_, other)| ready(other)).map(|(node, _)| *node).collect();
         for node in met {
-            if let Some(other) = self.introductions.others.get_mut(&node) {
+            if let Some(other) = self.others.get_mut(&node) {
                 other.met = other.introduced.map(|(incarnation, _)| incarnation);
             }
-            self.recognise(node);
-            self.reconsider();
+            self.recognise(node, replicas, host);
+            self.reconsider(replicas, host);
         }
     }
 
-    fn recognise(&mut self, node: NodeId) {
-        let Some(other) = self.introductions.others.get(&node) else { return };
+    fn recognise(&mut self, node: NodeId, replicas: &Replicas, host: &mut Host) {
+        let Some(other) = self.others.get(&node) else { return };
         let Some(incarnation) = other.met else { return };
-        let founder = match self.introductions.memory.standing {
-            _ if self.introductions.memory.was_founded_with(&other.marks) => Founder::Yes,
+        let founder = match self.memory.standing {
+            _ if self.memory.was_founded_with(&other.marks) => Founder::Yes,
             Standing::Founder => Founder::Perhaps,
             _ => Founder::No,
         };
-        let terms = self.replicas.iter().map(|(range, replica)| (*range, replica.term())).collect();
-        let recognition = Recognition::Known { member: self.introductions.is_member(), founder, terms };
-        self.out.messages.push((node, PeerMessage::Recognition { incarnation, recognition }));
+        let terms = replicas.iter().map(|replica| (replica.id(), replica.term())).collect();
+        let recognition = Recognition::Known { member: self.is_member(), founder, terms };
+        host.out.messages.push((node, PeerMessage::Recognition { incarnation, recognition }));
     }
 
-    pub(super) fn recognised(&mut self, from: NodeId, incarnation: u64, recognition: Recognition) -> Result<()> {
-        if incarnation != self.introductions.incarnation() {
+    pub(super) fn recognised(
+        &mut self,
+        from: NodeId,
+        incarnation: u64,
+        recognition: Recognition,
+        replicas: &mut Replicas,
+        host: &mut Host,
+    ) -> Result<()> {
+        if incarnation != self.incarnation() {
             return Ok(());
         }
         match recognition {
-            Recognition::Forgotten if self.introductions.memory.standing == Standing::Newcomer => Ok(()),
+            Recognition::Forgotten if self.memory.standing == Standing::Newcomer => Ok(()),
             Recognition::Forgotten => {
-                self.out.say(
+                host.out.say(
                     Level::Warn,
                     format!(
                         "this node has less on its disk than it once told {from}: an older copy was put back, the disk was \
@@ -394,61 +391,59 @@ impl Store {
                          brought it up to date. Leave the other nodes and their data as they are until then"
                     ),
                 );
-                self.become_newcomer()
+                self.become_newcomer(replicas, host)
             }
             Recognition::Known { member, founder, terms } => {
-                if let Some(other) = self.introductions.others.get_mut(&from) {
+                if let Some(other) = self.others.get_mut(&from) {
                     other.recognition = Some(Known { member, founder, terms });
                 }
-                self.reconsider();
+                self.reconsider(replicas, host);
                 Ok(())
             }
         }
     }
 
     /// This node has forgotten promises: it begins anew, as somebody who has made none.
-    fn become_newcomer(&mut self) -> Result<()> {
-        self.introductions.memory.standing = Standing::Newcomer;
-        self.introductions.floors = None;
-        for other in self.introductions.others.values_mut() {
+    fn become_newcomer(&mut self, replicas: &mut Replicas, host: &mut Host) -> Result<()> {
+        self.memory.standing = Standing::Newcomer;
+        self.floors = None;
+        for other in self.others.values_mut() {
             other.recognition = None;
         }
-        self.begin_incarnation();
-        self.note(EventKind::PromisesLost, None, None);
-        for (range, replica) in &mut self.replicas {
-            replica.forget_promises(context!(self))?;
-            self.dirty.insert(*range);
+        self.begin_incarnation(host);
+        host.note(EventKind::PromisesLost, None, None);
+        for replica in replicas.change_all() {
+            replica.forget_promises(&mut host.context())?;
         }
         Ok(())
     }
 
     /// What follows from what the others have said.
-    fn reconsider(&mut self) {
-        let said: Vec<&Known> =
-            self.introductions.others.values().filter_map(|other| other.recognition.as_ref()).collect();
-        let all = said.len() == self.introductions.others.len();
+    fn reconsider(&mut self, replicas: &mut Replicas, host: &mut Host) {
+        let said: Vec<&Known> = self.others.values().filter_map(|other| other.recognition.as_ref()).collect();
+        let all = said.len() == self.others.len();
         let agree = |wanted| all && said.iter().all(|known| known.founder == wanted);
-        let all_known = self.introductions.others.values().all(|other| other.introduced.is_some());
-        match self.introductions.memory.standing {
+        let all_known = self.others.values().all(|other| other.introduced.is_some());
+        match self.memory.standing {
             // Those who have begun already know with whom.
-            Standing::Founder if said.iter().any(|known| known.founder == Founder::Yes) => self.found(),
-            Standing::Founder if agree(Founder::Perhaps) && all_known => self.found(),
+            Standing::Founder if said.iter().any(|known| known.founder == Founder::Yes) => self.found(replicas, host),
+            Standing::Founder if agree(Founder::Perhaps) && all_known => self.found(replicas, host),
             Standing::Founder if agree(Founder::No) => {
-                self.introductions.memory.standing = Standing::Newcomer;
-                self.remember();
-                self.learn_floors();
+                self.memory.standing = Standing::Newcomer;
+                self.remember(host);
+                self.learn_floors(replicas, host);
             }
-            Standing::Newcomer if all => self.learn_floors(),
+            Standing::Newcomer if all => self.learn_floors(replicas, host),
             _ => {}
         }
     }
 
     /// All others have recognised this newcomer. Whatever it has forgotten had an effect through a quorum, and one of those who
     /// have kept their promises was in it: its term tells.
-    fn learn_floors(&mut self) {
-        let said = self.introductions.others.values().filter_map(|other| other.recognition.as_ref());
+    fn learn_floors(&mut self, replicas: &mut Replicas, host: &Host) {
+        let said = self.others.values().filter_map(|other| other.recognition.as_ref());
         let members: Vec<&Known> = said.filter(|known| known.member).collect();
-        if members.len() < members_needed(self.options.nodes.len()) || self.introductions.floors.is_some() {
+        if members.len() < members_needed(host.options.nodes.len()) || self.floors.is_some() {
             return;
         }
         let mut floors: BTreeMap<RangeId, u64> = BTreeMap::new();
@@ -456,72 +451,81 @@ impl Store {
             let floor = floors.entry(*range).or_default();
             *floor = (*floor).max(*term);
         }
-        for (range, replica) in &mut self.replicas {
-            replica.set_floor(floors.get(range).copied().unwrap_or(0), &self.options);
-            self.dirty.insert(*range);
+        for replica in replicas.change_all() {
+            replica.set_floor(floors.get(&replica.id()).copied().unwrap_or(0), &host.options);
         }
-        self.introductions.floors = Some(floors);
+        self.floors = Some(floors);
     }
 
     /// All nodes have met on empty disks: the cluster begins.
-    fn found(&mut self) {
-        let memory = &mut self.introductions.memory;
+    fn found(&mut self, replicas: &mut Replicas, host: &mut Host) {
+        let memory = &mut self.memory;
         memory.standing = Standing::Member;
         let known = memory.known.values().map(|mark| mark.incarnation);
         memory.founders = memory.marks.iter().map(|mark| mark.incarnation).chain(known).collect();
-        self.remember();
-        for replica in self.replicas.values_mut() {
-            replica.remember_promises();
-        }
+        self.remember(host);
+        replicas.remember_promises();
     }
 
     /// A newcomer votes again when it is up to date in every range that there was.
-    fn readmit(&mut self) {
-        if self.introductions.is_member() {
+    fn readmit(&mut self, replicas: &Replicas, host: &mut Host) {
+        if self.is_member() {
             return;
         }
-        let is_back = |range: &RangeId| self.replicas.get(range).is_some_and(Replica::remembers_promises);
-        let floors = self.introductions.floors.as_ref();
-        if floors.is_some_and(|floors| floors.keys().chain(self.replicas.keys()).all(is_back)) {
-            self.introductions.memory.standing = Standing::Member;
-            self.remember();
-            self.note(EventKind::PromisesRestored, None, None);
-            self.out.say(Level::Info, "this node is up to date again and votes".to_owned());
-        } else if self.clock.now >= self.introductions.next_complaint {
-            self.complain();
+        let is_back = |range: &RangeId| replicas.get(*range).is_some_and(Replica::remembers_promises);
+        let floors = self.floors.as_ref();
+        if floors.is_some_and(|floors| floors.keys().all(is_back) && replicas.iter().all(Replica::remembers_promises)) {
+            self.memory.standing = Standing::Member;
+            self.remember(host);
+            host.note(EventKind::PromisesRestored, None, None);
+            host.out.say(Level::Info, "this node is up to date again and votes".to_owned());
+        } else if host.now >= self.next_complaint {
+            self.complain(replicas, host);
         }
     }
 
     /// Tells operators whom or what a newcomer waits for.
-    fn complain(&mut self) {
-        let first = self.introductions.next_complaint == Monotonic::default();
-        self.introductions.next_complaint = self.clock.now + COMPLAIN_AFTER;
+    fn complain(&mut self, replicas: &Replicas, host: &mut Host) {
+        let first = self.next_complaint == Monotonic::default();
+        self.next_complaint = host.now + COMPLAIN_AFTER;
         if first {
             return;
         }
         let names = |which: &dyn Fn(&Other) -> bool| {
-            let nodes = self.introductions.others.iter().filter(|(_, other)| which(other));
+            let nodes = self.others.iter().filter(|(_, other)| which(other));
             nodes.map(|(node, _)| node.to_string()).collect::<Vec<String>>().join(", ")
         };
         let silent = names(&|other| other.recognition.is_none());
         let harmed = names(&|other| other.recognition.as_ref().is_some_and(|known| !known.member));
         let what = if !silent.is_empty() {
             format!("it must hear from {silent} first. Start them with their data")
-        } else if self.introductions.floors.is_none() {
+        } else if self.floors.is_none() {
             format!(
                 "{harmed} lost data as well. Too few copies are left to tell what was written: nothing is answered, lest it be \
                  wrong. Put back the disk of one of these nodes as it was when it stopped, or restore a backup"
             )
         } else {
-            let behind = self.replicas.values().filter(|replica| !replica.remembers_promises()).count();
+            let behind = replicas.iter().filter(|replica| !replica.remembers_promises()).count();
             format!("{behind} of its ranges are not up to date")
         };
-        let which = match self.introductions.memory.standing {
+        let which = match self.memory.standing {
             Standing::Founder => "this node has no data and takes no part yet",
             _ => "this node has lost data and does not vote yet",
         };
-        self.out.say(Level::Warn, format!("{which}: {what}"));
+        host.out.say(Level::Warn, format!("{which}: {what}"));
     }
+}
+
+/// The log says itself that something is missing.
+pub(super) fn warn_of_lost_log(lost: &str, host: &mut Host) {
+    host.out.say(
+        Level::Warn,
+        format!(
+            "the log on this node's disk has lost its end ({lost}), and with it writes that were reported as done. This node \
+             does not vote until the others have brought it up to date. Leave the other nodes and their data as they are \
+             until then"
+        ),
+    );
 }
 
 /// How many nodes must have kept their promises, so that every quorum there ever was had one of them in it.

@@ -12,16 +12,16 @@
 //! **Lost messages cost time only.** A follower that was not told to sleep campaigns after its timeout, which wakes the others. A
 //! router that gets no answer from a leader asks the followers, which wakes them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 use base::{Monotonic, NodeId, RangeId};
 
 use crate::{
-    error::Result,
     message::{ClientId, Request},
-    peer::PeerMessage,
-    range::{SYSTEM_RANGE, admin, replica::Replica},
-    store::Store,
+    store::Options,
 };
 
 /// Ticks for which requests wait for the lease of a leader that has woken.
@@ -62,44 +62,39 @@ impl Quiescence {
         self.awake.insert(range, now).is_none() && self.asleep.values_mut().any(|ranges| ranges.remove(&range))
     }
 
-    fn sleep(&mut self, range: RangeId, leader: NodeId) {
+    pub(super) fn sleep(&mut self, range: RangeId, leader: NodeId) {
         if self.awake.remove(&range).is_some() {
             self.asleep.entry(leader).or_default().insert(range);
         }
     }
-}
 
-impl Store {
-    /// Keeps a replica awake. One that was asleep wakes the rest of its range.
-    pub(super) fn wake(&mut self, range: RangeId) {
-        let Some(replica) = self.replicas.get_mut(&range) else { return };
-        if !self.quiescence.touch(range, self.clock.now) {
-            return;
-        }
-        self.out.count("ranges_woken");
-        if replica.is_leader() {
-            replica.renew_lease();
-            self.dirty.insert(range);
-            let until = self.clock.now + self.options.tick * RENEWAL_TICKS;
-            self.quiescence.renewals.insert(range, Renewal { until, requests: Vec::new() });
-        } else if let Some(leader) = replica.leader_hint() {
-            self.out.messages.push((leader, PeerMessage::Wake { range }));
-        }
+    /// The sleeping ranges whose leader's node is `chosen`.
+    pub(super) fn asleep_led_by(&self, chosen: impl Fn(NodeId) -> bool) -> Vec<RangeId> {
+        let groups = self.asleep.iter().filter(|(leader, _)| chosen(**leader));
+        groups.flat_map(|(_, ranges)| ranges).copied().collect()
     }
 
-    /// Wakes the ranges whose leader's node is `chosen`.
-    pub(super) fn wake_led_by(&mut self, chosen: impl Fn(&Store, NodeId) -> bool) {
-        let groups = self.quiescence.asleep.iter().filter(|(leader, _)| chosen(self, **leader));
-        let ranges: Vec<RangeId> = groups.flat_map(|(_, ranges)| ranges).copied().collect();
-        ranges.into_iter().for_each(|range| self.wake(range));
+    /// The awake ranges that have had no request for `duration` and renew no lease.
+    pub(super) fn idle(&self, now: Monotonic, duration: Duration) -> impl Iterator<Item = RangeId> {
+        let idle = self.awake.iter().filter(move |(_, active_at)| now.since(**active_at) >= duration);
+        idle.map(|(range, _)| *range).filter(|range| !self.renewals.contains_key(range))
     }
 
-    /// Wakes the range of a request. Returns the request unless it has to wait for the lease.
-    pub(super) fn admit(&mut self, client: ClientId, request: Request) -> Option<Request> {
-        let Some(range) = request.body.range() else { return Some(request) };
-        self.wake(range);
-        match self.quiescence.renewals.get_mut(&range) {
-            Some(renewal) if renewal.requests.len() < self.options.parked_max => {
+    pub(super) fn begin_renewal(&mut self, range: RangeId, now: Monotonic, options: &Options) {
+        let until = now + options.tick * RENEWAL_TICKS;
+        self.renewals.insert(range, Renewal { until, requests: Vec::new() });
+    }
+
+    /// Keeps a request while the lease of its range is renewed and there is room. Otherwise returns it.
+    pub(super) fn hold(
+        &mut self,
+        range: RangeId,
+        client: ClientId,
+        request: Request,
+        options: &Options,
+    ) -> Option<Request> {
+        match self.renewals.get_mut(&range) {
+            Some(renewal) if renewal.requests.len() < options.parked_max => {
                 renewal.requests.push((client, request));
                 None
             }
@@ -107,60 +102,16 @@ impl Store {
         }
     }
 
-    /// Serves the requests that have waited for a lease, once it is there or will not come.
-    pub(super) fn end_renewal(&mut self, range: RangeId) -> Result<()> {
-        let Some(renewal) = self.quiescence.renewals.get(&range) else { return Ok(()) };
-        let now = self.clock.now;
-        let lacks_lease = |replica: &Replica| replica.is_leader() && replica.serves_until(now, &self.options).is_none();
-        if now < renewal.until && self.replicas.get(&range).is_some_and(lacks_lease) {
-            return Ok(());
+    /// Returns the requests that were held, unless the lease is lacking and may still come.
+    pub(super) fn end_renewal(
+        &mut self,
+        range: RangeId,
+        now: Monotonic,
+        lacks_lease: impl FnOnce() -> bool,
+    ) -> Vec<(ClientId, Request)> {
+        if self.renewals.get(&range).is_none_or(|renewal| now < renewal.until && lacks_lease()) {
+            return Vec::new();
         }
-        let mut waiting = self.quiescence.renewals.remove(&range).into_iter().flat_map(|renewal| renewal.requests);
-        waiting.try_for_each(|(client, request)| self.request(client, request))
-    }
-
-    /// Wakes the followers of nodes that have gone silent, and puts idle ranges to sleep.
-    pub(super) fn tick_quiescence(&mut self) {
-        let (me, now, timeout) = (self.options.node, self.clock.now, self.options.election_timeout());
-        self.wake_led_by(|store, leader| leader != me && !store.liveness.is_live(leader, now, timeout));
-        let Some(sleep_after) = self.options.sleep_after else { return };
-        let idle = self.quiescence.awake.iter().filter(|(_, active_at)| now.since(**active_at) >= sleep_after);
-        let idle = idle.filter_map(|(range, _)| self.replicas.get(range));
-        let tired: Vec<&Replica> = idle.filter(|replica| self.may_sleep(replica)).collect();
-        for replica in tired {
-            let (range, term, index) = (replica.id(), replica.term(), replica.applied_index());
-            let replicas = replica.descriptor().into_iter().flat_map(|descriptor| &descriptor.replicas);
-            for follower in replicas.filter(|node| **node != me) {
-                self.out.messages.push((*follower, PeerMessage::Sleep { range, term, index }));
-            }
-            self.quiescence.sleep(range, me);
-        }
-    }
-
-    /// Returns true for a leader for which housekeeping has nothing left to do.
-    fn may_sleep(&self, replica: &Replica) -> bool {
-        let (me, range) = (self.options.node, replica.id());
-        let Some(descriptor) = replica.descriptor() else { return false };
-        let is_to_move = |heir| self.options.spread_leaders && heir != me && self.is_live(heir);
-        range != SYSTEM_RANGE
-            && replica.serves_until(self.clock.now, &self.options).is_some()
-            && replica.is_at_rest()
-            && !self.quiescence.renewals.contains_key(&range)
-            && descriptor.replicas.iter().all(|node| self.introductions.votes(*node))
-            && !admin::preferred_leader(descriptor).is_some_and(is_to_move)
-            && self.cluster_map().is_some_and(|map| map.is_known(descriptor, me))
-    }
-
-    /// Handles [`PeerMessage::Sleep`]. A follower that lags asks its leader to stay awake.
-    pub(super) fn leader_sleeps(&mut self, leader: NodeId, range: RangeId, (term, index): (u64, u64)) {
-        let agrees = |replica: &Replica| {
-            (replica.leader_hint(), replica.term(), replica.applied_index()) == (Some(leader), term, index)
-                && replica.is_at_rest()
-        };
-        if self.replicas.get(&range).is_some_and(agrees) {
-            self.quiescence.sleep(range, leader);
-        } else {
-            self.out.messages.push((leader, PeerMessage::Wake { range }));
-        }
+        self.renewals.remove(&range).map(|renewal| renewal.requests).unwrap_or_default()
     }
 }

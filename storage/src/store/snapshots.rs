@@ -4,16 +4,12 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use base::{Monotonic, NodeId, RangeId};
-use bytes::Bytes;
 
 use crate::{
     error::Result,
     peer::{PeerMessage, SnapshotAck, SnapshotChunk, SnapshotHeader},
-    range::{
-        Descriptor,
-        snapshot::{Outgoing, Position, Staging, WINDOW},
-    },
-    store::Store,
+    range::snapshot::{Outgoing, Position, Staging, WINDOW},
+    store::{host::Host, replicas::Replicas},
 };
 
 /// Snapshots staged in memory at a time.
@@ -52,43 +48,38 @@ impl Snapshots {
         let waiting = self.waiting.iter().filter(|((other, _), _)| *other == range).map(|(_, waiting)| waiting.index);
         outgoing.chain(waiting).min()
     }
-}
 
-impl Store {
     /// A follower needs entries that are gone.
-    pub(super) fn snapshot_wanted(&mut self, range: RangeId, to: NodeId) -> Result<()> {
-        let now = self.clock.now;
-        if self.snapshots.outgoing.is_some()
-            || self.snapshots.waiting.get(&(range, to)).is_some_and(|waiting| now < waiting.until)
-        {
-            return Ok(());
+    pub(super) fn wanted(&mut self, range: RangeId, to: NodeId, replicas: &Replicas, host: &mut Host) {
+        let now = host.now;
+        if self.outgoing.is_some() || self.waiting.get(&(range, to)).is_some_and(|waiting| now < waiting.until) {
+            return;
         }
-        self.snapshots.next_id = self.snapshots.next_id.wrapping_add(1);
-        let id = self.snapshots.next_id;
-        let replica = self.replicas.get(&range);
-        self.snapshots.outgoing = replica.and_then(|replica| replica.snapshot(id, to, &*self.engine, now));
-        if let Some(outgoing) = &mut self.snapshots.outgoing {
-            self.out.count("snapshots_sent");
-            outgoing.read_on(self.options.snapshot_chunk_bytes, &mut self.out);
+        self.next_id = self.next_id.wrapping_add(1);
+        let id = self.next_id;
+        let replica = replicas.get(range);
+        self.outgoing = replica.and_then(|replica| replica.snapshot(id, to, &*host.engine, now));
+        if let Some(outgoing) = &mut self.outgoing {
+            host.out.count("snapshots_sent");
+            outgoing.read_on(host.options.snapshot_chunk_bytes, &mut host.out);
         }
-        Ok(())
     }
 
     /// Sends a chunk that a job has read, unless its snapshot was given up.
-    pub(super) fn chunk_read(&mut self, chunk: SnapshotChunk, next: Option<Position>) {
-        let Some(outgoing) = self.snapshots.outgoing.as_mut().filter(|outgoing| outgoing.id == chunk.id) else {
+    pub(super) fn chunk_read(&mut self, chunk: SnapshotChunk, next: Option<Position>, host: &mut Host) {
+        let Some(outgoing) = self.outgoing.as_mut().filter(|outgoing| outgoing.id == chunk.id) else {
             return;
         };
-        self.out.messages.push((outgoing.to, PeerMessage::SnapshotChunk(chunk.clone())));
+        host.out.messages.push((outgoing.to, PeerMessage::SnapshotChunk(chunk.clone())));
         outgoing.sent(chunk, next);
-        outgoing.read_on(self.options.snapshot_chunk_bytes, &mut self.out);
+        outgoing.read_on(host.options.snapshot_chunk_bytes, &mut host.out);
     }
 
-    pub(super) fn snapshot_ack(&mut self, from: NodeId, ack: SnapshotAck) -> Result<()> {
-        let now = self.clock.now;
-        let Some(outgoing) = &mut self.snapshots.outgoing else { return Ok(()) };
+    pub(super) fn acknowledged(&mut self, from: NodeId, ack: SnapshotAck, host: &mut Host) {
+        let now = host.now;
+        let Some(outgoing) = &mut self.outgoing else { return };
         if outgoing.id != ack.id || outgoing.to != from || outgoing.range() != ack.range {
-            return Ok(());
+            return;
         }
         let index = outgoing.index();
         let pause = match ack.refused {
@@ -97,108 +88,107 @@ impl Store {
         };
         match pause {
             Some(pause) => {
-                self.snapshots.outgoing = None;
-                self.snapshots.waiting.insert((ack.range, from), Waiting { until: now + pause, index });
+                self.outgoing = None;
+                self.waiting.insert((ack.range, from), Waiting { until: now + pause, index });
             }
-            None => outgoing.read_on(self.options.snapshot_chunk_bytes, &mut self.out),
+            None => outgoing.read_on(host.options.snapshot_chunk_bytes, &mut host.out),
         }
-        Ok(())
     }
 
-    /// Sends again what may have been lost; gives up what leads nowhere.
-    pub(super) fn tick_snapshots(&mut self) {
-        let (now, replicas) = (self.clock.now, &self.replicas);
-        self.snapshots.waiting.retain(|(range, node), waiting| {
-            let matched = replicas.get(range).and_then(|replica| replica.matched(*node));
+    /// Sends again what may have been lost, in the first tick of a second; gives up what leads nowhere.
+    pub(super) fn tick(&mut self, is_second: bool, replicas: &Replicas, host: &mut Host) {
+        let now = host.now;
+        self.waiting.retain(|(range, node), waiting| {
+            let matched = replicas.get(*range).and_then(|replica| replica.matched(*node));
             now < waiting.until && matched.is_none_or(|matched| matched < waiting.index)
         });
-        self.snapshots.staged.retain(|_, staging| now.since(staging.heard_at) < GIVE_UP);
-        let Some(outgoing) = &self.snapshots.outgoing else { return };
-        let leads = self
-            .replicas
-            .get(&outgoing.range())
+        self.staged.retain(|_, staging| now.since(staging.heard_at) < GIVE_UP);
+        let Some(outgoing) = &self.outgoing else { return };
+        let leads = replicas
+            .get(outgoing.range())
             .is_some_and(|replica| replica.is_leader() && replica.term() == outgoing.leader_term());
         let silent = now.since(outgoing.progress_at);
         if !leads || silent >= GIVE_UP {
-            self.snapshots.outgoing = None;
-        } else if silent >= RESEND && self.housekeeping.is_second(now) {
+            self.outgoing = None;
+        } else if silent >= RESEND && is_second {
             for chunk in outgoing.unacknowledged() {
-                self.out.messages.push((outgoing.to, PeerMessage::SnapshotChunk(chunk.clone())));
+                host.out.messages.push((outgoing.to, PeerMessage::SnapshotChunk(chunk.clone())));
             }
         }
     }
 
-    pub(super) fn snapshot_chunk(&mut self, from: NodeId, chunk: SnapshotChunk) -> Result<()> {
+    /// Takes a chunk. `amnesia` is for its replica, should that have to be created.
+    pub(super) fn receive(
+        &mut self,
+        from: NodeId,
+        chunk: SnapshotChunk,
+        amnesia: Option<u64>,
+        replicas: &mut Replicas,
+        host: &mut Host,
+    ) -> Result<()> {
         let (range, id, number) = (chunk.header.descriptor.id, chunk.id, chunk.number);
-        let known = self.snapshots.staged.get(&range).is_some_and(|staging| staging.id == id && staging.from == from);
+        let known = self.staged.get(&range).is_some_and(|staging| staging.id == id && staging.from == from);
         if !known && number == 0 {
-            self.begin_staging(from, &chunk)?;
+            self.begin_staging(from, &chunk, amnesia, replicas, host)?;
         }
-        let (now, header) = (self.clock.now, chunk.header.clone());
-        let Some(staging) =
-            self.snapshots.staged.get_mut(&range).filter(|staging| staging.id == id && staging.from == from)
+        let (now, header) = (host.now, chunk.header.clone());
+        let Some(staging) = self.staged.get_mut(&range).filter(|staging| staging.id == id && staging.from == from)
         else {
             // A chunk that may have overtaken the first one is left to be sent again.
             if number == 0 || number >= WINDOW as u64 {
-                self.acknowledge_chunk(from, range, id, 0, true);
+                acknowledge_chunk(from, range, id, 0, true, host);
             }
             return Ok(());
         };
         let complete = staging.take(chunk, now);
         let next = staging.next();
-        self.acknowledge_chunk(from, range, id, next, false);
-        if complete && let Some(staging) = self.snapshots.staged.remove(&range) {
-            self.install(from, header, staging)?;
+        acknowledge_chunk(from, range, id, next, false, host);
+        if complete && let Some(staging) = self.staged.remove(&range) {
+            install(from, header, staging, replicas, host)?;
         }
         Ok(())
     }
 
-    fn acknowledge_chunk(&mut self, to: NodeId, range: RangeId, id: u64, next: u64, refused: bool) {
-        self.out.messages.push((to, PeerMessage::SnapshotAck(SnapshotAck { range, id, next, refused })));
-    }
-
-    fn begin_staging(&mut self, from: NodeId, chunk: &SnapshotChunk) -> Result<()> {
+    fn begin_staging(
+        &mut self,
+        from: NodeId,
+        chunk: &SnapshotChunk,
+        amnesia: Option<u64>,
+        replicas: &mut Replicas,
+        host: &mut Host,
+    ) -> Result<()> {
         let range = chunk.header.descriptor.id;
         let (index, term) = (chunk.header.index, chunk.header.leader_term);
-        self.with(range, |replica, cx| {
+        replicas.with(range, host, |replica, cx| {
             replica.decline_snapshot(from, index, term, cx);
             Ok(())
         })?;
-        let room = self.snapshots.staged.len() < STAGED_MAX || self.snapshots.staged.contains_key(&range);
-        if !room || !self.may_install(&chunk.header) {
+        let room = self.staged.len() < STAGED_MAX || self.staged.contains_key(&range);
+        if !room || !replicas.may_install(&chunk.header, host) {
             return Ok(());
         }
-        if !self.replicas.contains_key(&range) {
-            self.create_unknown(range)?;
+        if !replicas.contains(range) {
+            replicas.create_late(range, None, amnesia, host)?;
         }
-        self.snapshots.staged.insert(range, Staging::new(chunk.id, from, self.clock.now));
+        self.staged.insert(range, Staging::new(chunk.id, from, host.now));
         Ok(())
     }
+}
 
-    /// Whether the snapshot brings its replica forward and takes no keys from another. A neighbour that has not applied
-    /// the split which created this range yet still covers its keys: it must come first.
-    fn may_install(&self, header: &SnapshotHeader) -> bool {
-        let wanted_here = &header.descriptor;
-        let overlaps =
-            |descriptor: &Descriptor| descriptor.id != wanted_here.id && descriptor.span.overlaps(&wanted_here.span);
-        let wanted = self
-            .replicas
-            .get(&wanted_here.id)
-            .is_none_or(|replica| replica.wants_snapshot(header.index, header.leader_term));
-        let member = wanted_here.replicas.contains(&self.options.node);
-        let start = &wanted_here.span.start;
-        let before = self.by_start.range::<Bytes, _>(..start).next_back();
-        let within = self.by_start.range::<Bytes, _>(start..).take_while(|(key, _)| wanted_here.span.contains(key));
-        let near = before.into_iter().chain(within).filter_map(|(_, range)| self.replicas.get(range)?.descriptor());
-        let arriving = self.unsynced.union(&self.dirty).filter_map(|range| self.replicas.get(range)?.restoring());
-        member && wanted && !near.chain(arriving).any(overlaps)
-    }
+fn acknowledge_chunk(to: NodeId, range: RangeId, id: u64, next: u64, refused: bool, host: &mut Host) {
+    host.out.messages.push((to, PeerMessage::SnapshotAck(SnapshotAck { range, id, next, refused })));
+}
 
-    fn install(&mut self, from: NodeId, header: SnapshotHeader, staging: Staging) -> Result<()> {
-        if !self.may_install(&header) {
-            return Ok(());
-        }
-        let batch = staging.into_batch();
-        self.with(header.descriptor.id, |replica, cx| replica.begin_restore(from, header, batch, cx))
+fn install(
+    from: NodeId,
+    header: SnapshotHeader,
+    staging: Staging,
+    replicas: &mut Replicas,
+    host: &mut Host,
+) -> Result<()> {
+    if !replicas.may_install(&header, host) {
+        return Ok(());
     }
+    let batch = staging.into_batch();
+    replicas.with(header.descriptor.id, host, |replica, cx| replica.begin_restore(from, header, batch, cx))
 }

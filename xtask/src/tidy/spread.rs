@@ -18,8 +18,6 @@ const OVERSIZED: &[(&str, &str, usize)] = &[
     ("sql", "Session", 30),
     ("sql", "Snapshot", 6),
     ("sql", "SystemViews", 14),
-    ("storage", "Replica", 10),
-    ("storage", "Store", 7),
     ("txn", "Evaluator", 9),
     ("txn", "Txn", 12),
     ("txn", "TxnClient", 10),

@@ -1,0 +1,220 @@
+//! The replicated state machine of one replica: what is applied, and the committed entries that come next. It knows nothing of
+//! leadership or of requests; `range::apply` drives it.
+
+use std::{collections::VecDeque, sync::Arc};
+
+use base::{NodeId, RangeId, Rng};
+use raft::eraftpb::Entry;
+use serde::Deserialize;
+
+use crate::{
+    engine::{Engine, WriteBatch},
+    error::{Error, Result},
+    job::{Finished, Priority},
+    oracle::SystemState,
+    range::{
+        admin,
+        apply::{Applied, Body, Proposal, ReplicaState},
+    },
+    store::output::Context,
+};
+
+/// A follower with more than this to apply takes no further entries.
+const BACKLOG_BYTES_MAX: usize = 64 << 20;
+
+pub(super) struct StateMachine {
+    id: RangeId,
+    /// `None`: uninitialised.
+    state: Option<ReplicaState>,
+    /// Range 1 only.
+    system: Option<SystemState>,
+    /// Committed entries that are not applied yet. Between two steps there are any only while a job is at work on the first.
+    backlog: VecDeque<Entry>,
+    /// The batches and the dice of [`crate::store::Faults::apply_twice`].
+    planted: Vec<(u64, WriteBatch)>,
+    rng: Rng,
+}
+
+/// The leader that proposed an entry, and its number for the proposal.
+pub(super) struct Author {
+    pub(super) node: NodeId,
+    pub(super) term: u64,
+    pub(super) id: u64,
+}
+
+impl StateMachine {
+    pub(super) fn new(id: RangeId, state: Option<ReplicaState>, system: Option<SystemState>, rng: Rng) -> StateMachine {
+        StateMachine { id, state, system, backlog: VecDeque::new(), planted: Vec::new(), rng }
+    }
+
+    pub(super) fn state(&self) -> Option<&ReplicaState> {
+        self.state.as_ref()
+    }
+
+    pub(super) fn is_initialized(&self) -> bool {
+        self.state.is_some()
+    }
+
+    pub(super) fn applied_index(&self) -> u64 {
+        self.state.as_ref().map_or(0, |state| state.applied_index)
+    }
+
+    pub(super) fn system(&self) -> Option<&SystemState> {
+        self.system.as_ref()
+    }
+
+    pub(super) fn has_backlog(&self) -> bool {
+        !self.backlog.is_empty()
+    }
+
+    pub(super) fn is_backlog_full(&self) -> bool {
+        self.backlog.iter().map(|entry| entry.data.len()).sum::<usize>() > BACKLOG_BYTES_MAX
+    }
+
+    /// Goes on from a state that a split or a snapshot has put into the engine.
+    pub(super) fn reset(&mut self, state: ReplicaState) {
+        self.state = Some(state);
+    }
+
+    pub(super) fn reload_system(&mut self, engine: &dyn Engine) -> Result<()> {
+        self.system = Some(SystemState::load(engine)?);
+        Ok(())
+    }
+
+    /// Adds committed entries to the backlog, except those that are applied already.
+    pub(super) fn enqueue(&mut self, committed: Vec<Entry>) {
+        let applied = self.applied_index();
+        self.backlog.extend(committed.into_iter().filter(|entry| entry.index > applied));
+    }
+
+    /// Takes the entries for the next write out of the backlog. A large write at its front is left to a job instead.
+    pub(super) fn take_or_start_job(&mut self, cx: &mut Context<'_>) -> Option<Vec<Entry>> {
+        let first = self.backlog.front()?;
+        let small = self.backlog.iter().take_while(|entry| entry.data.len() < cx.options.apply_job_bytes).count();
+        if small == 0
+            && let Some((head, state)) = WriteHead::of(first).zip(self.state.as_ref())
+            && head.epoch == state.descriptor.epoch
+        {
+            start_job(first, state.clone(), cx);
+            return None;
+        }
+        Some(self.backlog.drain(..small.max(1)).collect())
+    }
+
+    /// Notes that a job has written the first entry of the backlog.
+    pub(super) fn end_job(&mut self) -> Result<Option<Author>> {
+        let entry = self.backlog.pop_front().expect("the entry of a job stays in the backlog");
+        self.initialized_state()?.advance(&entry);
+        Ok(WriteHead::of(&entry).map(|head| Author { node: head.proposer, term: entry.term, id: head.id }))
+    }
+
+    /// Applies committed entries in one write. Returns what came of each proposal.
+    pub(super) fn apply(&mut self, entries: &[Entry], cx: &mut Context<'_>) -> Result<Vec<(Author, Applied)>> {
+        let mut batch = WriteBatch::default();
+        let mut finished = Vec::new();
+        for entry in entries {
+            self.initialized_state()?.advance(entry);
+            if !entry.data.is_empty() {
+                let proposal = Proposal::decode(&entry.data)?;
+                let applied = self.apply_body(proposal.epoch, proposal.body, entry.index, &mut batch, cx)?;
+                finished.push((Author { node: proposal.proposer, term: entry.term, id: proposal.id }, applied));
+            }
+        }
+        self.initialized_state()?.put(&mut batch)?;
+        cx.engine.write(&batch)?;
+        *cx.out.counters.entry("entries_applied").or_default() += finished.len() as u64;
+        Ok(finished)
+    }
+
+    fn apply_body(
+        &mut self,
+        epoch: u64,
+        body: Body,
+        index: u64,
+        batch: &mut WriteBatch,
+        cx: &mut Context<'_>,
+    ) -> Result<Applied> {
+        let range = self.id;
+        let state = self.initialized_state()?;
+        let stale = epoch != state.descriptor.epoch;
+        match body {
+            Body::Write(_) | Body::Split { .. } if stale => {
+                cx.out.count("entries_rejected");
+                Ok(Applied::Rejected(state.descriptor.span.clone()))
+            }
+            Body::Write(write) => {
+                if cx.options.faults.apply_twice {
+                    self.plant_apply_twice(&write, batch);
+                }
+                batch.ops.extend(write.ops);
+                Ok(Applied::Done)
+            }
+            Body::Split { key, child } => {
+                let Some((left, right)) = admin::split(&state.descriptor, &key, child) else {
+                    return Ok(Applied::Rejected(state.descriptor.span.clone()));
+                };
+                state.descriptor = left;
+                ReplicaState::initial(right.clone()).put(batch)?;
+                Ok(Applied::Split(right))
+            }
+            Body::System(command) => {
+                let misplaced = || Error::Corrupt(format!("a command of the system range in the log of {range}"));
+                self.system.as_mut().ok_or_else(misplaced)?.apply(index, command, batch)
+            }
+        }
+    }
+
+    /// [`crate::store::Faults::apply_twice`]: some batches are written again after up to eight later ones.
+    fn plant_apply_twice(&mut self, write: &WriteBatch, batch: &mut WriteBatch) {
+        let mut later = Vec::new();
+        for (countdown, old) in std::mem::take(&mut self.planted) {
+            match countdown {
+                0 => batch.ops.extend(old.ops),
+                _ => later.push((countdown - 1, old)),
+            }
+        }
+        self.planted = later;
+        if self.rng.chance(1, 3) {
+            self.planted.push((self.rng.below(8), write.clone()));
+        }
+    }
+
+    fn initialized_state(&mut self) -> Result<&mut ReplicaState> {
+        let id = self.id;
+        self.state.as_mut().ok_or_else(|| Error::Corrupt(format!("{id} applies an entry without knowing its span")))
+    }
+}
+
+/// Has a job write the batch of an entry, together with the state that follows `state`.
+fn start_job(entry: &Entry, mut state: ReplicaState, cx: &mut Context<'_>) {
+    state.advance(entry);
+    let (engine, data) = (Arc::clone(cx.engine), entry.data.clone());
+    cx.out.job(Priority::High, move || {
+        let Body::Write(mut batch) = Proposal::decode(&data)?.body else { unreachable!("its head is that of a write") };
+        state.put(&mut batch)?;
+        engine.await_room();
+        engine.write(&batch)?;
+        Ok(Finished::Applied { range: state.descriptor.id })
+    });
+}
+
+/// The beginning of a [`Proposal`] whose body is a write. It is decoded without the batch.
+#[derive(Deserialize)]
+struct WriteHead {
+    proposer: NodeId,
+    id: u64,
+    epoch: u64,
+    _body: OnlyWrite,
+}
+
+/// The first variant of [`Body`].
+#[derive(Deserialize)]
+enum OnlyWrite {
+    Write,
+}
+
+impl WriteHead {
+    fn of(entry: &Entry) -> Option<WriteHead> {
+        postcard::from_bytes(&entry.data).ok()
+    }
+}

@@ -1,0 +1,42 @@
+//! What every part of a store works with.
+
+use std::sync::Arc;
+
+use base::{Monotonic, NodeId, RangeId, Rng};
+
+use crate::{
+    engine::Engine,
+    store::{
+        Options,
+        events::{EventKind, Events},
+        output::{Context, Output},
+    },
+};
+
+/// The settings, engine and randomness of a node, with the time and the output of the current step. It decides nothing.
+pub(super) struct Host {
+    pub(super) options: Options,
+    pub(super) engine: Arc<dyn Engine>,
+    pub(super) rng: Rng,
+    pub(super) now: Monotonic,
+    pub(super) wall_ms: u64,
+    pub(super) opened_at: Monotonic,
+    pub(super) out: Output,
+    pub(super) events: Events,
+}
+
+impl Host {
+    pub(super) fn new(options: Options, engine: Arc<dyn Engine>, rng: Rng, now: Monotonic) -> Host {
+        let out = Output { sequence: 1, ..Output::default() };
+        Host { options, engine, rng, now, wall_ms: 0, opened_at: now, out, events: Events::default() }
+    }
+
+    /// The context for a call of a replica.
+    pub(super) fn context(&mut self) -> Context<'_> {
+        Context { now: self.now, options: &self.options, engine: &self.engine, out: &mut self.out }
+    }
+
+    pub(super) fn note(&mut self, kind: EventKind, range: Option<RangeId>, node: Option<NodeId>) {
+        self.events.note(self.wall_ms, kind, range, node);
+    }
+}

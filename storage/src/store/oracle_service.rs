@@ -1,0 +1,172 @@
+//! The services of the system range's leader: timestamps, fences, range ids and the cluster's map. All need its lease.
+
+use std::time::Duration;
+
+use base::{Monotonic, NodeId};
+
+use crate::{
+    cluster::{FenceOp, Stamp},
+    map::ClusterMap,
+    message::ResponseBody,
+    oracle::{Oracle, SystemCommand, SystemState, Waiting},
+    peer::{Ask, PeerMessage},
+    range::{Descriptor, SYSTEM_RANGE, replica::Replica},
+    store::{host::Host, output::Target, replicas::Replicas},
+};
+
+/// Requests for timestamps that wait for the ceiling to be raised.
+const STAMPS_WAITING_MAX: usize = 100_000;
+/// How long the oracle keeps a question of another node.
+const PATIENCE: Duration = Duration::from_secs(1);
+
+#[derive(Default)]
+pub(super) struct OracleService {
+    oracle: Oracle,
+}
+
+impl OracleService {
+    pub(super) fn is_leading(&self) -> bool {
+        self.oracle.is_leading()
+    }
+
+    pub(super) fn lead(&mut self, state: &SystemState, host: &Host) {
+        self.oracle.lead(state, host.options.faults.reuse_timestamps_after_failover);
+    }
+
+    pub(super) fn unlead(&mut self, replicas: &Replicas, host: &mut Host) {
+        dismiss(self.oracle.unlead(), replicas, host);
+    }
+
+    pub(super) fn expire(&mut self, replicas: &Replicas, host: &mut Host) {
+        dismiss(self.oracle.expire(host.now), replicas, host);
+    }
+
+    /// The system range's leader here, if it holds its lease; until when.
+    fn leads_until(&self, replicas: &Replicas, host: &Host) -> Option<Monotonic> {
+        if !self.oracle.is_leading() {
+            return None;
+        }
+        replicas.get(SYSTEM_RANGE)?.leads_until(host.now, &host.options)
+    }
+
+    pub(super) fn want_stamp(&mut self, waiting: Waiting, replicas: &Replicas, host: &mut Host) {
+        if self.leads_until(replicas, host).is_none() {
+            dismiss([waiting], replicas, host);
+        } else if self.oracle.waiting_len() >= STAMPS_WAITING_MAX {
+            host.out.reply(waiting.target, ResponseBody::Overloaded("the oracle has too many requests".into()), None);
+        } else {
+            self.oracle.wait(waiting);
+        }
+    }
+
+    /// Returns the end of the lease, if anybody waits for a timestamp. Without a lease all are dismissed.
+    pub(super) fn begin_round(&mut self, replicas: &Replicas, host: &mut Host) -> Option<Monotonic> {
+        if self.oracle.waiting_len() == 0 {
+            return None;
+        }
+        let valid_until = self.leads_until(replicas, host);
+        if valid_until.is_none() {
+            dismiss(std::iter::from_fn(|| self.oracle.pop_waiting()), replicas, host);
+        }
+        valid_until
+    }
+
+    /// Allocates for the first who waits, if the ceiling allows it. `begin_round` must have found the lease in this step.
+    pub(super) fn next_stamp(&mut self, replicas: &Replicas, host: &mut Host) -> Option<(Target, Stamp)> {
+        let waiting = *self.oracle.next_waiting()?;
+        let stamp = self.oracle.allocate(replicas.system()?, waiting.count, host.wall_ms)?;
+        self.oracle.pop_waiting();
+        host.out.count("stamps");
+        Some((waiting.target, stamp))
+    }
+
+    pub(super) fn raise_ceiling(&mut self, replicas: &mut Replicas, host: &mut Host) {
+        let Some(command) = replicas.system().and_then(|state| self.oracle.raise(state, host.wall_ms)) else { return };
+        // A proposal that was dropped is made again with the next event, not at once: nothing would have changed.
+        if !replicas.try_propose_system(command, host) {
+            self.oracle.raise_failed();
+        }
+    }
+
+    pub(super) fn fence(&mut self, target: Target, op: FenceOp, replicas: &mut Replicas, host: &mut Host) {
+        let wall_ms = host.wall_ms;
+        let leads = self.leads_until(replicas, host).is_some();
+        let hint = replicas.oracle_hint();
+        if leads {
+            // The age of the fence, for `CloseOlderThan`: a timestamp that is handed out to nobody.
+            let at = replicas.system().and_then(|state| self.oracle.allocate(state, 1, wall_ms));
+            if let Some(at) = at {
+                let command = SystemCommand::Fence { op, at: at.timestamp };
+                replicas.propose_system(target, command, host);
+                return;
+            }
+            // The ceiling is too low for a moment: have it raised.
+            self.raise_for_fence(host);
+        }
+        host.out.reply(target, ResponseBody::NotLeader { hint, maybe_applied: false }, None);
+    }
+
+    fn raise_for_fence(&mut self, host: &Host) {
+        let deadline = host.now;
+        self.oracle.wait(Waiting { target: Target::Nobody, count: 1, deadline, maybe_applied: false });
+    }
+
+    /// Takes a question of a node. Only the leader of the system range answers.
+    pub(super) fn serve_ask(&mut self, target: Target, body: Ask, replicas: &mut Replicas, host: &mut Host) {
+        if self.leads_until(replicas, host).is_none() {
+            return;
+        }
+        match body {
+            Ask::Stamp => {
+                let deadline = host.now + PATIENCE;
+                self.want_stamp(Waiting { target, count: 1, deadline, maybe_applied: false }, replicas, host);
+            }
+            Ask::RangeId => replicas.propose_system(target, SystemCommand::AllocateRange, host),
+        }
+    }
+
+    /// Tells the system range about the ranges that are led here and are not in the map as they are.
+    pub(super) fn report_map(&self, replicas: &mut Replicas, host: &mut Host) {
+        let node = host.options.node;
+        let Some(map) = replicas.cluster_map() else {
+            return;
+        };
+        let reports: Vec<Descriptor> = replicas
+            .awake()
+            .filter(|replica| replica.is_leader())
+            .filter_map(Replica::descriptor)
+            .filter(|descriptor| !map.is_known(descriptor, node))
+            .cloned()
+            .collect();
+        for descriptor in reports {
+            if self.oracle.is_leading() {
+                self.map_reported(descriptor, node, replicas, host);
+            } else if let Some(leader) = replicas.oracle_hint().filter(|leader| *leader != node) {
+                host.out.messages.push((leader, PeerMessage::MapReport { descriptor, leader: node }));
+            }
+        }
+    }
+
+    /// A leader has reported its range.
+    pub(super) fn map_reported(
+        &self,
+        descriptor: Descriptor,
+        leader: NodeId,
+        replicas: &mut Replicas,
+        host: &mut Host,
+    ) {
+        let is_news = |map: &ClusterMap| !map.is_known(&descriptor, leader);
+        if self.leads_until(replicas, host).is_some() && replicas.cluster_map().is_some_and(is_news) {
+            replicas.propose_system(Target::Nobody, SystemCommand::Map { descriptor, leader }, host);
+        }
+    }
+}
+
+/// Tells those who wait for a timestamp that this node is not the oracle.
+fn dismiss(waiting: impl IntoIterator<Item = Waiting>, replicas: &Replicas, host: &mut Host) {
+    let hint = replicas.oracle_hint();
+    for waiting in waiting {
+        let body = ResponseBody::NotLeader { hint, maybe_applied: waiting.maybe_applied };
+        host.out.reply(waiting.target, body, None);
+    }
+}

@@ -1,0 +1,87 @@
+//! The other nodes as this one sees them: heartbeats, and who is alive. All of it is a hint.
+
+use std::{collections::BTreeSet, time::Duration};
+
+use base::{Monotonic, NodeId};
+
+use crate::{
+    cluster::PeerView,
+    liveness::Liveness,
+    peer::{Heartbeat, PeerMessage},
+    store::{events::EventKind, host::Host, introductions::Introductions, replicas::Replicas},
+};
+
+#[derive(Default)]
+pub(super) struct Peers {
+    liveness: Liveness,
+    /// Whether the start has been noted as an event.
+    started: bool,
+    /// The other nodes that were alive at the last look.
+    live: BTreeSet<NodeId>,
+}
+
+impl Peers {
+    pub(super) fn heard(&mut self, from: NodeId, host: &Host) {
+        self.liveness.heard(from, host.now, dead_after(host));
+    }
+
+    pub(super) fn heartbeat(&mut self, from: NodeId, heartbeat: &Heartbeat, now: Monotonic) {
+        let echo = heartbeat.echo.map(|(ours, held)| (Monotonic(ours), Duration::from_nanos(held)));
+        self.liveness.heartbeat(from, Monotonic(heartbeat.stamp), echo, now);
+    }
+
+    /// Whether the node was heard of lately; a hint.
+    pub(super) fn is_live(&self, node: NodeId, host: &Host) -> bool {
+        node == host.options.node || self.liveness.is_live(node, host.now, dead_after(host))
+    }
+
+    pub(super) fn is_heard_within(&self, node: NodeId, now: Monotonic, timeout: Duration) -> bool {
+        self.liveness.is_live(node, now, timeout)
+    }
+
+    /// Returns true if the node has been alive for `duration`.
+    pub(super) fn is_stable(&self, node: NodeId, duration: Duration, host: &Host) -> bool {
+        self.liveness.is_stable(node, host.now, dead_after(host), duration)
+    }
+
+    pub(super) fn send_heartbeats(&self, introductions: &Introductions, replicas: &Replicas, host: &mut Host) {
+        let (ranges, leaders, now) = (replicas.len() as u64, replicas.leaders_len(host), host.now);
+        let (mark, votes) = (introductions.mark(), introductions.is_member());
+        for node in host.options.nodes.iter().filter(|node| **node != host.options.node) {
+            let echo = self.liveness.echo(*node, now).map(|(stamp, held)| (stamp.0, held.as_nanos() as u64));
+            let heartbeat = Heartbeat { ranges, leaders, stamp: now.0, mark, votes, echo };
+            host.out.messages.push((*node, PeerMessage::Heartbeat(heartbeat)));
+        }
+    }
+
+    /// For people: who has come or gone.
+    pub(super) fn look_around(&mut self, host: &mut Host) {
+        if std::mem::replace(&mut self.started, true) {
+            let peers: BTreeSet<NodeId> =
+                host.options.nodes.iter().copied().filter(|node| *node != host.options.node).collect();
+            let live: BTreeSet<NodeId> = peers.into_iter().filter(|node| self.is_live(*node, host)).collect();
+            let before = std::mem::replace(&mut self.live, live.clone());
+            for node in before.symmetric_difference(&live) {
+                let kind = if live.contains(node) { EventKind::PeerUp } else { EventKind::PeerDown };
+                host.note(kind, None, Some(*node));
+            }
+        } else {
+            host.note(EventKind::NodeStarted, None, None);
+        }
+    }
+
+    pub(super) fn views(&self, host: &Host) -> Vec<PeerView> {
+        let others = host.options.nodes.iter().filter(|node| **node != host.options.node);
+        let view = |node: &NodeId| PeerView {
+            node: *node,
+            live: self.is_live(*node, host),
+            round_trip_micros: self.liveness.round_trip(*node).map(|took| took.as_micros() as u64),
+        };
+        others.map(view).collect()
+    }
+}
+
+/// A node that has not been heard of for so long is taken for dead.
+fn dead_after(host: &Host) -> Duration {
+    host.options.election_timeout() * 2
+}

@@ -1,0 +1,429 @@
+//! The replicas of a node, and the indexes over them that spare a step the walk through all.
+//!
+//! A replica is lent out for change only after it is marked as dirty. `look_after` then moves what it has ready and brings the
+//! indexes up to date.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
+
+use base::{Monotonic, NodeId, RangeId, Span};
+use bytes::Bytes;
+
+use crate::{
+    error::{Error, Result},
+    evaluate::{Evaluate, EvaluateFactory},
+    log::LogState,
+    map::{self, ClusterMap},
+    message::{ClientId, Request, ResponseBody},
+    oracle::{SystemCommand, SystemState},
+    peer::{PeerMessage, SnapshotHeader},
+    range::{
+        Descriptor, SYSTEM_RANGE,
+        amnesia::UNKNOWN,
+        apply::ReplicaState,
+        replica::{Origin, Replica},
+    },
+    store::{
+        events::EventKind,
+        host::Host,
+        output::{Context, SplitApplied, Target},
+        quiescence::Quiescence,
+    },
+};
+
+pub(super) struct Replicas {
+    factory: EvaluateFactory,
+    by_id: BTreeMap<RangeId, Replica>,
+    /// Initialised replicas by their first key, which never changes.
+    by_start: BTreeMap<Bytes, RangeId>,
+    /// Replicas that may have something ready.
+    dirty: BTreeSet<RangeId>,
+    /// Replicas with log records or a snapshot on the way to the disk.
+    unsynced: BTreeSet<RangeId>,
+    quiescence: Quiescence,
+    logs: LogSizes,
+}
+
+/// Creation.
+impl Replicas {
+    pub(super) fn new(factory: EvaluateFactory) -> Replicas {
+        Replicas {
+            factory,
+            by_id: BTreeMap::new(),
+            by_start: BTreeMap::new(),
+            dirty: BTreeSet::new(),
+            unsynced: BTreeSet::new(),
+            quiescence: Quiescence::default(),
+            logs: LogSizes::default(),
+        }
+    }
+
+    pub(super) fn new_evaluator(&self) -> Box<dyn Evaluate> {
+        (self.factory)()
+    }
+
+    pub(super) fn create(
+        &mut self,
+        range: RangeId,
+        state: Option<ReplicaState>,
+        log: LogState,
+        amnesia: Option<u64>,
+        host: &mut Host,
+    ) -> Result<()> {
+        let system = if range == SYSTEM_RANGE { Some(SystemState::load(&*host.engine)?) } else { None };
+        let origin =
+            Origin { id: range, state, log, evaluator: self.new_evaluator(), system, rng: host.rng.split(), amnesia };
+        let (mut replica, record) = Replica::open(origin, host.out.sequence, &host.options, host.now)?;
+        if let Some(floor) = amnesia.filter(|floor| *floor != UNKNOWN) {
+            replica.set_floor(floor, &host.options);
+        }
+        host.out.log.extend(record);
+        self.by_id.insert(range, replica);
+        self.enlist(range, host);
+        Ok(())
+    }
+
+    /// Creates a replica after the start. It has promised nothing since; before, perhaps, if the node has `amnesia`.
+    pub(super) fn create_late(
+        &mut self,
+        range: RangeId,
+        state: Option<ReplicaState>,
+        amnesia: Option<u64>,
+        host: &mut Host,
+    ) -> Result<()> {
+        self.create(range, state, LogState::default(), amnesia, host)?;
+        let until = if amnesia.is_some() { host.opened_at + host.options.election_timeout() } else { host.opened_at };
+        if let Some(replica) = self.by_id.get_mut(&range) {
+            replica.quiet_until(until);
+        }
+        Ok(())
+    }
+
+    pub(super) fn split_applied(&mut self, split: SplitApplied, amnesia: Option<u64>, host: &mut Host) -> Result<()> {
+        let range = split.child.id;
+        let state = ReplicaState::initial(split.child);
+        host.out.count("splits");
+        host.note(EventKind::Split, Some(range), None);
+        match self.by_id.get_mut(&range) {
+            Some(child) if child.descriptor().is_some() => {
+                return Err(Error::Corrupt(format!("{range} was created by a split and exists already")));
+            }
+            Some(child) => child.initialize(state, &mut host.context())?,
+            None => self.create_late(range, Some(state), amnesia, host)?,
+        }
+        if split.campaign
+            && let Some(child) = self.by_id.get_mut(&range)
+        {
+            child.inherit(child.term(), split.heritage);
+        }
+        host.out.reply(split.target, ResponseBody::Done, None);
+        if split.campaign {
+            self.with(range, host, |child, cx| child.campaign(cx))?;
+        }
+        self.enlist(range, host);
+        Ok(())
+    }
+
+    /// Registers a replica that is new, or has learned its span.
+    fn enlist(&mut self, range: RangeId, host: &Host) {
+        if let Some(descriptor) = self.by_id.get(&range).and_then(Replica::descriptor) {
+            self.by_start.insert(descriptor.span.start.clone(), range);
+        }
+        self.quiescence.touch(range, host.now);
+        self.dirty.insert(range);
+    }
+}
+
+/// Lookups.
+impl Replicas {
+    pub(super) fn get(&self, range: RangeId) -> Option<&Replica> {
+        self.by_id.get(&range)
+    }
+
+    pub(super) fn contains(&self, range: RangeId) -> bool {
+        self.by_id.contains_key(&range)
+    }
+
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Replica> {
+        self.by_id.values()
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.by_id.len()
+    }
+
+    pub(super) fn leaders_len(&self, host: &Host) -> u64 {
+        let awake = self.awake().filter(|replica| replica.is_leader()).count();
+        (awake + self.quiescence.asleep_under(host.options.node)) as u64
+    }
+
+    /// The size of all logs in memory.
+    pub(super) fn log_bytes(&self) -> u64 {
+        self.logs.total_bytes
+    }
+
+    /// The replicas whose log is not empty.
+    pub(super) fn logged(&self) -> impl Iterator<Item = &Replica> {
+        self.logs.bytes.keys().filter_map(|range| self.by_id.get(range))
+    }
+
+    pub(super) fn system(&self) -> Option<&SystemState> {
+        self.get(SYSTEM_RANGE).and_then(Replica::system)
+    }
+
+    pub(super) fn cluster_map(&self) -> Option<&ClusterMap> {
+        self.system().map(|state| &state.map)
+    }
+
+    pub(super) fn oracle_hint(&self) -> Option<NodeId> {
+        self.by_id.get(&SYSTEM_RANGE).and_then(Replica::leader_hint)
+    }
+
+    /// The first `limit` ranges that overlap `span`, with their leaders: the cluster's map, overruled by this node's replicas.
+    pub(super) fn known_ranges(&self, span: &Span, limit: usize) -> Vec<(Descriptor, Option<NodeId>)> {
+        let mut known = ClusterMap::default();
+        // One more of each source: the first may turn out to end before the span.
+        for (descriptor, leader) in self.cluster_map().into_iter().flat_map(|map| map.overlapping(span)).take(limit + 1)
+        {
+            known.put(descriptor.clone(), *leader);
+        }
+        for replica in map::around(&self.by_start, span).take(limit + 1).filter_map(|range| self.by_id.get(range)) {
+            if let Some(descriptor) = replica.descriptor() {
+                known.put(descriptor.clone(), replica.leader_hint());
+            }
+        }
+        known.overlapping(span).take(limit).cloned().collect()
+    }
+
+    /// Whether the snapshot brings its replica forward and takes no keys from another. A neighbour that has not applied
+    /// the split which created this range yet still covers its keys: it must come first.
+    pub(super) fn may_install(&self, header: &SnapshotHeader, host: &Host) -> bool {
+        let wanted_here = &header.descriptor;
+        let overlaps =
+            |descriptor: &Descriptor| descriptor.id != wanted_here.id && descriptor.span.overlaps(&wanted_here.span);
+        let wanted = self
+            .by_id
+            .get(&wanted_here.id)
+            .is_none_or(|replica| replica.wants_snapshot(header.index, header.leader_term));
+        let member = wanted_here.replicas.contains(&host.options.node);
+        let start = &wanted_here.span.start;
+        let before = self.by_start.range::<Bytes, _>(..start).next_back();
+        let within = self.by_start.range::<Bytes, _>(start..).take_while(|(key, _)| wanted_here.span.contains(key));
+        let near = before.into_iter().chain(within).filter_map(|(_, range)| self.by_id.get(range)?.descriptor());
+        let arriving = self.unsynced.union(&self.dirty).filter_map(|range| self.by_id.get(range)?.restoring());
+        member && wanted && !near.chain(arriving).any(overlaps)
+    }
+}
+
+/// Changes.
+impl Replicas {
+    /// Lends a replica out, and has it looked after.
+    pub(super) fn change(&mut self, range: RangeId) -> Option<&mut Replica> {
+        let replica = self.by_id.get_mut(&range)?;
+        self.dirty.insert(range);
+        Some(replica)
+    }
+
+    pub(super) fn change_all(&mut self) -> impl Iterator<Item = &mut Replica> {
+        self.dirty.extend(self.by_id.keys());
+        self.by_id.values_mut()
+    }
+
+    /// Calls one replica, if it exists, and has it looked after.
+    pub(super) fn with(
+        &mut self,
+        range: RangeId,
+        host: &mut Host,
+        call: impl FnOnce(&mut Replica, &mut Context<'_>) -> Result<()>,
+    ) -> Result<()> {
+        self.change(range).map_or(Ok(()), |replica| call(replica, &mut host.context()))
+    }
+
+    pub(super) fn propose_system(&mut self, target: Target, command: SystemCommand, host: &mut Host) {
+        if let Some(replica) = self.change(SYSTEM_RANGE) {
+            replica.propose_system(target, command, &mut host.context());
+        }
+    }
+
+    /// Proposes a command that nobody waits for. If it is dropped, returns false and leaves nothing to look after.
+    pub(super) fn try_propose_system(&mut self, command: SystemCommand, host: &mut Host) -> bool {
+        let Some(replica) = self.by_id.get_mut(&SYSTEM_RANGE) else { return false };
+        let is_proposed = replica.propose_system(Target::Nobody, command, &mut host.context());
+        if is_proposed {
+            self.dirty.insert(SYSTEM_RANGE);
+        }
+        is_proposed
+    }
+
+    /// The only member of its cluster need not wait for an election.
+    pub(super) fn campaign_alone(&mut self, host: &mut Host) -> Result<()> {
+        if host.options.nodes.len() > 1 {
+            return Ok(());
+        }
+        let dirty = self.dirty.iter().filter_map(|range| self.by_id.get(range));
+        let idle: Vec<RangeId> = dirty.filter(|replica| !replica.is_leader()).map(Replica::id).collect();
+        idle.into_iter().try_for_each(|range| self.with(range, host, |replica, cx| replica.campaign(cx)))
+    }
+
+    pub(super) fn remember_promises(&mut self) {
+        self.by_id.values_mut().for_each(Replica::remember_promises);
+    }
+
+    pub(super) fn sample_heat(&mut self, wall_ms: u64) {
+        for range in self.quiescence.awake() {
+            if let Some(replica) = self.by_id.get_mut(&range) {
+                replica.sample_heat(wall_ms);
+            }
+        }
+    }
+
+    pub(super) fn is_settled(&self) -> bool {
+        self.dirty.is_empty()
+    }
+
+    /// Carries out what the first dirty replica has ready, and notes what it waits for then. Returns its range.
+    pub(super) fn look_after(&mut self, host: &mut Host) -> Result<Option<RangeId>> {
+        let Some(range) = self.dirty.pop_first() else { return Ok(None) };
+        let Some(replica) = self.by_id.get_mut(&range) else { return Ok(Some(range)) };
+        while replica.process_ready(&mut host.context())? {}
+        self.logs.note(range, replica.log().bytes());
+        if replica.waits_for_disk() {
+            self.unsynced.insert(range);
+        } else {
+            self.unsynced.remove(&range);
+        }
+        if self.quiescence.is_asleep(range) && !replica.is_at_rest() {
+            self.wake(range, host);
+        }
+        Ok(Some(range))
+    }
+
+    /// Log records up to `sequence` are durable.
+    pub(super) fn persisted(&mut self, sequence: u64, host: &mut Host) {
+        for range in &self.unsynced {
+            if self.by_id.get_mut(range).is_some_and(|replica| replica.persisted(sequence, &mut host.context())) {
+                self.dirty.insert(*range);
+            }
+        }
+    }
+
+    /// The flush with this number will cover the snapshots that are in the engine now.
+    pub(super) fn flush_asked(&mut self, sequence: u64) {
+        for range in &self.unsynced {
+            if let Some(replica) = self.by_id.get_mut(range) {
+                replica.restore_flush_asked(sequence);
+            }
+        }
+    }
+
+    /// Replicas whose snapshot has become durable go on.
+    pub(super) fn finish_restores(&mut self, flushed: u64, host: &mut Host) -> Result<()> {
+        let ranges: Vec<RangeId> = self.unsynced.iter().copied().collect();
+        for range in ranges {
+            let Some(replica) = self.by_id.get_mut(&range) else { continue };
+            if replica.finish_restore(flushed, &mut host.context())? {
+                self.enlist(range, host);
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Sleep, by the rules of `store::quiescence`.
+impl Replicas {
+    /// The replicas that do not sleep.
+    pub(super) fn awake(&self) -> impl Iterator<Item = &Replica> {
+        self.quiescence.awake().filter_map(|range| self.by_id.get(&range))
+    }
+
+    pub(super) fn awake_ids(&self) -> Vec<RangeId> {
+        self.quiescence.awake().collect()
+    }
+
+    pub(super) fn is_asleep(&self, range: RangeId) -> bool {
+        self.quiescence.is_asleep(range)
+    }
+
+    /// The awake replicas that have had no request for `duration` and renew no lease.
+    pub(super) fn idle(&self, now: Monotonic, duration: Duration) -> impl Iterator<Item = &Replica> {
+        self.quiescence.idle(now, duration).filter_map(|range| self.get(range))
+    }
+
+    /// Keeps a replica awake. One that was asleep wakes the rest of its range.
+    pub(super) fn wake(&mut self, range: RangeId, host: &mut Host) {
+        let Some(replica) = self.by_id.get_mut(&range) else { return };
+        if !self.quiescence.touch(range, host.now) {
+            return;
+        }
+        host.out.count("ranges_woken");
+        if replica.is_leader() {
+            replica.renew_lease();
+            self.dirty.insert(range);
+            self.quiescence.begin_renewal(range, host.now, &host.options);
+        } else if let Some(leader) = replica.leader_hint() {
+            host.out.messages.push((leader, PeerMessage::Wake { range }));
+        }
+    }
+
+    /// Wakes the ranges whose leader's node is `chosen`.
+    pub(super) fn wake_led_by(&mut self, chosen: impl Fn(NodeId) -> bool, host: &mut Host) {
+        for range in self.quiescence.asleep_led_by(chosen) {
+            self.wake(range, host);
+        }
+    }
+
+    /// Wakes the range of a request. Returns the request unless it has to wait for the lease.
+    pub(super) fn admit(&mut self, client: ClientId, request: Request, host: &mut Host) -> Option<Request> {
+        let Some(range) = request.body.range() else { return Some(request) };
+        self.wake(range, host);
+        self.quiescence.hold(range, client, request, &host.options)
+    }
+
+    /// Returns the requests that have waited for a lease, once it is there or will not come.
+    pub(super) fn end_renewal(&mut self, range: RangeId, host: &Host) -> Vec<(ClientId, Request)> {
+        let lacks_lease =
+            |replica: &Replica| replica.is_leader() && replica.serves_until(host.now, &host.options).is_none();
+        self.quiescence.end_renewal(range, host.now, || self.by_id.get(&range).is_some_and(lacks_lease))
+    }
+
+    /// Puts a range that is led here to sleep, and tells its followers.
+    pub(super) fn put_to_sleep(&mut self, range: RangeId, host: &mut Host) {
+        let Some(replica) = self.by_id.get(&range) else { return };
+        let (me, term, index) = (host.options.node, replica.term(), replica.applied_index());
+        let nodes = replica.descriptor().into_iter().flat_map(|descriptor| &descriptor.replicas);
+        for follower in nodes.filter(|node| **node != me) {
+            host.out.messages.push((*follower, PeerMessage::Sleep { range, term, index }));
+        }
+        self.quiescence.sleep(range, me);
+    }
+
+    /// Handles [`PeerMessage::Sleep`]. A follower that lags asks its leader to stay awake.
+    pub(super) fn leader_sleeps(&mut self, leader: NodeId, range: RangeId, (term, index): (u64, u64), host: &mut Host) {
+        let agrees = |replica: &Replica| {
+            (replica.leader_hint(), replica.term(), replica.applied_index()) == (Some(leader), term, index)
+                && replica.is_at_rest()
+        };
+        if self.by_id.get(&range).is_some_and(agrees) {
+            self.quiescence.sleep(range, leader);
+        } else {
+            host.out.messages.push((leader, PeerMessage::Wake { range }));
+        }
+    }
+}
+
+/// The sizes of the logs in memory, noted as they change, so that nobody has to walk all replicas.
+#[derive(Default)]
+struct LogSizes {
+    /// Logs that are not empty.
+    bytes: BTreeMap<RangeId, u64>,
+    total_bytes: u64,
+}
+
+impl LogSizes {
+    fn note(&mut self, range: RangeId, bytes: u64) {
+        let before = if bytes == 0 { self.bytes.remove(&range) } else { self.bytes.insert(range, bytes) };
+        self.total_bytes = self.total_bytes + bytes - before.unwrap_or(0);
+    }
+}
