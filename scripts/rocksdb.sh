@@ -61,8 +61,16 @@ trap 'rm -rf "$work"' EXIT
 jobs=$(nproc)
 say "compiling RocksDB once for this machine ($jobs jobs, several minutes) into $out"
 grep -Ev "$unused" "$sys/rocksdb_lib_sources.txt" > "$work/sources"
-# Dozens of neighbours to a unit. A unit whose files clash is compiled file by file.
-(cd "$work" && grep -E "$hot" sources | split -l 37 -d - unit-hot- && grep -Ev "$hot" sources | split -l 60 -d - unit-plain-)
+# Dozens of neighbours to a unit. A unit whose files clash is compiled file by file. Each unit instantiates the same templates again, so
+# with few cores and much memory the units are larger, and gcc collects its garbage less often.
+plain_units=5
+if [ "$jobs" -le 2 ] && [ "$(awk '/^MemAvailable/ { print int($2 / 2^20) }' /proc/meminfo)" -ge 14 ]; then
+    plain_units=2
+    flags+=(--param ggc-min-heapsize=4000000)
+fi
+grep -E "$hot" "$work/sources" | split -l 37 -d - "$work/unit-hot-"
+grep -Ev "$hot" "$work/sources" > "$work/plain"
+split -l $((300 / plain_units)) -d "$work/plain" "$work/unit-plain-"
 for unit in "$work"/unit-*; do
     sed "s|.*|#include \"$sys/rocksdb/&\"|" "$unit" > "$unit.cc"
 done

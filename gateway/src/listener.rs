@@ -226,7 +226,8 @@ impl Gateway {
         wire.set_message_bytes_max(self.options.message_bytes_max);
         let place = self.places.take(&role).map_err(End::Fatal)?;
         let registration = self.registry.register(self.runtime.random_u64() as i32);
-        let defaults = database.settings.iter().chain(&role.settings).cloned().collect();
+        let of_both = database.role_settings.get(&role.oid).into_iter().flatten();
+        let defaults = database.settings.iter().chain(&role.settings).chain(of_both).cloned().collect();
         let client =
             ClientInfo { address: Some(peer.ip()), encrypted: wire.is_encrypted(), factors, superuser: role.superuser };
         let startup = Startup {

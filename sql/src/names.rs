@@ -90,3 +90,8 @@ pub(crate) fn small_letter(letter: char) -> char {
 pub(crate) fn lower(text: &str) -> String {
     if text.is_ascii() { text.to_ascii_lowercase() } else { text.chars().map(small_letter).collect() }
 }
+
+/// Whether a collation orders text by its bytes, which is the only order there is.
+pub fn is_bytewise_collation(name: &str) -> bool {
+    ["default", "c", "posix", "ucs_basic", "c.utf8", "c.utf-8"].iter().any(|known| known.eq_ignore_ascii_case(name))
+}

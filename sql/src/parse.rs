@@ -11,6 +11,7 @@ mod grants;
 mod identity;
 mod like;
 mod locking;
+mod missing;
 mod own;
 mod place;
 mod rescue;
@@ -157,7 +158,7 @@ pub fn parse(text: &str) -> Result<Vec<Parsed>> {
         let start = places.offset(first.span.start);
         let end = places.offset(last.span.end).max(start);
         let (body, as_of, placed) = depth::with_room(piece, || {
-            let (mut body, as_of) = parse_one(text, piece, &tokens)?;
+            let (mut body, as_of) = parse_one(text, piece, &tokens).map_err(|error| missing::refuse(piece, error))?;
             let placed = databases::take_databases(&mut body, piece);
             Ok((body, as_of, placed))
         })?;

@@ -16,58 +16,61 @@ mod background;
 mod change;
 mod conflict;
 mod constraints;
+mod context;
 mod control;
 mod copying;
 mod cursor;
 mod identity;
 mod interface;
 mod job;
+mod lifecycle;
 mod listen;
 mod listing;
 mod modes;
 mod named;
+mod notices;
 mod past;
 mod portal;
 mod prepare;
 mod program;
+mod recording;
 mod repeat;
+mod resources;
 mod run;
+mod set;
 mod state;
+mod statements;
 mod table_lock;
 mod temporary;
 mod transcript;
 mod truncate;
 mod utility;
 mod variables;
-mod view;
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{pin::pin, sync::Arc, time::Duration};
 
 use base::Monotonic;
 use cursor::NamedCursor;
+use listen::Channels;
+use notices::Notices;
 use parking_lot::Mutex;
-use portal::{Run, TextCache};
-use state::{Failed, Phase, State, Transaction};
-use temporary::Temporary;
-use transcript::{Digester, UNREPEATABLE_ERROR};
-use utility::severity_rank;
-use view::View;
+use portal::Run;
+use repeat::Repetitions;
+use resources::Resources;
+use state::{Phase, State};
+use statements::Statements;
+use transcript::UNREPEATABLE_ERROR;
+use variables::Variables;
 
 use crate::{
-    catalog::SessionCatalog,
     error::{Result, SqlError, SqlState},
-    exec::DiskQuota,
-    parse::weight,
+    plan::OutputColumn,
     settings::{self, Settings},
     shared::{
-        activity::Activity, advisory::AdvisoryLocks, conflict_statistics::Conflict, notification::Listener,
-        sequence::SequenceMemory,
+        activity::Activity,
+        notification::{Listener, Notification},
     },
     types::{DataType, FormatOptions, Value},
-    views::{
-        functions::{PendingSetting, SessionFunctions},
-        session_objects::Statements,
-    },
 };
 
 pub use crate::{
@@ -79,54 +82,25 @@ pub use crate::{
 pub use interface::{Ending, Progress, Startup, Step, TransactionStatus};
 pub use portal::{Portal, Prepared, Statement};
 
-/// Texts kept with their syntax trees, and statements kept with their plans.
-const CACHED_TEXTS: usize = 256;
-/// Longer texts are not kept.
-const CACHED_TEXT_BYTES: usize = 8 << 10;
-
+/// The parts of a session. Each kind of statement is a function over them, in a module of its own.
 pub struct Session {
     database: Arc<Database>,
     activity: Arc<Activity>,
-    settings: Settings,
+    variables: Variables,
+    statements: Statements,
     state: State,
+    repetitions: Repetitions,
+    notices: Notices,
+    channels: Channels,
+    programs: program::Programs,
+    resources: Resources,
     /// Counts transactions.
     serial: u64,
-    /// Attempts beyond the first of the statement that runs.
-    retries: u64,
-    /// What the last request has ended with, where the client may not have been told yet.
-    conflict: Option<Conflict>,
-    /// Counts portals of blocks.
-    portals: u64,
-    digester: Option<Arc<Digester>>,
-    notices: Vec<Notice>,
-    sequences: Arc<Mutex<SequenceMemory>>,
-    texts: Mutex<TextCache<Arc<str>, Arc<[Statement]>>>,
-    prepared: TextCache<(Arc<str>, Vec<DataType>), Arc<Prepared>>,
-    /// Made by SQL's PREPARE.
-    named: BTreeMap<String, Arc<Prepared>>,
-    /// These, and the ones that the protocol has named.
-    listed: Statements,
-    locks: Arc<AdvisoryLocks>,
-    /// Once it has made something temporary.
-    temporary: Option<Temporary>,
-    /// While it listens to a channel.
-    listener: Option<Listener>,
-    /// Cursors WITH HOLD whose transaction has committed.
-    held: BTreeMap<String, NamedCursor>,
-    /// Its temporary files.
-    disk: DiskQuota,
-    view: Option<View>,
-    /// What `format_options` gave, and the generation of the settings that it was made from.
-    formats: Mutex<Option<(u64, FormatOptions)>>,
     /// Counts what cannot be taken back: commits, and changes of the session that no rollback undoes.
     indelible: u64,
     job: job::Later,
-    /// When the statement that runs now began, for `statement_timeout`.
+    /// The beginning of the running statement, for `statement_timeout`.
     statement_start: Option<Monotonic>,
-    /// Settings changed by functions (`set_config`) of the running statement.
-    pending_settings: Arc<Mutex<Vec<PendingSetting>>>,
-    /// Functions of users.
-    programs: program::Programs,
 }
 
 impl Session {
@@ -149,40 +123,26 @@ impl Session {
             backend_start: database.client.runtime.wall_micros(),
             canceller: Canceller::default(),
             now: Mutex::default(),
+            locks: Mutex::default(),
         });
         database.register(Arc::clone(&activity));
-        let locks = Arc::new(AdvisoryLocks::new(database.client.clone(), activity.database.oid));
-        let mut session = Session {
-            locks,
-            listener: None,
-            temporary: None,
-            database,
-            activity,
-            settings,
+        let session = Session {
+            variables: Variables::new(Arc::clone(&database), Arc::clone(&activity), settings),
+            statements: Statements::new(),
             state: State::Idle,
+            repetitions: Repetitions::new(Arc::clone(&database)),
+            notices: Notices::default(),
+            channels: Channels::default(),
+            programs: program::Programs::default(),
+            resources: Resources::new(&database, &activity),
             serial: 0,
-            retries: 0,
-            conflict: None,
-            portals: 0,
-            digester: None,
-            notices: Vec::new(),
-            sequences: Arc::default(),
-            texts: Mutex::new(TextCache::new(CACHED_TEXTS)),
-            prepared: TextCache::new(CACHED_TEXTS),
-            named: BTreeMap::new(),
-            listed: Arc::default(),
-            held: BTreeMap::new(),
-            disk: DiskQuota::default(),
-            view: None,
-            formats: Mutex::default(),
             indelible: 0,
             job: job::Later::default(),
             statement_start: None,
-            pending_settings: Arc::default(),
-            programs: program::Programs::default(),
+            database,
+            activity,
         };
-        session.reset_identity();
-        session.report_idle();
+        listing::report_idle(&session);
         Ok(session)
     }
 
@@ -196,41 +156,26 @@ impl Session {
 
     /// Splits a text into statements. A syntax error carries its position.
     pub fn parse(&self, text: &str) -> Result<Vec<Statement>> {
-        if let Some(statements) = self.texts.lock().get(text) {
-            return Ok(statements.to_vec());
-        }
-        let memory = match text.len() > CACHED_TEXT_BYTES {
-            true => Some(Arc::new(self.database.reserve(weight(text))?)),
-            false => None,
-        };
-        let statements: Arc<[Statement]> = crate::parse::parse(text)?
-            .into_iter()
-            .map(|parsed| Statement { text: parsed.text.clone(), parsed: Arc::new(parsed), _memory: memory.clone() })
-            .collect();
-        let secret = statements.iter().any(|statement| statement.parsed.body.is_secret());
-        if text.len() <= CACHED_TEXT_BYTES && !secret {
-            self.texts.lock().insert(text.into(), Arc::clone(&statements));
-        }
-        Ok(statements.to_vec())
+        self.statements.parse(text, &self.database)
     }
 
     /// Binds a statement; `types` are the client's parameter types where it gave any (`DataType(0)`: not given). Outside a
     /// block this may begin the implicit transaction, which `execute` goes on with and `sync` ends.
     pub async fn prepare(&mut self, statement: &Statement, types: &[DataType]) -> Result<Arc<Prepared>> {
         self.activity.canceller.clear();
-        self.settle_conflict(false);
-        let mut attempts = self.attempts();
+        self.repetitions.settle_conflict(false);
+        let mut attempts = repeat::begin_attempts(self);
         loop {
-            let error = match self.prepare_guarded(statement, types).await {
+            let error = match prepare::prepare_guarded(self, statement, types).await {
                 Ok(prepared) => {
                     self.settle();
                     return Ok(prepared);
                 }
                 Err(error) => error,
             };
-            if let Err(error) = self.recover(error, &mut attempts).await {
-                let error = self.explain(error);
-                self.audit_denied(&error);
+            if let Err(error) = repeat::recover(self, error, &mut attempts).await {
+                let error = conflict::explain(self, error);
+                identity::audit_denied(self, &error);
                 self.refuse(&error);
                 self.undo().await;
                 return Err(error);
@@ -261,16 +206,18 @@ impl Session {
             if !self.transaction().is_some_and(|transaction| transaction.phase == Phase::Prepared) {
                 self.activity.canceller.clear();
             }
-            self.report_active(&portal.prepared.statement.text);
+            listing::report_active(self, &portal.prepared.statement.text);
             // What the one before has left behind, however it ended.
             self.statement_start = None;
-            self.pending_settings.lock().clear();
-            self.settle_conflict(false);
+            self.variables.forget_pending_settings();
+            self.repetitions.settle_conflict(false);
             self.programs.begin();
+            self.notices.begin_statement();
         }
         self.statement_start.get_or_insert(now);
-        let outcome = self.execute_portal(portal, max_rows, ending).await.map_err(|error| self.explain(error));
-        self.count(portal, first, now, &outcome);
+        let outcome =
+            run::execute_portal(self, portal, max_rows, ending).await.map_err(|error| conflict::explain(self, error));
+        listing::count_call(self, portal, first, now, &outcome);
         if matches!(outcome, Err(_) | Ok(Step::Complete(..) | Step::Suspended(_) | Step::Empty)) {
             self.statement_start = None;
             if let Some(transaction) = self.transaction() {
@@ -278,7 +225,7 @@ impl Session {
             }
         }
         if let Err(error) = &outcome {
-            self.audit_denied(error);
+            identity::audit_denied(self, error);
             portal.run = Run::Done;
             self.refuse(error);
             // Whatever the statement did to the transaction has been undone with it, unless the error came before.
@@ -286,14 +233,14 @@ impl Session {
         }
         // With rows or data on their way it goes on.
         if !matches!(outcome, Ok(Step::Rows(_) | Step::CopyIn { .. } | Step::CopyOut { .. } | Step::CopyData(_))) {
-            self.report_idle();
+            listing::report_idle(self);
         }
         outcome
     }
 
     /// Takes some of the client's data during COPY FROM STDIN, cut anywhere.
     pub async fn copy_data(&mut self, portal: &mut Portal, data: bytes::Bytes) -> Result<()> {
-        let outcome = self.take_copy_data(portal, data).await.map_err(|error| self.explain(error));
+        let outcome = copying::take_copy_data(self, portal, data).await.map_err(|error| conflict::explain(self, error));
         if outcome.is_err() {
             portal.run = Run::Done;
             self.undo().await;
@@ -303,12 +250,12 @@ impl Session {
 
     /// Ends COPY FROM STDIN; the tag (`COPY 5`).
     pub async fn copy_done(&mut self, portal: &mut Portal, ending: Ending) -> Result<String> {
-        let outcome = self.finish_copy(portal, ending).await.map_err(|error| self.explain(error));
+        let outcome = copying::finish_copy(self, portal, ending).await.map_err(|error| conflict::explain(self, error));
         portal.run = Run::Done;
         if outcome.is_err() {
             self.undo().await;
         }
-        self.report_idle();
+        listing::report_idle(self);
         outcome
     }
 
@@ -316,14 +263,14 @@ impl Session {
     pub async fn copy_fail(&mut self, portal: Portal, message: &str) -> SqlError {
         drop(portal);
         self.undo().await;
-        self.report_idle();
+        listing::report_idle(self);
         SqlError::new(SqlState::QUERY_CANCELED, format!("COPY from stdin failed: {message}"))
     }
 
     /// The end of a pipeline (`Sync`) or of a multi-statement text: commits the implicit transaction if one is open.
     pub async fn sync(&mut self) -> Result<()> {
         match &mut self.state {
-            State::Implicit(_) => self.commit_implicit().await.map_err(|error| self.explain(error)),
+            State::Implicit(_) => self.commit_implicit().await.map_err(|error| conflict::explain(self, error)),
             State::Open(transaction) => {
                 // What was prepared may be executed much later.
                 transaction.phase = Phase::Between;
@@ -339,71 +286,29 @@ impl Session {
         if let State::Open(transaction) = &mut self.state {
             transaction.transcript.give_up(UNREPEATABLE_ERROR);
         }
-        self.settle_conflict(false);
+        self.repetitions.settle_conflict(false);
         self.undo().await;
-    }
-
-    /// The transaction has failed: it ends, or waits for a return to a savepoint.
-    async fn undo(&mut self) {
-        self.pending_settings.lock().clear();
-        match std::mem::replace(&mut self.state, State::Idle) {
-            State::Idle => {}
-            State::Implicit(transaction) => {
-                self.settings.return_to(transaction.settings.clone());
-                transaction.txn.rollback().await;
-            }
-            State::Open(transaction) => {
-                let (settings, characteristics) = (transaction.settings.clone(), transaction.characteristics);
-                let is_lost = transaction.behind.is_some();
-                let transaction = if is_lost || transaction.savepoints.is_empty() {
-                    // Nothing can bring it back: let its locks go now.
-                    transaction.txn.rollback().await;
-                    None
-                } else {
-                    Some(transaction)
-                };
-                self.state = State::Failed(Failed { transaction, is_lost, settings, characteristics });
-            }
-            State::Failed(failed) => self.state = State::Failed(failed),
-        }
-        self.report_idle();
     }
 
     /// Where the session stands for [`Session::may_repeat`].
     pub fn progress(&self) -> Progress {
-        Progress { idle: matches!(self.state, State::Idle), indelible: self.indelible }
+        Progress { idle: self.state.is_idle(), indelible: self.indelible + self.resources.locks.changes() }
     }
 
     /// Whether everything that was executed since `start` can be executed once more as if for the first time, because of this
     /// error: the caller knows that the client has seen nothing of it. If so it is undone now, and after a pause the caller may
     /// repeat it. `attempt` counts from 1.
     pub async fn may_repeat(&mut self, error: &SqlError, start: Progress, attempt: u32) -> bool {
-        let repeatable = error.fields().retryable && start.idle && start.indelible == self.indelible;
+        let repeatable = error.fields().retryable && start.idle && start.indelible == self.progress().indelible;
         if !repeatable || attempt >= self.database.options.attempts_max {
             return false;
         }
         self.end_silently().await;
-        self.notices.clear();
+        self.notices.return_to(0);
         // Cancelled meanwhile: the error is what the client gets.
-        let repeats = self.back_off(attempt).await.is_ok();
-        self.settle_conflict(repeats);
+        let repeats = repeat::back_off(self, attempt).await.is_ok();
+        self.repetitions.settle_conflict(repeats);
         repeats
-    }
-
-    /// Rolls back whatever is open.
-    async fn end_silently(&mut self) {
-        let (transaction, settings) = match std::mem::replace(&mut self.state, State::Idle) {
-            State::Idle => return,
-            State::Implicit(transaction) | State::Open(transaction) => {
-                let settings = transaction.settings.clone();
-                (Some(transaction), settings)
-            }
-            State::Failed(Failed { transaction, settings, .. }) => (transaction, settings),
-        };
-        self.settings.return_to(settings);
-        if let Some(transaction) = transaction {
-            transaction.txn.rollback().await;
-        }
     }
 
     /// How long the client may leave the session as it is, and what ends the connection then.
@@ -416,23 +321,18 @@ impl Session {
                 "idle-in-transaction",
             ),
         };
-        let limit = self.timeout_of(setting)?;
+        let limit = self.variables.timeout_of(setting)?;
         Some((limit, SqlError::new(state, format!("terminating connection due to {what} timeout"))))
     }
 
     /// Notices and warnings since the last call.
     pub fn take_notices(&mut self) -> Vec<Notice> {
-        let mut notices = std::mem::take(&mut self.notices);
-        if !notices.is_empty() {
-            let least = severity_rank(self.settings.get("client_min_messages"));
-            notices.retain(|notice| severity_rank(&notice.severity.to_ascii_lowercase()) >= least);
-        }
-        notices
+        self.notices.take(&self.variables.settings)
     }
 
     /// Settings that changed and that the protocol reports (`ParameterStatus`), since the last call; at first all of them.
     pub fn take_parameter_changes(&mut self) -> Vec<(String, String)> {
-        self.settings.take_changes()
+        self.variables.settings.take_changes()
     }
 
     /// Ask from another thread to stop the running statement: it ends with 57014 at the next check.
@@ -447,86 +347,58 @@ impl Session {
 
     /// A setting's value (lower- or upper-case name), as `SHOW` prints it.
     pub fn setting(&self, name: &str) -> Option<String> {
-        self.settings.show(name)
+        self.variables.settings.show(name)
     }
 
-    /// The session's settings as output functions need them, with the catalog of the last statement for the names that
-    /// `regclass` and its kin are shown by.
+    /// The settings and the catalog that values are printed with.
     pub fn format_options(&self) -> FormatOptions {
-        let generation = self.settings.generation();
-        let mut formats = self.formats.lock();
-        let mut options = match &*formats {
-            Some((made_at, options)) if *made_at == generation => options.clone(),
-            _ => {
-                let options = FormatOptions::from_session(&self.bare_view());
-                *formats = Some((generation, options.clone()));
-                options
+        self.variables.format_options()
+    }
+
+    /// What was said on the channels that the session listens to, since the last call; nothing while a transaction is open. After an
+    /// error the session must end.
+    pub fn take_notifications(&mut self) -> Result<Vec<Notification>> {
+        self.channels.receiving(&self.state).map_or(Ok(Vec::new()), Listener::take)
+    }
+
+    /// Completes when there is something for [`Session::take_notifications`].
+    pub fn notified(&self) -> impl Future<Output = ()> + Send + use<> {
+        let arrival = self.channels.receiving(&self.state).map(Listener::arrival);
+        async {
+            match arrival {
+                Some(arrival) => arrival.await,
+                None => std::future::pending().await,
             }
-        };
-        if let Some(view) = &self.view {
-            let (snapshot, search_path) = (Arc::clone(&view.snapshot), Arc::clone(&view.search_path));
-            let catalog = SessionCatalog { snapshot, search_path };
-            options.types = Some(Arc::new(catalog.clone()));
-            let pending = Arc::clone(&self.pending_settings);
-            options.catalog = Some(Arc::new(SessionFunctions::new(Arc::clone(&self.database), catalog, pending)));
-            options.session = Some(Arc::clone(&view.view));
         }
-        options
+    }
+
+    /// Waits for something on behalf of the statement that runs, such as for the client to take its rows: what ends the statement
+    /// ends that, too.
+    pub async fn within_statement<T>(&mut self, work: impl Future<Output = T>) -> Result<T> {
+        self.limits().guard(pin!(async { Ok(work.await) })).await
+    }
+
+    /// The columns of a cursor that DECLARE has made.
+    pub fn named_cursor_columns(&mut self, name: &str) -> Result<Option<Vec<OutputColumn>>> {
+        cursor::cursor_columns(self, name)
+    }
+
+    /// Notes that the protocol has given a statement this name; `None`: that it has taken the name away.
+    pub fn list_statement(&self, name: &str, prepared: Option<&Prepared>) {
+        self.statements.list(name, prepared, self.now_micros());
     }
 
     /// The connection ends: rolls back.
     pub async fn close(mut self) {
         self.end_silently().await;
-        self.drop_temporary().await;
-        self.locks.release_all().await;
-    }
-
-    fn notice(&mut self, severity: &'static str, state: SqlState, message: impl Into<String>) {
-        self.notices.push(Notice { severity, error: SqlError::new(state, message) });
-    }
-
-    /// The transaction that statements run in, if there is one.
-    fn transaction(&mut self) -> Option<&mut Transaction> {
-        match &mut self.state {
-            State::Implicit(transaction) | State::Open(transaction) => Some(transaction),
-            State::Idle | State::Failed(_) => None,
-        }
-    }
-
-    fn report_active(&self, text: &Arc<str>) {
-        let now = self.database.client.runtime.wall_micros();
-        let mut activity = self.activity.now.lock();
-        activity.state = "active";
-        activity.query = Arc::clone(text);
-        activity.query_start = Some(now);
-        activity.state_change = Some(now);
-    }
-
-    fn report_idle(&self) {
-        let now = self.database.client.runtime.wall_micros();
-        let mut activity = self.activity.now.lock();
-        activity.state = match &self.state {
-            State::Idle => "idle",
-            State::Implicit(_) | State::Open(_) => "idle in transaction",
-            State::Failed(_) => "idle in transaction (aborted)",
-        };
-        activity.state_change = Some(now);
-        activity.transaction_start = match &self.state {
-            State::Implicit(transaction) | State::Open(transaction) => {
-                Some(transaction.micros + crate::types::datetime::POSTGRES_EPOCH_MICROS)
-            }
-            State::Idle | State::Failed(_) => None,
-        };
-        let name = self.settings.get("application_name");
-        if activity.application_name != name {
-            activity.application_name = name.to_owned();
-        }
+        temporary::drop_temporary(&mut self).await;
+        self.resources.locks.release_all().await;
     }
 }
 
 impl Drop for Session {
     fn drop(&mut self) {
-        self.settle_conflict(false);
+        self.repetitions.settle_conflict(false);
         self.database.unregister(self.activity.pid);
     }
 }

@@ -70,7 +70,7 @@ fn compare(systems: [&dyn System; 2], script: &Path, name: &str, directory: &Pat
                 .args(["--no-psqlrc", "-q", "--set=ON_ERROR_STOP=1", &url, "--file"])
                 .arg(&last),
         )?;
-        last = dump(&url, directory.join(format!("restored{step}.sql")))?;
+        last = [dump, dump, dump_in_parallel][step](&url, directory.join(format!("restored{step}.sql")))?;
         if system == 1 {
             // Each dump has a random key of its own.
             output(
@@ -83,6 +83,18 @@ fn compare(systems: [&dyn System; 2], script: &Path, name: &str, directory: &Pat
 
 fn dump(url: &str, path: PathBuf) -> Result<PathBuf> {
     output(Command::new(program("pg_dump")?).args(["--no-owner", url, "--file"]).arg(&path)).map(|_| path)
+}
+
+/// As [`dump`], by two sessions that share a snapshot.
+fn dump_in_parallel(url: &str, path: PathBuf) -> Result<PathBuf> {
+    let parts = Scratch::new("dump")?;
+    output(
+        Command::new(program("pg_dump")?)
+            .args(["--format=directory", "--jobs=2", url, "--file"])
+            .arg(parts.join("all")),
+    )?;
+    output(Command::new(program("pg_restore")?).args(["--no-owner", "--file"]).arg(&path).arg(parts.join("all")))
+        .map(|_| path)
 }
 
 /// Returns its URL.

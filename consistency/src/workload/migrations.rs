@@ -25,6 +25,26 @@ const BY_REGISTER: &str = "SELECT value FROM register";
 const BY_CATALOG: &str = "SELECT substr(table_name, 6)::int8 FROM information_schema.tables \
                           WHERE table_schema = 'migrated' AND table_name LIKE 'step%'";
 
+/// Further objects of a step, where `@` is its table. A row goes in only if all of them are there.
+const ADDITIONS: [&[&str]; 4] = [
+    &[
+        "CREATE TYPE @_state AS ENUM ('new')",
+        "ALTER TABLE @ ADD state @_state NOT NULL DEFAULT 'new'",
+        "CREATE INDEX ON @ (lower(a)) WHERE state = 'new'",
+    ],
+    &[
+        "CREATE DOMAIN @_size AS int CHECK (VALUE > 0)",
+        "ALTER TABLE @ ADD size @_size GENERATED ALWAYS AS (length(a)) STORED",
+    ],
+    &[
+        "ALTER TABLE @ ADD note jsonb NOT NULL",
+        "CREATE INDEX ON @ USING gin (note)",
+        "CREATE FUNCTION @_note() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.note := NEW.a; RETURN NEW; END'",
+        "CREATE TRIGGER note BEFORE INSERT ON @ FOR EACH ROW EXECUTE FUNCTION @_note()",
+    ],
+    &["ALTER TABLE @ ADD FOREIGN KEY (id) REFERENCES @ INITIALLY DEFERRED", "COMMENT ON TABLE @ IS 'a step'"],
+];
+
 /// How many tables get a row at the end.
 const TABLES_TRIED: usize = 20;
 
@@ -53,6 +73,12 @@ impl Migrations {
         block.query(&format!("CREATE TABLE {table} (id serial PRIMARY KEY, a text UNIQUE)")).await?;
         if block.rng().chance(1, 3) {
             block.query(&format!("ALTER TABLE {table} ADD COLUMN b int8 NOT NULL DEFAULT {value}")).await?;
+        }
+        if block.rng().chance(1, 3) {
+            let addition = ADDITIONS[block.rng().below(ADDITIONS.len() as u64) as usize];
+            for statement in addition {
+                block.query(&statement.replace('@', &table)).await?;
+            }
         }
         block.query(&format!("INSERT INTO register VALUES ({value})")).await?;
         block.commit().await

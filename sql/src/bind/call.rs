@@ -155,7 +155,7 @@ impl ExprBinder<'_> {
         let args = self.exprs_of(args)?;
         let types: &[DataType] = match function {
             SequenceFunction::Size(size) => size.arguments(count, args.first().map(Expr::ty)),
-            SequenceFunction::LastValue => &[],
+            SequenceFunction::LastValue | SequenceFunction::TransactionNumber | SequenceFunction::ExportSnapshot => &[],
             SequenceFunction::Sleep => &[DataType::FLOAT8],
             SequenceFunction::Notify => &[DataType::TEXT, DataType::TEXT],
             SequenceFunction::Advisory(function) => function.arguments(count),

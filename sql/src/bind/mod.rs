@@ -79,7 +79,7 @@ pub use self::{
     domain::{domain_checks, result_checks},
     names::Variables,
     routine::{Arguments, bind_argument, bind_call, body_text, result_columns},
-    show::{Subject, show_expression, show_view},
+    show::{Subject, extension_of, show_expression, show_view},
     signature::instantiate,
     subscript::Subscripts,
     written::updatable_columns,
@@ -466,7 +466,8 @@ impl<'a> Binder<'a> {
         if schema.is_some() {
             self.needs.borrow_mut().schema(found.schema_oid);
         }
-        self.mentions.borrow_mut().push(Mention { schema, name: table, relation: Arc::clone(&found) });
+        let at = ast::Spanned::span(name).start;
+        self.mentions.borrow_mut().push(Mention { schema, name: table, at, relation: Arc::clone(&found) });
         Ok(found)
     }
 

@@ -12,6 +12,7 @@ use super::{
 use crate::{
     error::{Result, SqlError, SqlState},
     expr::{Expr, function},
+    names::is_bytewise_collation,
     plan::ApplyKind,
     types::{DataType, Value},
 };
@@ -96,8 +97,7 @@ impl ExprBinder<'_> {
         let parts = name_parts(collation)?;
         let name = parts.last().map_or("", String::as_str);
         // Text compares by bytes, which is what "C" asks for and the default is set to.
-        let accepted = ["default", "c", "posix", "ucs_basic", "c.utf8", "c.utf-8", "en_us", "en_us.utf8", "und-x-icu"];
-        if !accepted.contains(&name.to_lowercase().as_str()) {
+        if !is_bytewise_collation(name) {
             let message = format!("collation \"{name}\" for encoding \"UTF8\" does not exist");
             return Err(
                 SqlError::new(SqlState::UNDEFINED_OBJECT, message).at(self.binder.position(collation.span().start))

@@ -81,7 +81,7 @@ impl Subscripts {
         ty.element().filter(|_| matches!(self, Subscripts::Element(_))).unwrap_or(ty)
     }
 
-    pub(super) fn read(&self, whole: Expr) -> Result<Expr> {
+    pub fn read(&self, whole: Expr) -> Result<Expr> {
         self.call("", vec![whole])
     }
 

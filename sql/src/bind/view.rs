@@ -27,6 +27,7 @@ pub struct Mention {
     pub schema: Option<String>,
     pub name: String,
     pub relation: Arc<Relation>,
+    pub at: sqlparser::tokenizer::Location,
 }
 
 impl Binder<'_> {
@@ -97,7 +98,7 @@ fn meaning<'v>(view: &'v Relation, schema: Option<&str>, name: &str) -> Option<&
 /// What a new view is to remember of the relations that its text names.
 pub fn named_relations(mentions: Vec<Mention>) -> Vec<NamedRelation> {
     let mut named: Vec<NamedRelation> = Vec::new();
-    for Mention { schema, name, relation } in mentions {
+    for Mention { schema, name, relation, .. } in mentions {
         if named.iter().all(|known| (&known.schema, &known.name) != (&schema, &name)) {
             let columns = relation.columns().iter().map(|column| (column.id, column.name.clone())).collect();
             named.push(NamedRelation { schema, name, id: relation.id, columns });

@@ -4,7 +4,7 @@
 //! What belongs to another database than the first says so where it is stored ([`Stored::Within`]). A [`Snapshot`] is the catalog as one
 //! database sees it, and carries along what the others have ([`Snapshot::seen_from`]).
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use auth::privilege::{Acl, Object, PUBLIC, Privileges};
 use rpds::RedBlackTreeMapSync as SharedMap;
@@ -46,6 +46,9 @@ pub struct DatabaseInfo {
     /// As they were asked for: [`LOCALE`], or `C`, whose order is the same.
     pub collate: String,
     pub ctype: String,
+    /// The settings of `ALTER ROLE … IN DATABASE … SET`, by the OID of the role.
+    #[serde(deserialize_with = "super::details::or_default")]
+    pub role_settings: BTreeMap<u32, Vec<(String, String)>>,
 }
 
 impl DatabaseInfo {
@@ -59,6 +62,7 @@ impl DatabaseInfo {
             allows_connections: true,
             connection_limit: -1,
             settings: Vec::new(),
+            role_settings: BTreeMap::new(),
             collate: LOCALE.to_owned(),
             ctype: LOCALE.to_owned(),
         }

@@ -48,6 +48,15 @@ pub struct TableDetails {
     pub unvalidated: BTreeMap<u32, Unvalidated>,
     #[serde(deserialize_with = "or_default")]
     pub rekeying: Option<Rekeying>,
+    /// `DISABLE TRIGGER ALL`: changes of this table check no foreign key and start no action of one.
+    #[serde(deserialize_with = "or_default")]
+    pub skips_foreign_keys: bool,
+    /// `UNLOGGED`. It is shown; the rows are as durable as all others.
+    #[serde(deserialize_with = "or_default")]
+    pub is_unlogged: bool,
+    /// `REPLICA IDENTITY`, where one was named: the letter of `pg_class.relreplident`, and the OID of its index.
+    #[serde(deserialize_with = "or_default")]
+    pub replica_identity: Option<(char, Option<u32>)>,
 }
 
 /// Why a constraint is not known to hold.

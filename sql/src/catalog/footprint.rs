@@ -77,6 +77,7 @@ impl Snapshot {
             found.rests_on.insert(routine.schema_oid);
             found.rests_on.extend(owner_of(&routine.owner));
             found.acls(&routine.acl);
+            found.rests_on.extend(&routine.rests_on);
             let parameters = routine.parameters.iter().map(|parameter| parameter.ty);
             found.rests_on.extend(parameters.chain([routine.returns]).filter_map(user_object));
         } else if let Some(trigger) = self.routines.trigger(oid) {

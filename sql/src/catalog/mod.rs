@@ -5,6 +5,7 @@
 //! `footprint`, `types`, `system` (the built-in relations). The catalog is cached by `shared::cache`, changed by `ddl` and shown by
 //! `views`.
 
+pub mod builtin;
 pub mod comment;
 pub mod databases;
 pub mod definition;

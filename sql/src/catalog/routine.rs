@@ -48,6 +48,9 @@ pub struct Routine {
     /// As it was written; of a body in SQL's own form (`RETURN …`, `BEGIN ATOMIC … END`) the text of that.
     pub body: String,
     pub is_standard_body: bool,
+    /// OIDs of the relations, types and routines that such a body names.
+    #[serde(deserialize_with = "super::details::or_default")]
+    pub rests_on: Vec<u32>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -133,6 +136,35 @@ fn type_of_column(name: &str, catalog: &dyn CatalogView) -> Result<(DataType, i3
 }
 
 impl Routine {
+    /// A function with default options, still without OID, schema, owner and body.
+    pub fn new(name: String, language: Language, parameters: Vec<Parameter>, returns: DataType) -> Routine {
+        Routine {
+            oid: 0,
+            schema_oid: 0,
+            schema: String::new(),
+            name,
+            owner: String::new(),
+            version: 0,
+            acl: None,
+            is_procedure: false,
+            language,
+            parameters,
+            returns,
+            returns_set: false,
+            volatility: Volatility::Volatile,
+            strict: false,
+            leakproof: false,
+            security_definer: false,
+            parallel: 'u',
+            cost: None,
+            rows: None,
+            settings: Vec::new(),
+            body: String::new(),
+            is_standard_body: false,
+            rests_on: Vec::new(),
+        }
+    }
+
     pub fn inputs(&self) -> impl Iterator<Item = &Parameter> {
         // CALL names those for results, too.
         let counts = |mode: Mode| mode.is_input() || self.is_procedure && mode == Mode::Out;
@@ -201,7 +233,7 @@ impl Routines {
     }
 
     pub fn get(&self, oid: u32) -> Option<&Arc<Routine>> {
-        self.by_oid.get(&oid)
+        self.by_oid.get(&oid).or_else(|| super::builtin::all().find(|routine| routine.oid == oid))
     }
 
     pub fn all(&self) -> impl Iterator<Item = &Arc<Routine>> {

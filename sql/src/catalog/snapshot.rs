@@ -6,7 +6,7 @@ use base::TableId;
 use rpds::RedBlackTreeMapSync as SharedMap;
 
 use super::{
-    CatalogView, Index, Relation, Schema,
+    CatalogView, Index, Relation, Schema, builtin,
     comment::Comments,
     databases::{DatabaseInfo, Databases},
     extension::Extension,
@@ -470,16 +470,16 @@ impl CatalogView for SessionCatalog {
 
     fn routines(&self, schema: Option<&str>, name: &str) -> Vec<Arc<Routine>> {
         let routines = &self.snapshot.routines;
+        let built_in = builtin::all()
+            .filter(|routine| routine.name == name && schema.is_none_or(|schema| schema == routine.schema));
         match schema {
-            _ if routines.is_empty() => Vec::new(),
-            Some(schema) => routines.named(schema, name).cloned().collect(),
-            // A temporary function must be named with its schema, or anybody could hide another one behind it.
-            None => self
-                .path()
-                .filter(|schema| !is_temporary(schema))
-                .flat_map(|schema| routines.named(schema, name))
-                .cloned()
-                .collect(),
+            _ if routines.is_empty() => built_in.cloned().collect(),
+            Some(schema) => built_in.chain(routines.named(self.meant(schema), name)).cloned().collect(),
+            None => {
+                // A temporary function must be named with its schema, or anybody could hide another one behind it.
+                let path = self.path().filter(|schema| !is_temporary(schema));
+                built_in.chain(path.flat_map(|schema| routines.named(schema, name))).cloned().collect()
+            }
         }
     }
 

@@ -254,7 +254,7 @@ pub fn old_changes_span(below: Timestamp) -> Span {
 }
 
 /// What an advisory lock is on.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Lock {
     Number(i64),
     Pair(i32, i32),

@@ -22,7 +22,7 @@ use super::{
     online::{add_constraint, is_for_job, set_not_null_by_job, validate_constraint, verify_now},
     owner::{give_relation, must_own_relation},
     rename::{rename_column, rename_constraint, rename_relation},
-    table::must_be_settled,
+    table::{must_be_settled, note_replica_identity, note_unlogged},
     table_mut, table_of,
     trigger::enable_triggers,
     view::{alter_view, views_reading},
@@ -107,10 +107,8 @@ pub(super) async fn apply_operation(change: &mut SchemaChange<'_>, id: TableId, 
         Op::RenameConstraint { old_name, new_name } => {
             rename_constraint(change, relation, &fold(old_name), &fold(new_name))
         }
-        // Every change is logged by key.
-        Op::ReplicaIdentity { .. } => Ok(()),
-        // Nothing is lost of an unlogged table either.
-        Op::SetLogged | Op::SetUnlogged => Ok(()),
+        Op::ReplicaIdentity { identity } => note_replica_identity(change, relation, identity),
+        Op::SetLogged | Op::SetUnlogged => note_unlogged(change, relation, matches!(operation, Op::SetUnlogged)),
         Op::EnableTrigger { .. }
         | Op::EnableAlwaysTrigger { .. }
         | Op::EnableReplicaTrigger { .. }

@@ -1,66 +1,114 @@
 //! Functions of users in texts that are kept: defaults, constraints, conditions and views.
 
-use std::ops::ControlFlow;
+use std::{ops::ControlFlow, sync::Arc};
 
 use sqlparser::ast::{self, TableFactor, VisitMut};
 
-use super::{SchemaChange, role::acting};
+use super::{
+    SchemaChange, drop::Dependent, role::acting, routine::put_routine, standard_body, trigger::put_trigger,
+    types::put_type,
+};
 use crate::{
     bind,
-    catalog::{CatalogView, Relation, Routine, SessionCatalog},
+    catalog::{CatalogView, Relation, RelationKind, Routine, SessionCatalog, routine::Trigger},
     error::Result,
     expr::function,
-    names::object_name,
+    names::{always_quoted, object_name},
     parse::{
-        self, Body,
+        self,
         walk::{WalkerMut, walk_mut},
     },
+    types::user::{Definition, UserType},
 };
 
-/// Defaults, constraints, indexes and views that call a routine.
-pub(super) fn users_of(change: &SchemaChange<'_>, routine: &Routine) -> Vec<String> {
-    let mut users = Vec::new();
-    let calls = |text: &str| {
-        text.contains(&routine.name) && {
-            let mut finder = Names { catalog: &change.catalog, wanted: Some(routine), found: false };
-            match parse::parse_expression(text) {
-                Ok(mut expression) => drop(walk_mut(&mut expression, &mut finder)),
-                Err(_) => {
-                    for parsed in parse::parse(text).into_iter().flatten() {
-                        if let Body::Sql(mut statement) = parsed.body {
-                            let _ = walk_mut(&mut statement, &mut finder);
-                        }
-                    }
-                }
-            }
-            finder.found
-        }
-    };
+/// Defaults, constraints, indexes, views and routines that call a routine.
+pub(super) fn users_of(change: &SchemaChange<'_>, routine: &Routine) -> Vec<Dependent> {
+    let is_it =
+        |schema: Option<&str>, name: &str| name == routine.name && schema.is_none_or(|schema| schema == routine.schema);
+    let on = format!("{} {}", routine.kind(), routine.signature());
+    let mut users = with_text(change, &on, &|text| text.contains(&routine.name) && calls(text, &is_it));
+    users.extend(standard_body::users(change, routine.oid, &on));
+    users
+}
+
+/// Whether a kept expression or query calls a function for whose schema and name `is_wanted` holds.
+pub(super) fn calls(text: &str, is_wanted: &dyn Fn(Option<&str>, &str) -> bool) -> bool {
+    let mut found = false;
+    let mut finder =
+        Calls(&mut |name| found |= object_name(name).is_ok_and(|(schema, name)| is_wanted(schema.as_deref(), &name)));
+    if let Ok(mut expression) = parse::parse_expression(&format!("({text})")) {
+        let _ = walk_mut(&mut expression, &mut finder);
+    }
+    found
+}
+
+/// The views and parts of tables that have a text for which `uses` holds, as dependents of the object called `on`.
+pub(super) fn with_text(change: &SchemaChange<'_>, on: &str, uses: &dyn Fn(&str) -> bool) -> Vec<Dependent> {
+    let mut found = Vec::new();
     for relation in change.catalog.snapshot.relations() {
-        for column in relation.columns() {
-            if column.default.as_deref().is_some_and(calls) {
-                users.push(format!("default value for column {} of table {}", column.name, relation.name));
+        let (whole, on) = (|| Arc::clone(relation), || on.to_owned());
+        if relation.view().is_some_and(|view| uses(&view.query)) {
+            found.push(Dependent::View { view: whole(), on: on() });
+        }
+        let Some(table) = relation.table() else { continue };
+        for column in &table.columns {
+            if column.default.as_deref().is_some_and(uses) {
+                found.push(Dependent::Default { table: whole(), column: column.name.clone(), on: on() });
+            }
+            if table.details.generated.get(&column.id).is_some_and(|text| uses(text)) {
+                found.push(Dependent::Column { table: whole(), column: column.name.clone(), on: on() });
             }
         }
-        for check in relation.table().into_iter().flat_map(|table| &table.checks) {
-            if calls(&check.expression) {
-                users.push(format!("constraint {} on table {}", check.name, relation.name));
+        let checks = table.checks.iter().filter(|check| uses(&check.expression));
+        found.extend(checks.map(|check| Dependent::Check { table: whole(), name: check.name.clone(), on: on() }));
+        let computed = table.computed();
+        for index in &table.indexes {
+            if computed.iter().any(|part| part.index == index.oid && uses(part.text))
+                || table.index_options(index).classes.values().any(|class| uses(class))
+            {
+                found.push(Dependent::Index { table: relation.id, index: index.clone(), on: on() });
             }
-        }
-        if let Some(table) = relation.table() {
-            let computed = table.computed();
-            let uses = |oid| computed.iter().any(|part| part.index == oid && calls(part.text));
-            let indexes = table.indexes.iter().filter(|index| uses(index.oid));
-            users.extend(indexes.map(|index| format!("index {}", index.name)));
-            let generated = table.details.generated.iter().filter(|(_, text)| calls(text));
-            let columns = generated.filter_map(|(id, _)| table.column(*id));
-            users.extend(columns.map(|column| format!("column {} of table {}", column.name, relation.name)));
-        }
-        if relation.view().is_some_and(|view| calls(&view.query)) {
-            users.push(format!("view {}", relation.name));
         }
     }
-    users
+    found
+}
+
+/// Makes all kept texts call the routine `old` by the schema and name of `new`.
+pub(super) fn rename_calls(change: &mut SchemaChange<'_>, old: &Routine, new: &Routine) -> Result<()> {
+    let [old, new] =
+        [old, new].map(|routine| format!("{}.{}(", always_quoted(&routine.schema), always_quoted(&routine.name)));
+    let rename = |texts: Vec<&mut String>| {
+        let mut found = false;
+        for text in texts.into_iter().filter(|text| text.contains(&old)) {
+            (*text, found) = (text.replace(&old, &new), true);
+        }
+        found
+    };
+    let catalog = Arc::clone(&change.catalog.snapshot);
+    for mut relation in catalog.relations().map(|relation| Relation::clone(relation)) {
+        if rename(texts(&mut relation)) {
+            change.put(relation)?;
+        }
+    }
+    for mut ty in catalog.types().map(|ty| UserType::clone(ty)) {
+        if let Definition::Domain(domain) = &mut ty.definition
+            && rename(domain.checks.iter_mut().map(|check| &mut check.expression).chain(&mut domain.default).collect())
+        {
+            put_type(change, ty)?;
+        }
+    }
+    for mut routine in catalog.routines.all().map(|routine| Routine::clone(routine)) {
+        let defaults = routine.parameters.iter_mut().filter_map(|parameter| parameter.default.as_mut());
+        if rename(defaults.chain(routine.is_standard_body.then_some(&mut routine.body)).collect()) {
+            put_routine(change, routine)?;
+        }
+    }
+    for mut trigger in catalog.routines.triggers().map(|trigger| Trigger::clone(trigger)) {
+        if rename(trigger.condition.iter_mut().collect()) {
+            put_trigger(change, trigger)?;
+        }
+    }
+    Ok(())
 }
 
 /// Fails with 42501 unless this session may execute the functions of an expression that the change is about to evaluate.
@@ -71,47 +119,50 @@ pub(super) fn must_be_callable(change: &SchemaChange<'_>, text: &str, relation: 
 /// Functions in a text that is kept are named with their schemas, so that they mean the same whatever the search path.
 pub(super) fn qualify_routines<T: VisitMut>(change: &SchemaChange<'_>, tree: &mut T) {
     if !change.catalog.snapshot.routines.is_empty() {
-        let _ = walk_mut(tree, &mut Names { catalog: &change.catalog, wanted: None, found: false });
+        let _ = walk_mut(tree, &mut Calls(&mut |name| qualify(&change.catalog, name)));
     }
 }
 
-/// Qualifies the names of functions of users; or looks for one of them.
-struct Names<'a> {
-    catalog: &'a SessionCatalog,
-    wanted: Option<&'a Routine>,
-    found: bool,
-}
-
-impl Names<'_> {
-    fn name(&mut self, name: &mut ast::ObjectName) {
-        let Ok((schema, plain)) = object_name(name) else { return };
-        match self.wanted {
-            Some(wanted) => {
-                self.found |= plain == wanted.name && schema.is_none_or(|schema| schema == wanted.schema);
-            }
-            None if schema.is_some() || !function::exists(&plain) => {
-                if let Some(routine) = self.catalog.routines(schema.as_deref(), &plain).first() {
-                    let parts = [&routine.schema, &routine.name].map(|part| ast::Ident::with_quote('"', part.as_str()));
-                    *name = ast::ObjectName::from(parts.to_vec());
-                }
-            }
-            None => {}
-        }
+fn qualify(catalog: &SessionCatalog, name: &mut ast::ObjectName) {
+    if let Ok((schema, plain)) = object_name(name)
+        && (schema.is_some() || !function::exists(&plain))
+        && let Some(routine) = catalog.routines(schema.as_deref(), &plain).first()
+    {
+        let parts = [&routine.schema, &routine.name].map(|part| ast::Ident::with_quote('"', part.as_str()));
+        *name = ast::ObjectName::from(parts.to_vec());
     }
 }
 
-impl WalkerMut for Names<'_> {
+/// Visits the names of the functions that are called.
+struct Calls<'v>(&'v mut dyn FnMut(&mut ast::ObjectName));
+
+impl WalkerMut for Calls<'_> {
     fn pre_visit_expr(&mut self, expr: &mut ast::Expr) -> ControlFlow<()> {
         if let ast::Expr::Function(call) = expr {
-            self.name(&mut call.name);
+            self.0(&mut call.name);
         }
         ControlFlow::Continue(())
     }
 
     fn pre_visit_table_factor(&mut self, factor: &mut TableFactor) -> ControlFlow<()> {
         if let TableFactor::Table { name, args: Some(_), .. } | TableFactor::Function { name, .. } = factor {
-            self.name(name);
+            self.0(name);
         }
         ControlFlow::Continue(())
+    }
+}
+
+/// The expressions and the query of a relation.
+pub(super) fn texts(relation: &mut Relation) -> Vec<&mut String> {
+    match &mut relation.kind {
+        RelationKind::Table(table) => {
+            let defaults = table.columns.iter_mut().filter_map(|column| column.default.as_mut());
+            defaults
+                .chain(table.checks.iter_mut().map(|check| &mut check.expression))
+                .chain(table.details.texts())
+                .collect()
+        }
+        RelationKind::View(view) => vec![&mut view.query],
+        RelationKind::Sequence(_) | RelationKind::System { .. } => Vec::new(),
     }
 }

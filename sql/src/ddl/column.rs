@@ -12,7 +12,7 @@ use super::{
 use crate::{
     catalog::{Column, ColumnId, deparse, descriptor::Identity, types::data_type},
     error::{Result, SqlError, SqlState},
-    names::fold,
+    names::{fold, is_bytewise_collation, object_name},
     types::{DataType, registry},
 };
 
@@ -162,9 +162,7 @@ impl ColumnSpec {
                 return Err(SqlError::unsupported("a generated column that is not STORED"));
             }
             ColumnOption::Collation(collation) => {
-                let name = collation.to_string().to_lowercase();
-                let known = ["\"c\"", "\"posix\"", "\"default\"", "\"c.utf-8\"", "\"ucs_basic\""];
-                if !known.iter().any(|known| name.ends_with(known)) {
+                if !is_bytewise_collation(&object_name(collation)?.1) {
                     let message = format!("collation {collation} for encoding \"UTF8\" does not exist");
                     return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, message));
                 }

@@ -52,7 +52,9 @@ pub(super) async fn create_table(change: &mut SchemaChange<'_>, create: &ast::Cr
     for constraint in &create.constraints {
         constraints.push(Constraint::of_table(constraint)?);
     }
-    let relation = new_table(change, &schema, &name, specs.iter().map(|spec| spec.column.clone()).collect()).await?;
+    let mut relation =
+        new_table(change, &schema, &name, specs.iter().map(|spec| spec.column.clone()).collect()).await?;
+    table_mut(&mut relation)?.details.is_unlogged = create.unlogged;
     finish_table(change, relation, specs, constraints).await?;
     for like in &models {
         complete_like(change, like, &create.name).await?;
@@ -194,7 +196,8 @@ pub(super) async fn create_table_as(change: &mut SchemaChange<'_>, create: &ast:
     if create.columns.len() > columns.len() {
         return Err(SqlError::new(SqlState::SYNTAX_ERROR, "too many column names were specified"));
     }
-    let relation = new_table(change, &schema, &name, columns).await?;
+    let mut relation = new_table(change, &schema, &name, columns).await?;
+    table_mut(&mut relation)?.details.is_unlogged = create.unlogged;
     let relation = change.put(relation)?;
     change.settle_for_good().await?;
     if matches!(&create.with_data, Some(with_data) if !with_data.data) {

@@ -163,15 +163,7 @@ fn set_database_setting(
     value: Option<&str>,
 ) -> Result<()> {
     let mut database = own_database(change, name)?;
-    match setting {
-        None => database.settings.clear(),
-        Some(setting) => {
-            settings::check_rights(setting, is_superuser(change))?;
-            Settings::new(&change.environment.eval.session.user).set(setting, value, false)?;
-            database.settings.retain(|(known, _)| !known.eq_ignore_ascii_case(setting));
-            database.settings.extend(value.map(|value| (setting.to_owned(), value.to_owned())));
-        }
-    }
+    change_settings(change, &mut database.settings, setting, value)?;
     change.store(Stored::Database(database))?;
     audit(change, "setting", name, format!("setting {} changed", setting.unwrap_or("(all)")));
     Ok(())
@@ -348,4 +340,22 @@ fn locale(name: &str) -> Result<String> {
         _ => Err(SqlError::unsupported(format!("locale \"{name}\""))
             .hint(format!("There are \"{LOCALE}\" and, with the same order, \"C\"."))),
     }
+}
+
+/// Changes the settings that sessions begin with. No `value` resets the setting, no `setting` all of them.
+pub(super) fn change_settings(
+    change: &SchemaChange<'_>,
+    list: &mut Vec<(String, String)>,
+    setting: Option<&str>,
+    value: Option<&str>,
+) -> Result<()> {
+    let Some(setting) = setting else {
+        list.clear();
+        return Ok(());
+    };
+    settings::check_rights(setting, is_superuser(change))?;
+    Settings::new(&change.environment.eval.session.user).set(setting, value, false)?;
+    list.retain(|(known, _)| !known.eq_ignore_ascii_case(setting));
+    list.extend(value.map(|value| (setting.to_owned(), value.to_owned())));
+    Ok(())
 }

@@ -9,20 +9,23 @@ use super::{
     SchemaChange,
     alter::drop_column,
     cascade::shown_name,
+    extension::remove_extension,
     foreign::stored,
     identity::identity_of,
     no_relation, no_schema,
     owner::{may_drop, must_own},
     routine::remove_routine,
+    standard_body,
     table::must_be_settled,
     table_mut, table_of,
-    trigger::remove_triggers_of,
+    trigger::{remove_trigger, remove_triggers_of},
     types::drop_type,
     view::dependent_views,
 };
 use crate::{
     catalog::{
         CatalogView, Column, Index, Relation, RelationKind, Routine, Schema,
+        routine::Trigger,
         snapshot::Named,
         store::{self, Garbage},
         system::{self, kind_word},
@@ -39,6 +42,8 @@ pub(super) enum Dependent {
     Default { table: Arc<Relation>, column: String, on: String },
     Column { table: Arc<Relation>, column: String, on: String },
     Check { table: Arc<Relation>, name: String, on: String },
+    Index { table: TableId, index: Index, on: String },
+    Trigger { trigger: Arc<Trigger>, table: String, on: String },
     Type { ty: Arc<UserType>, on: String },
     Routine { routine: Arc<Routine>, on: String },
 }
@@ -52,6 +57,8 @@ impl Dependent {
                 (format!("default value for column {column} of table {}", table.name), on)
             }
             Dependent::Column { table, column, on } => (format!("column {column} of table {}", table.name), on),
+            Dependent::Index { index, on, .. } => (format!("index {}", index.name), on),
+            Dependent::Trigger { trigger, table, on } => (format!("trigger {} on table {table}", trigger.name), on),
             Dependent::Type { ty, on } => (format!("type {}", ty.name), on),
             Dependent::Routine { routine, on } => (format!("{} {}", routine.kind(), routine.signature()), on),
             Dependent::Check { table, name, on } => (format!("constraint {name} on table {}", table.name), on),
@@ -164,6 +171,7 @@ pub(super) async fn drop_all(
                         targets.push(view);
                     }
                 }
+                Dependent::Routine { routine, .. } => remove_routine(change, &routine, true).await?,
                 other => remove_dependent(change, other)?,
             }
         }
@@ -184,9 +192,26 @@ fn remove_dependent(change: &mut SchemaChange<'_>, dependent: Dependent) -> Resu
             table_mut(&mut relation)?.checks.retain(|check| check.name != name);
             change.put(relation).map(|_| ())
         }
-        Dependent::View { .. } | Dependent::Column { .. } | Dependent::Type { .. } | Dependent::Routine { .. } => {
-            Err(SqlError::internal("not a part of a table"))
-        }
+        Dependent::Trigger { trigger, .. } => remove_trigger(change, &trigger),
+        Dependent::Index { .. }
+        | Dependent::View { .. }
+        | Dependent::Column { .. }
+        | Dependent::Type { .. }
+        | Dependent::Routine { .. } => Err(SqlError::internal("not a part of a table")),
+    }
+}
+
+/// Drops the dependents of the object called `what`; without `cascade`, fails with 2BP01 if there are any.
+pub(super) async fn clear_way(
+    change: &mut SchemaChange<'_>,
+    what: &str,
+    dependents: Vec<Dependent>,
+    cascade: bool,
+) -> Result<()> {
+    if cascade || dependents.is_empty() {
+        drop_dependents(change, dependents).await
+    } else {
+        Err(still_needed(what, &dependents))
     }
 }
 
@@ -204,6 +229,8 @@ pub(super) async fn drop_dependents(change: &mut SchemaChange<'_>, mut dependent
             Dependent::Column { table, column, .. } => drop_column(change, table.id, &column, true, true).await?,
             Dependent::Type { ty, .. } => Box::pin(drop_type(change, &ty, true)).await?,
             Dependent::Routine { routine, .. } => remove_routine(change, &routine, true).await?,
+            Dependent::Index { index, .. } if change.catalog.snapshot.index_by_oid(index.oid).is_none() => {}
+            Dependent::Index { table, index, on } => remove_index(change, table, &index, &on, true).await?,
             other => remove_dependent(change, other)?,
         }
     }
@@ -236,6 +263,7 @@ fn dependents(change: &SchemaChange<'_>, target: &Relation, dropped: &BTreeSet<T
             }
         }
     }
+    dependents.extend(standard_body::users(change, target.id.0, &on));
     let views = dependent_views(change, &[target.id]).into_iter().filter(|view| !dropped.contains(&view.id));
     dependents.extend(views.map(|view| Dependent::View { view, on: on.clone() }));
     dependents
@@ -421,6 +449,11 @@ pub(super) async fn drop_schema(
     }
     for ty in types {
         drop_type(change, &ty, true).await?;
+    }
+    for extension in change.catalog.snapshot.extensions() {
+        if extension.schema_oid == schema.oid {
+            remove_extension(change, &extension, cascade).await?;
+        }
     }
     let defaults = change.catalog.snapshot.default_acls().filter(|default| default.schema == schema.oid);
     for oid in defaults.map(|default| default.oid).collect::<Vec<u32>>() {

@@ -31,6 +31,7 @@ pub(super) async fn create_index(change: &mut SchemaChange<'_>, create: &ast::Cr
     let table = table_of(&relation)?;
     let key = index_key(change, &relation, create)?;
     let include: Vec<String> = create.include.iter().map(fold).collect();
+    let names = [&key.names[..], &include].concat();
     let include = constraint::include_columns(table, &include)?;
     let name = match &create.name {
         Some(name) => {
@@ -46,7 +47,7 @@ pub(super) async fn create_index(change: &mut SchemaChange<'_>, create: &ast::Cr
             }
             name
         }
-        None => free_name(change, &relation.schema, &relation.name, Some(&numbered(&key.names).join("_")), "idx", &[]),
+        None => free_name(change, &relation.schema, &relation.name, Some(&numbered(&names).join("_")), "idx", &[]),
     };
     let id = change.key_space().await?;
     let later = is_for_job(change, &relation).await?;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use sqlparser::ast;
 
-use super::{SchemaChange, callers::must_be_callable, index_method, table_mut, table_of};
+use super::{SchemaChange, callers::must_be_callable, index_method, literal::settle_times, table_mut, table_of};
 use crate::{
     bind,
     catalog::{
@@ -67,7 +67,7 @@ pub(super) fn index_key(
         key.columns.push(IndexColumn { column, descending, nulls_first });
     }
     if let Some(predicate) = &create.predicate {
-        let text = deparse::expression(predicate);
+        let text = kept_text(change, relation, predicate)?;
         let bound = bind::bind_expression(&text, Some(relation), None, &change.catalog)?;
         must_be_immutable(&bound, "predicate")?;
         must_be_callable(change, &text, Some(relation))?;
@@ -77,7 +77,7 @@ pub(super) fn index_key(
 }
 
 fn index_expression(change: &SchemaChange<'_>, relation: &Arc<Relation>, expr: &ast::Expr) -> Result<IndexExpression> {
-    let text = deparse::expression(expr);
+    let text = kept_text(change, relation, expr)?;
     let bound = bind::bind_index_expression(&text, relation, &change.catalog)?;
     must_be_immutable(&bound, "expression")?;
     must_be_callable(change, &text, Some(relation))?;
@@ -86,6 +86,15 @@ fn index_expression(change: &SchemaChange<'_>, relation: &Arc<Relation>, expr: &
         _ => None,
     };
     Ok(IndexExpression { name: name.unwrap_or_else(|| "expr".to_owned()), text, ty: bound.ty() })
+}
+
+/// The text of an expression, with its dates and times as this session reads them.
+fn kept_text(change: &SchemaChange<'_>, relation: &Arc<Relation>, expr: &ast::Expr) -> Result<String> {
+    let mut expr = expr.clone();
+    if let Ok(bound) = bind::bind_index_expression(&deparse::expression(&expr), relation, &change.catalog) {
+        settle_times(change, &mut expr, &bound.unread_literals())?;
+    }
+    Ok(deparse::expression(&expr))
 }
 
 /// OIDs of the indexes that compute something from a column.

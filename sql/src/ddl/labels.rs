@@ -7,7 +7,7 @@ use sqlparser::{
     tokenizer::{Token, Tokenizer},
 };
 
-use super::{SchemaChange, qualified, types::put_type};
+use super::{SchemaChange, callers::texts, qualified, types::put_type};
 use crate::{
     bind::{self, BindOptions},
     catalog::{Relation, RelationKind, SessionCatalog, store::Stored},
@@ -87,18 +87,6 @@ fn check_mentions(change: &SchemaChange<'_>, ty: DataType, from: &str) -> Result
         }
     }
     Ok(())
-}
-
-/// The expressions and the query of a relation.
-fn texts(relation: &mut Relation) -> Vec<&mut String> {
-    match &mut relation.kind {
-        RelationKind::Table(table) => {
-            let defaults = table.columns.iter_mut().filter_map(|column| column.default.as_mut());
-            defaults.chain(table.checks.iter_mut().map(|check| &mut check.expression)).collect()
-        }
-        RelationKind::View(view) => vec![&mut view.query],
-        RelationKind::Sequence(_) | RelationKind::System { .. } => Vec::new(),
-    }
 }
 
 /// Where a literal stands, in bytes.

@@ -45,6 +45,7 @@ mod sequences;
 mod settle;
 mod sign_in;
 mod split;
+mod standard_body;
 mod table;
 mod temporary;
 mod trigger;
@@ -225,6 +226,7 @@ pub fn changes_catalog(body: &Body) -> bool {
                 **own,
                 OwnStatement::AlterSequence(_)
                     | OwnStatement::AlterIdentity(_)
+                    | OwnStatement::AlterExtension { .. }
                     | OwnStatement::Comment(_)
                     | OwnStatement::Schema(_)
                     | OwnStatement::Role(_)
@@ -254,6 +256,7 @@ pub fn tag(body: &Body) -> &'static str {
         Ast::CreateSequence { .. } => "CREATE SEQUENCE",
         Ast::AlterTable(_) => "ALTER TABLE",
         Ast::AlterIndex { .. } => "ALTER INDEX",
+        Ast::AlterSchema(_) => "ALTER SCHEMA",
         Ast::Truncate(_) => "TRUNCATE TABLE",
         Ast::CreateExtension(_) => "CREATE EXTENSION",
         Ast::DropExtension(_) => "DROP EXTENSION",
@@ -324,6 +327,7 @@ impl<'a> SchemaChange<'a> {
 impl SchemaChange<'_> {
     async fn complete_change(&mut self, before: &Snapshot) -> Result<()> {
         comment::remove_orphaned_comments(self, before)?;
+        standard_body::check_users(self, before)?;
         cascade::join_cascades(self);
         self.settle().await
     }
@@ -343,6 +347,9 @@ impl SchemaChange<'_> {
                     OwnStatement::AlterIdentity(alter) => identity::alter_identity(self, alter).await?,
                     OwnStatement::TransferLeader { range, node } => split::transfer_leader(self, *range, *node).await?,
                     OwnStatement::Schema(statements) => schema::create_filled_schema(self, statements).await?,
+                    OwnStatement::AlterExtension { name, schema, version } => {
+                        extension::alter_extension(self, name, schema.as_deref(), version.as_deref())?
+                    }
                     OwnStatement::Comment(comment) => comment::comment_on(self, comment).await?,
                     OwnStatement::Transaction(_) | OwnStatement::Move { .. } => {
                         return Err(SqlError::internal("not a schema change"));
@@ -375,7 +382,8 @@ impl SchemaChange<'_> {
             Ast::Vacuum(_) | Ast::Analyze(_) => {}
             Ast::CreateType { .. } | Ast::CreateDomain(_) => return Err(SqlError::unsupported("CREATE TYPE")),
             Ast::CreateExtension(create) => extension::create_extension(self, create).await?,
-            Ast::DropExtension(drop) => extension::drop_extensions(self, drop)?,
+            Ast::DropExtension(drop) => extension::drop_extensions(self, drop).await?,
+            Ast::AlterSchema(alter) => schema::alter_schema(self, alter)?,
             _ => {
                 let words: Vec<String> =
                     syntax.to_string().split_whitespace().take(2).map(str::to_ascii_uppercase).collect();

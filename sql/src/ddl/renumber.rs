@@ -187,7 +187,8 @@ impl Renumbering {
             self.ty(&mut expression.ty);
         }
         details.predicates.values_mut().chain(details.generated.values_mut()).for_each(|text| self.text(text));
-        details.primary_key.iter_mut().chain(&mut details.clustered).for_each(|oid| self.oid(oid));
+        let identity = details.replica_identity.iter_mut().flat_map(|(_, index)| index);
+        details.primary_key.iter_mut().chain(&mut details.clustered).chain(identity).for_each(|oid| self.oid(oid));
     }
 
     fn view(&self, view: &mut View) {
@@ -224,6 +225,7 @@ impl Renumbering {
             parameter.default.iter_mut().for_each(|text| self.text(text));
         }
         self.text(&mut routine.body);
+        routine.rests_on.iter_mut().for_each(|oid| self.oid(oid));
     }
 
     fn trigger(&self, trigger: &mut Trigger) {

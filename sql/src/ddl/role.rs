@@ -11,12 +11,13 @@ use auth::{
 
 use super::{
     SchemaChange,
+    databases::change_settings,
     grant::{change_defaults, change_privileges},
     owner::{database_owner, drop_owned, reassign_owned, rename_owner, role_dependents, schema_owner, view_owner},
     sign_in::{change_rules, create_ticket, drop_ticket, test_rules},
 };
 use crate::{
-    catalog::{Role, role::BOOTSTRAP_OID, store::Stored},
+    catalog::{Role, databases::DatabaseInfo, role::BOOTSTRAP_OID, store::Stored},
     error::{Result, SqlError, SqlState},
     parse::roles::{FactorChange, Objects, RoleName, RoleOptions, RoleStatement},
     types::{Row, Value},
@@ -36,8 +37,8 @@ pub(super) async fn role_statement(change: &mut SchemaChange<'_>, statement: &Ro
         RoleStatement::Alter { name, options } => alter_role(change, name, options).await?,
         RoleStatement::Factor { name, change: alteration } => rows = change_factor(change, name, alteration).await?,
         RoleStatement::Rename { name, to } => rename_role(change, name, to).await?,
-        RoleStatement::Set { name, setting, value } => {
-            set_role_setting(change, name, setting.as_deref(), value.as_deref()).await?;
+        RoleStatement::Set { name, database, setting, value } => {
+            set_role_setting(change, name, database.as_deref(), setting.as_deref(), value.as_deref()).await?;
         }
         RoleStatement::Drop { names, if_exists } => drop_roles(change, names, *if_exists).await?,
         RoleStatement::Grant { revoke, roles, members, admin } => {
@@ -311,6 +312,7 @@ async fn rename_role(change: &mut SchemaChange<'_>, name: &RoleName, to: &str) -
 async fn set_role_setting(
     change: &mut SchemaChange<'_>,
     name: &RoleName,
+    database: Option<&str>,
     setting: Option<&str>,
     value: Option<&str>,
 ) -> Result<()> {
@@ -318,17 +320,20 @@ async fn set_role_setting(
     if role.oid != acting(change) {
         may_alter(change, &role)?;
     }
-    match (setting, value) {
-        (None, _) => role.settings.clear(),
-        (Some(setting), value) => {
-            let mut trial = crate::settings::Settings::new(&role.name);
-            trial.set(setting, value, false)?;
-            role.settings.retain(|(known, _)| !known.eq_ignore_ascii_case(setting));
-            role.settings.extend(value.map(|value| (setting.to_owned(), value.to_owned())));
-        }
-    }
     let (name, detail) = (role.name.clone(), format!("setting {} changed", setting.unwrap_or("(all)")));
-    put_role(change, role)?;
+    if let Some(database) = database {
+        let mut database =
+            DatabaseInfo::clone(
+                change.catalog.snapshot.databases.named(database).ok_or_else(|| {
+                    SqlError::new(SqlState("3D000"), format!("database \"{database}\" does not exist"))
+                })?,
+            );
+        change_settings(change, database.role_settings.entry(role.oid).or_default(), setting, value)?;
+        change.store(Stored::Database(database))?;
+    } else {
+        change_settings(change, &mut role.settings, setting, value)?;
+        put_role(change, role)?;
+    }
     audit(change, "setting", &name, detail);
     Ok(())
 }

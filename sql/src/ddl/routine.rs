@@ -3,26 +3,33 @@
 use std::sync::Arc;
 
 use auth::privilege::Object;
+use base::BoxFuture;
 
 use super::{
     SchemaChange,
-    callers::{qualify_routines, users_of},
+    callers::{qualify_routines, rename_calls, users_of},
+    drop::{Dependent, clear_way},
     grant::initial_acl,
     no_schema,
     owner::{may_create_in, must_own, new_owner},
     role::acts_as,
-    trigger::{create_trigger, drop_trigger, remove_trigger, rename_trigger},
+    standard_body,
+    temporary::schema_for,
+    trigger::{create_trigger, drop_trigger, rename_trigger},
 };
 use crate::{
     bind::{self, Arguments, BindOptions},
     catalog::{
         CatalogView, Routine, deparse,
         routine::{Language, Mode, Parameter, TRIGGER, declared_type},
-        store::Stored,
+        store::{FIRST_USER_OID, Stored},
         types::base_type,
     },
     error::{Result, SqlError, SqlState},
-    expr::{cast, function::Volatility},
+    expr::{
+        cast,
+        function::{self, Volatility},
+    },
     names::object_name,
     parse::{
         self, Body, RoutineStatement,
@@ -31,6 +38,7 @@ use crate::{
         },
     },
     plpgsql::{self, prelude::trigger_prelude},
+    stack,
     types::{DataType, convert::CastContext, format_type},
 };
 
@@ -63,33 +71,18 @@ pub(super) async fn routine_statement(change: &mut SchemaChange<'_>, statement: 
 
 async fn create_routine(change: &mut SchemaChange<'_>, create: &CreateRoutine) -> Result<()> {
     let (schema, name) = object_name(&create.name)?;
-    let schema = change.target_schema(schema.as_deref(), &name)?;
+    let schema = schema_for(change, false, schema.as_deref(), &name).await?;
     let language = language(&create.options)?;
     let parameters = parameters(change, &create.parameters)?;
     let returns = returns(change, create, &parameters)?;
     let mut routine = Routine {
-        oid: 0,
         schema_oid: schema.oid,
         schema: schema.name.clone(),
-        name: name.clone(),
         owner: change.environment.eval.session.user.clone(),
-        version: 0,
         acl: initial_acl(change, Object::Routine, schema.oid),
         is_procedure: create.is_procedure,
-        language,
-        parameters,
-        returns,
         returns_set: create.returns_set,
-        volatility: Volatility::Volatile,
-        strict: false,
-        leakproof: false,
-        security_definer: false,
-        parallel: 'u',
-        cost: None,
-        rows: None,
-        settings: Vec::new(),
-        body: String::new(),
-        is_standard_body: false,
+        ..Routine::new(name.clone(), language, parameters, returns)
     };
     set_routine_options(change, &mut routine, &create.options)?;
     check_result_types(&routine)?;
@@ -111,11 +104,16 @@ async fn create_routine(change: &mut SchemaChange<'_>, create: &CreateRoutine) -
         }
         None => routine.oid = change.oid().await?,
     }
+    if routine.is_standard_body && !routine.is_polymorphic() {
+        standard_body::settle(change, &mut routine)?;
+    }
+    // The body may call the routine itself.
+    put_routine(change, routine.clone())?;
     let checks = change.environment.eval.session.settings.get("check_function_bodies");
     if checks.is_none_or(|value| value != "off") {
         check_body(change, &routine).map_err(|error| in_source(change, error, &create.options))?;
     }
-    put_routine(change, routine)
+    Ok(())
 }
 
 /// Errors within the body are told by their place in the statement.
@@ -245,7 +243,7 @@ fn set_routine_options(change: &SchemaChange<'_>, routine: &mut Routine, options
 }
 
 /// Whether the text is one of its language, and gives what the function promises.
-fn check_body(change: &SchemaChange<'_>, routine: &Routine) -> Result<()> {
+pub(super) fn check_body(change: &SchemaChange<'_>, routine: &Routine) -> Result<()> {
     if routine.language == Language::PlPgSql {
         let prelude = match routine.is_trigger() {
             true => trigger_prelude(routine),
@@ -317,6 +315,7 @@ fn check_body(change: &SchemaChange<'_>, routine: &Routine) -> Result<()> {
 }
 
 fn alter_routine(change: &mut SchemaChange<'_>, mut routine: Routine, alteration: &RoutineChange) -> Result<()> {
+    let old = routine.clone();
     match alteration {
         RoutineChange::Owner(role) => {
             let (old, owner) = (routine.owner.clone(), new_owner(change, role)?);
@@ -328,7 +327,6 @@ fn alter_routine(change: &mut SchemaChange<'_>, mut routine: Routine, alteration
         }
         RoutineChange::Rename(name) => {
             check_free(change, &routine.schema, name, &routine)?;
-            check_unnamed(change, &routine)?;
             routine.name.clone_from(name);
         }
         RoutineChange::Schema(schema) => {
@@ -336,13 +334,21 @@ fn alter_routine(change: &mut SchemaChange<'_>, mut routine: Routine, alteration
             may_create_in(change, &schema)?;
             if schema.oid != routine.schema_oid {
                 check_free(change, &schema.name, &routine.name, &routine)?;
-                check_unnamed(change, &routine)?;
             }
             (routine.schema_oid, routine.schema) = (schema.oid, schema.name.clone());
         }
         RoutineChange::Options(options) => set_routine_options(change, &mut routine, options)?,
     }
-    put_routine(change, routine)
+    if (&old.schema, &old.name) == (&routine.schema, &routine.name) {
+        return put_routine(change, routine);
+    }
+    check_unambiguous(change, &old, "a new name")?;
+    put_routine(change, routine.clone())?;
+    // The calls of an overloaded name stay with the routines that keep it.
+    if change.catalog.snapshot.routines.named(&old.schema, &old.name).next().is_none() {
+        rename_calls(change, &old, &routine)?;
+    }
+    Ok(())
 }
 
 fn check_free(change: &SchemaChange<'_>, schema: &str, name: &str, routine: &Routine) -> Result<()> {
@@ -357,11 +363,16 @@ fn check_free(change: &SchemaChange<'_>, schema: &str, name: &str, routine: &Rou
     Err(SqlError::new(SqlState("42723"), message))
 }
 
-/// Tables and views know functions by their names.
-fn check_unnamed(change: &SchemaChange<'_>, routine: &Routine) -> Result<()> {
-    match users_of(change, routine).first() {
+/// Kept texts know functions by their names alone. Fails if one calls a name that `routine` shares with others.
+fn check_unambiguous(change: &SchemaChange<'_>, routine: &Routine, action: &str) -> Result<()> {
+    let is_overloaded = function::exists(&routine.name)
+        || change.catalog.snapshot.routines.named(&routine.schema, &routine.name).count() > 1;
+    match is_overloaded.then(|| users_of(change, routine).pop()).flatten() {
         None => Ok(()),
-        Some(user) => Err(SqlError::unsupported(format!("another name for a function that {user} calls"))),
+        Some(user) => Err(SqlError::unsupported(format!(
+            "{action} of an overloaded function whose name {} calls",
+            user.describe().0
+        ))),
     }
 }
 
@@ -374,14 +385,15 @@ pub(super) fn put_routine(change: &mut SchemaChange<'_>, mut routine: Routine) -
 pub(super) fn find_routine(change: &SchemaChange<'_>, kind: RoutineKind, named: &Signature) -> Result<Arc<Routine>> {
     let (schema, name) = object_name(&named.name)?;
     if let Some(schema) = &schema
-        && change.catalog.snapshot.schema(schema).is_none()
+        && change.catalog.snapshot.schema(change.catalog.meant(schema)).is_none()
         && !crate::catalog::system::is_system_schema(schema)
     {
         return Err(no_schema(schema));
     }
     let shown = schema.as_ref().map_or(name.clone(), |schema| format!("{schema}.{name}"));
     let word = kind.word(["function", "procedure", "routine"]);
-    let candidates = change.catalog.routines(schema.as_deref(), &name);
+    let mut candidates = change.catalog.routines(schema.as_deref(), &name);
+    candidates.retain(|routine| routine.oid >= FIRST_USER_OID);
     let Some(types) = &named.types else {
         return match &candidates[..] {
             [one] => Ok(Arc::clone(one)),
@@ -446,35 +458,32 @@ async fn drop_routine(
     remove_routine(change, &routine, cascade).await
 }
 
-/// Drops a routine with the triggers that call it, or says what does.
-pub(super) async fn remove_routine(change: &mut SchemaChange<'_>, routine: &Arc<Routine>, cascade: bool) -> Result<()> {
-    let what = format!("{} {}", routine.kind(), routine.signature());
-    let triggers = change.catalog.snapshot.routines.triggers().filter(|trigger| trigger.function == routine.oid);
-    let triggers: Vec<_> = triggers.cloned().collect();
-    let mut users: Vec<String> = triggers
-        .iter()
-        .map(|trigger| {
-            let table = change.catalog.snapshot.get(trigger.table).map_or("?", |table| &table.name);
-            format!("trigger {} on table {table}", trigger.name)
-        })
-        .collect();
-    let others = users_of(change, routine);
-    users.extend(others.iter().cloned());
-    if !users.is_empty() && !cascade {
-        let lines: Vec<String> = users.iter().map(|user| format!("{user} depends on {what}")).collect();
-        let message = format!("cannot drop {what} because other objects depend on it");
-        return Err(SqlError::new(SqlState::DEPENDENT_OBJECTS_STILL_EXIST, message)
-            .detail(lines.join("\n"))
-            .hint("Use DROP ... CASCADE to drop the dependent objects too."));
-    }
-    if let Some(other) = others.first() {
-        return Err(SqlError::unsupported(format!("DROP {} … CASCADE where {other} calls it", routine.kind())));
-    }
-    for (trigger, user) in triggers.iter().zip(&users) {
-        change.notice(SqlState("00000"), format!("drop cascades to {user}"));
-        remove_trigger(change, trigger)?;
-    }
-    change.remove(routine.oid)
+/// Drops a routine with all that calls it, or says what does.
+pub(super) fn remove_routine<'c>(
+    change: &'c mut SchemaChange<'_>,
+    routine: &'c Routine,
+    cascade: bool,
+) -> BoxFuture<'c, Result<()>> {
+    stack::with_more(Box::pin(async move {
+        let catalog = Arc::clone(&change.catalog.snapshot);
+        if catalog.routines.get(routine.oid).is_none() {
+            return Ok(());
+        }
+        let what = format!("{} {}", routine.kind(), routine.signature());
+        let mut users = Vec::new();
+        for trigger in catalog.routines.triggers().filter(|trigger| trigger.function == routine.oid) {
+            let table = catalog.get(trigger.table).map_or("?", |table| &table.name).to_owned();
+            users.push(Dependent::Trigger { trigger: Arc::clone(trigger), table, on: what.clone() });
+        }
+        if cascade {
+            check_unambiguous(change, routine, "DROP … CASCADE")?;
+        }
+        users.extend(users_of(change, routine));
+        // Routines may call each other: this one is nobody's dependent any more.
+        put_routine(change, Routine { rests_on: Vec::new(), ..routine.clone() })?;
+        clear_way(change, &what, users, cascade).await?;
+        change.remove(routine.oid)
+    }))
 }
 
 /// Fails if a call cannot tell what a polymorphic result stands for.

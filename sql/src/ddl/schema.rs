@@ -1,4 +1,4 @@
-//! CREATE SCHEMA.
+//! CREATE and ALTER SCHEMA.
 
 use std::sync::Arc;
 
@@ -7,17 +7,24 @@ use sqlparser::ast;
 
 use super::{
     SchemaChange,
+    callers::rename_calls,
+    extension::must_not_be_named_by_schema,
     grant::{initial_acl, put_schema},
     no_schema,
-    owner::{may_create_schemas, new_owner},
+    owner::{may_create_schemas, must_own, new_owner},
+    routine::put_routine,
     tag,
+    types::put_type,
 };
 use crate::{
-    catalog::{Schema, system},
+    catalog::{Relation, Schema, routine::Routine, system},
     error::{Result, SqlError, SqlState},
     names::{fold, object_name},
     parse::{Body, roles::RoleName},
+    types::user::UserType,
 };
+
+const DUPLICATE_SCHEMA: SqlState = SqlState("42P06");
 
 /// Returns the name of the schema.
 pub(super) async fn create_schema(
@@ -36,19 +43,12 @@ pub(super) async fn create_schema(
         ast::SchemaName::NamedAuthorization(name, role) => (object_name(name)?.1, Some(role_name(role))),
         ast::SchemaName::UnnamedAuthorization(role) => (role_name(role), Some(role_name(role))),
     };
-    may_create_schemas(change)?;
-    if name.starts_with("pg_") {
-        let message = format!("unacceptable schema name \"{name}\"");
-        return Err(
-            SqlError::new(SqlState("42939"), message).detail("The prefix \"pg_\" is reserved for system schemas.")
-        );
-    }
-    if change.catalog.snapshot.schema(&name).is_some() || system::is_system_schema(&name) {
-        if if_not_exists {
-            change.notice(SqlState("42P06"), format!("schema \"{name}\" already exists, skipping"));
+    match check_new_name(change, &name) {
+        Err(error) if if_not_exists && error.state() == DUPLICATE_SCHEMA => {
+            change.notice(DUPLICATE_SCHEMA, format!("{}, skipping", error.fields().message));
             return Ok(name);
         }
-        return Err(SqlError::new(SqlState("42P06"), format!("schema \"{name}\" already exists")));
+        checked => checked?,
     }
     let owner = match authorization {
         Some(role) => new_owner(change, &RoleName::Named(role))?,
@@ -57,6 +57,46 @@ pub(super) async fn create_schema(
     let oid = change.oid().await?;
     let schema = Schema { oid, name: name.clone(), owner, acl: initial_acl(change, Object::Schema, 0) };
     put_schema(change, schema).map(|()| name)
+}
+
+fn check_new_name(change: &SchemaChange<'_>, name: &str) -> Result<()> {
+    may_create_schemas(change)?;
+    if name.starts_with("pg_") {
+        let message = format!("unacceptable schema name \"{name}\"");
+        return Err(
+            SqlError::new(SqlState("42939"), message).detail("The prefix \"pg_\" is reserved for system schemas.")
+        );
+    }
+    if change.catalog.snapshot.schema(name).is_some() || system::is_system_schema(name) {
+        return Err(SqlError::new(DUPLICATE_SCHEMA, format!("schema \"{name}\" already exists")));
+    }
+    Ok(())
+}
+
+/// `ALTER SCHEMA … RENAME TO`. Every object of a schema carries its name.
+pub(super) fn alter_schema(change: &mut SchemaChange<'_>, alter: &ast::AlterSchema) -> Result<()> {
+    let [ast::AlterSchemaOperation::Rename { name }] = &alter.operations[..] else {
+        return Err(SqlError::unsupported("this form of ALTER SCHEMA"));
+    };
+    let (old, new) = (object_name(&alter.name)?.1, object_name(name)?.1);
+    let catalog = Arc::clone(&change.catalog.snapshot);
+    let schema = catalog.schema(&old).filter(|_| !old.starts_with("pg_")).ok_or_else(|| no_schema(&old))?;
+    must_own(change, &schema.owner, "schema", &old)?;
+    check_new_name(change, &new)?;
+    for extension in catalog.extensions().iter().filter(|extension| extension.schema_oid == schema.oid) {
+        must_not_be_named_by_schema(change, extension)?;
+    }
+    put_schema(change, Schema { name: new.clone(), ..Schema::clone(schema) })?;
+    for ty in catalog.types().filter(|ty| ty.schema == old) {
+        put_type(change, UserType { schema: new.clone(), ..UserType::clone(ty) })?;
+    }
+    for relation in catalog.relations().filter(|relation| relation.schema == old) {
+        change.put(Relation { schema: new.clone(), ..Relation::clone(relation) })?;
+    }
+    let routines = || catalog.routines.all().filter(|routine| routine.schema == old);
+    let moved = |routine: &Routine| Routine { schema: new.clone(), ..routine.clone() };
+    routines().try_for_each(|routine| put_routine(change, moved(routine)))?;
+    routines().try_for_each(|routine| rename_calls(change, routine, &moved(routine)))
 }
 
 /// Creates a schema, and then in the name of its owner what the other statements put into it.

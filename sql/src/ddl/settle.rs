@@ -21,7 +21,7 @@ use std::{
 
 use base::{Span, TableId};
 use bytes::Bytes;
-use txn::{LockMode, RetryReason, SpanMode, WaitPolicy};
+use txn::{LockMode, RetryReason, SpanMode, Stamp, WaitPolicy};
 
 use super::{SchemaChange, online::must_not_be_rekeying};
 use crate::{
@@ -182,7 +182,8 @@ impl SchemaChange<'_> {
         }
         // Something may have come to rest on an object before the lock on it was granted.
         if takes_more {
-            self.check_catalog().await?;
+            let now = self.txn.look_at_fences().await?;
+            self.check_catalog(now)?;
         }
         for (oid, _) in changed.into_iter().filter(|(_, mode)| *mode == LockMode::Update) {
             self.txn.depend_on(store::dependents_span(oid));
@@ -236,13 +237,12 @@ impl SchemaChange<'_> {
         if rows.is_empty() {
             return Ok(());
         }
-        self.txn.lock_spans(&rows, mode, true).await?;
-        self.check_catalog().await
+        let now = self.txn.hold_spans(&rows, mode).await?;
+        self.check_catalog(now)
     }
 
     /// While the statement waited, others may have changed the catalog.
-    async fn check_catalog(&mut self) -> Result<()> {
-        let now = self.txn.look_at_fences().await?;
+    fn check_catalog(&mut self, now: Stamp) -> Result<()> {
         if cache::may_differ(self.as_of, now) { Err(self.overtaken()) } else { Ok(()) }
     }
 

@@ -101,14 +101,37 @@ fn set_options(
 }
 
 fn note_cluster(change: &mut SchemaChange<'_>, mut relation: Relation, name: Option<&str>) -> Result<()> {
-    let table = table_mut(&mut relation)?;
-    let found = table.indexes.iter().find(|index| Some(&*index.name) == name).map(|index| index.oid);
-    if let (Some(name), None) = (name, found) {
-        let message = format!("index \"{name}\" for table \"{}\" does not exist", relation.name);
-        return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, message));
-    }
-    table.details.clustered = found;
-    change.put(relation).map(|_| ())
+    table_mut(&mut relation)?.details.clustered = name.map(|name| index_oid(&relation, name)).transpose()?;
+    change.put(relation).map(drop)
+}
+
+pub(super) fn note_unlogged(change: &mut SchemaChange<'_>, mut relation: Relation, is_unlogged: bool) -> Result<()> {
+    table_mut(&mut relation)?.details.is_unlogged = is_unlogged;
+    change.put(relation).map(drop)
+}
+
+pub(super) fn note_replica_identity(
+    change: &mut SchemaChange<'_>,
+    mut relation: Relation,
+    identity: &ast::ReplicaIdentity,
+) -> Result<()> {
+    table_mut(&mut relation)?.details.replica_identity = match identity {
+        ast::ReplicaIdentity::Default => None,
+        ast::ReplicaIdentity::Nothing => Some(('n', None)),
+        ast::ReplicaIdentity::Full => Some(('f', None)),
+        ast::ReplicaIdentity::Index(name) => Some(('i', Some(index_oid(&relation, &fold(name))?))),
+    };
+    change.put(relation).map(drop)
+}
+
+fn index_oid(relation: &Relation, name: &str) -> Result<u32> {
+    let found = table_of(relation)?.indexes.iter().find(|index| index.name == name);
+    found.map(|index| index.oid).ok_or_else(|| {
+        SqlError::new(
+            SqlState::UNDEFINED_OBJECT,
+            format!("index \"{name}\" for table \"{}\" does not exist", relation.name),
+        )
+    })
 }
 
 /// Moves a table with its indexes and the sequences of its columns.

@@ -11,9 +11,11 @@ use super::{
     callers::qualify_routines,
     no_column,
     owner::{may, must_own_relation},
-    role::acting,
+    role::{acting, is_superuser},
+    table_mut,
 };
 use crate::{
+    access::DENIED,
     bind,
     catalog::{
         CatalogView, Relation, RelationKind, Trigger, deparse,
@@ -112,7 +114,7 @@ fn condition(
 }
 
 /// Whoever writes to the table must notice.
-fn put_trigger(change: &mut SchemaChange<'_>, trigger: Trigger) -> Result<()> {
+pub(super) fn put_trigger(change: &mut SchemaChange<'_>, trigger: Trigger) -> Result<()> {
     let table = trigger.table;
     change.store(Stored::Trigger(trigger))?;
     change.redefine(table)
@@ -194,10 +196,30 @@ pub(super) fn enable_triggers(change: &mut SchemaChange<'_>, relation: &Relation
         let message = format!("trigger \"{}\" for table \"{}\" does not exist", fold(name), relation.name);
         return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, message));
     }
+    if all && fold(name) == "all" {
+        skip_foreign_keys(change, relation.clone(), enabled == 'D')?;
+    }
     for trigger in meant {
         put_trigger(change, Trigger { enabled, ..Trigger::clone(&trigger) })?;
     }
     Ok(())
+}
+
+/// In PostgreSQL foreign keys are triggers, which `TRIGGER ALL` includes.
+fn skip_foreign_keys(change: &mut SchemaChange<'_>, mut relation: Relation, skips: bool) -> Result<()> {
+    let is_referenced = !change.catalog.snapshot.referencing(relation.id).is_empty();
+    let table = table_mut(&mut relation)?;
+    let skips = skips && (is_referenced || !table.foreign_keys.is_empty());
+    if std::mem::replace(&mut table.details.skips_foreign_keys, skips) == skips {
+        return Ok(());
+    }
+    if !is_superuser(change) {
+        return Err(SqlError::new(
+            DENIED,
+            format!("permission denied: the foreign keys of \"{}\" are system triggers", relation.name),
+        ));
+    }
+    change.put(relation).map(drop)
 }
 
 /// Fails with 42809 if a relation of this kind cannot have the trigger.

@@ -10,7 +10,7 @@ use super::{
     alter::checks_using,
     composite::{alter_attributes, new_attributes},
     domain::{alter_domain, create_domain},
-    drop::{Dependent, drop_dependents, still_needed},
+    drop::{Dependent, clear_way},
     grant::{denied, initial_acl},
     labels::put_renamed_label,
     no_schema,
@@ -274,21 +274,20 @@ fn droppable_type(change: &SchemaChange<'_>, ty: DataType) -> Result<Arc<UserTyp
 }
 
 pub(super) async fn drop_type(change: &mut SchemaChange<'_>, ty: &UserType, cascade: bool) -> Result<()> {
-    let dependents = type_dependents(change, ty);
-    if !cascade && !dependents.is_empty() {
-        return Err(still_needed(&format!("type {}", ty.name), &dependents));
-    }
-    drop_dependents(change, dependents).await?;
+    let what = format!("type {}", ty.name);
+    clear_way(change, &what, type_dependents(change, ty.oid, &what), cascade).await?;
     change.remove(ty.oid.0)?;
     Ok(())
 }
 
 /// Columns of the type or its array type, views, domains made over it, and expressions of other columns that mention it.
-fn type_dependents(change: &SchemaChange<'_>, ty: &UserType) -> Vec<Dependent> {
-    let uses = |column: DataType| column == ty.oid || column.element() == Some(ty.oid);
-    let names: Vec<String> = [Some(ty.oid), ty.oid.array()].iter().flatten().map(DataType::to_string).collect();
+pub(super) fn type_dependents(change: &SchemaChange<'_>, ty: DataType, on: &str) -> Vec<Dependent> {
+    let uses = |column: DataType| column == ty || column.element() == Some(ty);
+    // A type of an extension is written by its name, which a column may have too.
+    let written = |ty: &DataType| if ty.user_kind().is_some() { ty.to_string() } else { format!("::{ty}") };
+    let names: Vec<String> = [Some(ty), ty.array()].iter().flatten().map(written).collect();
     let mentions = |text: &str| names.iter().any(|name| text.contains(name));
-    let on = format!("type {}", ty.name);
+    let on = on.to_owned();
     let over = |other: &&Arc<UserType>| {
         let attributes = other.attributes().unwrap_or_default();
         other.domain().is_some_and(|domain| domain.over.is_some_and(uses) || uses(domain.base))
@@ -302,7 +301,9 @@ fn type_dependents(change: &SchemaChange<'_>, ty: &UserType) -> Vec<Dependent> {
         .map(|other| Dependent::Type { ty: Arc::clone(other), on: on.clone() })
         .collect();
     let takes = |routine: &&Arc<Routine>| {
-        uses(routine.returns) || routine.parameters.iter().any(|parameter| uses(parameter.ty))
+        uses(routine.returns)
+            || routine.rests_on.contains(&ty.0)
+            || routine.parameters.iter().any(|parameter| uses(parameter.ty))
     };
     let routines = change.catalog.snapshot.routines.all().filter(takes).cloned();
     dependents.extend(routines.map(|routine| Dependent::Routine { routine, on: on.clone() }));

@@ -155,6 +155,8 @@ pub trait Sequences: Send + Sync {
     async fn current_value(&self, sequence: TableId) -> Result<i64>;
     async fn set_value(&self, sequence: TableId, value: i64, is_called: bool, txn: &mut Txn) -> Result<i64>;
     async fn last_value(&self) -> Result<i64>;
+    /// `txid_current`: a number that no other transaction of the cluster has.
+    async fn transaction_number(&self) -> Result<i64>;
     /// `pg_advisory_lock` and its kin.
     async fn advisory(&self, function: Advisory, args: &[Value], txn: &mut Txn) -> Result<Value>;
     /// `pg_notify`.

@@ -70,6 +70,10 @@ async fn fresh_value(function: SequenceFunction, args: &[Value], run: &mut Run<'
         return Ok(Value::Null);
     }
     let value = match (function, args) {
+        (SequenceFunction::TransactionNumber, []) => run.sequences.transaction_number().await?,
+        (SequenceFunction::ExportSnapshot, []) => {
+            return Ok(Value::text(format!("{:X}", run.txn.stamp().await?.timestamp.0)));
+        }
         (SequenceFunction::LastValue, []) => run.sequences.last_value().await?,
         (SequenceFunction::NextValue, [Value::Oid(oid)]) => run.sequences.next_value(TableId(*oid), run.txn).await?,
         (SequenceFunction::CurrentValue, [Value::Oid(oid)]) => run.sequences.current_value(TableId(*oid)).await?,

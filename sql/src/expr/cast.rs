@@ -47,7 +47,7 @@ pub fn can_cast(from: DataType, to: DataType, context: CastContext) -> bool {
 }
 
 /// PostgreSQL's `pg_cast`, for the types that exist here.
-fn listed(from: DataType, to: DataType) -> Option<CastContext> {
+pub(crate) fn listed(from: DataType, to: DataType) -> Option<CastContext> {
     use CastContext::{Assignment, Explicit, Implicit};
     type T = DataType;
     const REG: [DataType; 7] =

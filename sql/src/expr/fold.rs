@@ -101,6 +101,9 @@ impl Expr {
             Expr::Call { function, .. } | Expr::ArrayCompare { function, .. } | Expr::InList { function, .. } => {
                 function::get(*function).volatility
             }
+            Expr::Cast { .. } if self.unread_literal().is_some_and(|(ty, text)| is_absolute(ty, text)) => {
+                Volatility::Immutable
+            }
             Expr::Cast { expr, to, .. } if cast_is_stable(expr.ty(), *to) => Volatility::Stable,
             Expr::Domain { checks, .. } => {
                 checks.conditions().into_iter().map(Expr::volatility).max().unwrap_or(Volatility::Immutable)
@@ -135,6 +138,21 @@ fn has_grown(value: &Value, expr: &Expr) -> bool {
         }
     });
     value.size_bytes() > SMALL_BYTES + GROWTH_MAX * given_bytes
+}
+
+/// Whether a literal of a date or time type means the same in every session and at every moment.
+fn is_absolute(ty: DataType, text: &str) -> bool {
+    let shape: String = text.chars().map(|c| if c.is_ascii_digit() { '0' } else { c }).collect();
+    let zone = shape.strip_prefix("0000-00-00 00:00:00").map(|rest| rest.trim_start_matches(['.', '0']));
+    let is_infinite = matches!(text, "infinity" | "-infinity");
+    match ty {
+        DataType::DATE | DataType::TIMESTAMP => is_infinite || shape == "0000-00-00" || zone == Some(""),
+        DataType::TIMESTAMPTZ => is_infinite || matches!(zone, Some("+00" | "-00")),
+        DataType::TIME => matches!(&*shape, "00:00" | "00:00:00"),
+        // IntervalStyle decides how far a minus reaches.
+        DataType::INTERVAL => !text.contains('-'),
+        _ => false,
+    }
 }
 
 /// Conversions that depend on the session's settings: time zone, DateStyle, or names of the catalog.

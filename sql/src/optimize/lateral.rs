@@ -4,7 +4,7 @@
 use super::{bottom_up, push_filters};
 use crate::{
     error::Result,
-    expr::{Expr, predicates::split},
+    expr::predicates::split,
     plan::{ApplyKind, Join, JoinKind, Plan},
 };
 
@@ -43,8 +43,7 @@ fn moved(mut join: Box<Join>, mut subplan: Box<Plan>) -> Plan {
     }
     join.left = Plan::Apply { input: Box::new(join.left), subplan, kind };
     let input = Box::new(Plan::Join(join));
-    let mut expressions: Vec<Expr> =
-        input.types().into_iter().enumerate().map(|(slot, ty)| Expr::Column { slot, ty }).collect();
+    let mut expressions = input.columns();
     expressions[width..].rotate_left(added);
     Plan::Project { input, expressions }
 }

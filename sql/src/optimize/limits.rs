@@ -44,7 +44,50 @@ fn sorted(mut input: Plan, keys: Vec<SortKey>) -> Plan {
     if in_order(&mut input, &keys) {
         return input;
     }
-    Plan::Sort { input: Box::new(input), keys, limit: None }
+    match (keys_before_calls(&input, &keys), &mut input) {
+        (
+            Some(keys),
+            Plan::Project { input: below, .. }
+            | Plan::Filter { input: below, .. }
+            | Plan::Sequence { input: below, .. },
+        ) => {
+            **below = sorted(std::mem::replace(below, Plan::one_row()), keys);
+            input
+        }
+        _ => Plan::Sort { input: Box::new(input), keys, limit: None },
+    }
+}
+
+/// The keys in terms of the input of `plan`, if it makes calls with effects that the keys do not depend on. Sorting first makes
+/// `nextval` count in the order of the rows, and `pg_try_advisory_lock … ORDER BY … LIMIT 1` take one lock.
+fn keys_before_calls(plan: &Plan, keys: &[SortKey]) -> Option<Vec<SortKey>> {
+    let columns = match plan {
+        _ if !has_effects(plan) => return None,
+        Plan::Project { expressions, .. } => expressions.clone(),
+        Plan::Filter { input, .. } | Plan::Sequence { input, .. } => input.columns(),
+        _ => return None,
+    };
+    let below = |key: &SortKey| {
+        key.expr.columns().iter().all(|slot| columns.get(*slot).is_some_and(|column| !column.is_volatile())).then(
+            || {
+                let expr = key.expr.clone().transform(&mut |part| match part {
+                    Expr::Column { slot, .. } => columns[slot].clone(),
+                    other => other,
+                });
+                SortKey { expr, ..*key }
+            },
+        )
+    };
+    keys.iter().map(below).collect()
+}
+
+fn has_effects(plan: &Plan) -> bool {
+    match plan {
+        Plan::Sequence { .. } => true,
+        Plan::Project { input, expressions } => expressions.iter().any(Expr::calls_routine) || has_effects(input),
+        Plan::Filter { input, .. } => has_effects(input),
+        _ => false,
+    }
 }
 
 /// Whether the rows come in this order, or do after turning the scan round.

@@ -10,7 +10,6 @@ use sqlparser::{
     tokenizer::{Token, TokenWithSpan},
 };
 
-use super::comment::{self, Comment};
 use super::cursor;
 use super::databases::{self, DatabaseStatement};
 use super::identity::{self, AlterIdentity};
@@ -18,6 +17,10 @@ use super::roles::{self, RoleStatement};
 use super::routine::{self, RoutineStatement};
 use super::transaction::{self, TransactionStatement};
 use super::types::{self, TypeStatement};
+use super::{
+    comment::{self, Comment},
+    rescue::is_word,
+};
 
 /// A statement with a tree of our own.
 #[derive(Clone, Debug)]
@@ -29,6 +32,12 @@ pub enum OwnStatement {
     },
     AlterSequence(AlterSequence),
     AlterIdentity(AlterIdentity),
+    /// `ALTER EXTENSION name SET SCHEMA schema`, or `UPDATE [TO version]`.
+    AlterExtension {
+        name: String,
+        schema: Option<String>,
+        version: Option<String>,
+    },
     /// CREATE SCHEMA, and the statements that it has in it.
     Schema(Vec<super::Body>),
     /// `ALTER RANGE id TRANSFER LEADER TO node`: ours. The numbers are those of `locus.ranges` and `locus.nodes`.
@@ -58,6 +67,7 @@ impl OwnStatement {
             OwnStatement::AlterSequence(_) => "ALTER SEQUENCE",
             OwnStatement::AlterIdentity(alter) if alter.is_view => "ALTER VIEW",
             OwnStatement::AlterIdentity(_) => "ALTER TABLE",
+            OwnStatement::AlterExtension { .. } => "ALTER EXTENSION",
             OwnStatement::Schema(_) => "CREATE SCHEMA",
             OwnStatement::TransferLeader { .. } => "ALTER RANGE",
             OwnStatement::Transaction(_) => "SET TRANSACTION",
@@ -124,6 +134,10 @@ pub(super) fn read(parser: &mut Parser<'_>, tokens: &[TokenWithSpan]) -> Option<
         ("CLUSTER", _) => Some(maintenance(parser, "CLUSTER")),
         ("REINDEX", "TABLE" | "(") => Some(maintenance(parser, "REINDEX")),
         ("CREATE", "SEQUENCE") => Some(create_sequence(parser)),
+        ("CREATE", "UNLOGGED" | "TEMP" | "TEMPORARY") if is_word(&parser.peek_nth_token(2), "SEQUENCE") => {
+            Some(create_sequence(parser))
+        }
+        ("ALTER", "EXTENSION") => Some(alter_extension(parser)),
         ("ALTER", "SEQUENCE") => Some(alter_sequence(parser)),
         ("ALTER", "TABLE") => identity::read(parser, tokens),
         ("ALTER", "VIEW") => roles::read(parser).or_else(|| identity::read(parser, tokens)),
@@ -162,6 +176,18 @@ fn maintenance(parser: &mut Parser<'_>, tag: &'static str) -> Result<Read, Parse
         }
     }
     Ok(Read::Own(OwnStatement::Maintenance { tag, relations }))
+}
+
+fn alter_extension(parser: &mut Parser<'_>) -> Result<Read, ParserError> {
+    parser.expect_keywords(&[Keyword::ALTER, Keyword::EXTENSION])?;
+    let (name, mut schema, mut version) = (roles::identifier(parser)?, None, None);
+    if parser.parse_keywords(&[Keyword::SET, Keyword::SCHEMA]) {
+        schema = Some(roles::identifier(parser)?);
+    } else {
+        parser.expect_keyword(Keyword::UPDATE)?;
+        version = parser.parse_keyword(Keyword::TO).then(|| parser.parse_literal_string()).transpose()?;
+    }
+    Ok(Read::Own(OwnStatement::AlterExtension { name, schema, version }))
 }
 
 fn transfer_leader(parser: &mut Parser<'_>) -> Result<Read, ParserError> {
@@ -274,13 +300,14 @@ impl Options {
 
 fn create_sequence(parser: &mut Parser<'_>) -> Result<Read, ParserError> {
     parser.next_token();
+    let kind = parser.parse_one_of_keywords(&[Keyword::UNLOGGED, Keyword::TEMP, Keyword::TEMPORARY]);
     parser.next_token();
     let if_not_exists = parser.parse_keywords(&[Keyword::IF, Keyword::NOT, Keyword::EXISTS]);
     let name = parser.parse_object_name(false)?;
     let mut options = Options::default();
     while options.read(parser)? {}
     Ok(Read::Sql(ast::Statement::CreateSequence {
-        temporary: false,
+        temporary: kind.is_some_and(|kind| kind != Keyword::UNLOGGED),
         if_not_exists,
         name,
         data_type: options.data_type,

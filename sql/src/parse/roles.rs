@@ -14,6 +14,7 @@ use super::{
     own::{OwnStatement, Read},
     routine::{RoutineKind, Signature},
 };
+use crate::names::{fold, quote_identifier};
 
 pub(super) type Parse<T> = Result<T, ParserError>;
 
@@ -91,6 +92,7 @@ pub enum RoleStatement {
     /// `None` as value: RESET; as name: RESET ALL.
     Set {
         name: RoleName,
+        database: Option<String>,
         setting: Option<String>,
         value: Option<String>,
     },
@@ -320,8 +322,12 @@ fn alter(parser: &mut Parser<'_>) -> Parse<RoleStatement> {
     if let Some(change) = factor(parser)? {
         return Ok(RoleStatement::Factor { name, change });
     }
+    let database = words(parser, &["IN", "DATABASE"]).then(|| identifier(parser)).transpose()?;
     if let Some((setting, value)) = setting(parser)? {
-        return Ok(RoleStatement::Set { name, setting, value });
+        return Ok(RoleStatement::Set { name, database, setting, value });
+    }
+    if database.is_some() {
+        return parser.expected("SET or RESET", parser.peek_token());
     }
     // ALTER GROUP … ADD USER …
     for (verb, revoke) in [("ADD", false), ("DROP", true)] {
@@ -337,22 +343,15 @@ fn alter(parser: &mut Parser<'_>) -> Parse<RoleStatement> {
 /// `SET name TO value`, `RESET name` or `RESET ALL`, if that comes next. `None` as value: RESET; as name: ALL.
 pub(super) fn setting(parser: &mut Parser<'_>) -> Parse<Option<(Option<String>, Option<String>)>> {
     if word(parser, "SET") {
-        let setting = parser.parse_object_name(false)?.to_string();
+        let setting = setting_name(parser)?;
         if !word(parser, "TO") {
             parser.expect_token(&Token::Eq)?;
         }
-        let value = list(parser, |parser| {
-            Ok(match parser.next_token().token {
-                Token::SingleQuotedString(text) => text,
-                Token::Minus => format!("-{}", parser.next_token().token),
-                other => other.to_string(),
-            })
-        })?;
-        let value = value.join(", ");
-        return Ok(Some((Some(setting), (!value.eq_ignore_ascii_case("default")).then_some(value))));
+        let value = setting_value(parser, &setting)?;
+        return Ok(Some((Some(setting), value)));
     }
     if word(parser, "RESET") {
-        let setting = if word(parser, "ALL") { None } else { Some(parser.parse_object_name(false)?.to_string()) };
+        let setting = if word(parser, "ALL") { None } else { Some(setting_name(parser)?) };
         return Ok(Some((setting, None)));
     }
     Ok(None)
@@ -475,4 +474,27 @@ fn test_rules(parser: &mut Parser<'_>) -> Parse<RoleStatement> {
     let database = if word(parser, "DATABASE") { Some(identifier(parser)?) } else { None };
     let encrypted = !words(parser, &["WITHOUT", "TLS"]);
     Ok(RoleStatement::TestRules { role, address, encrypted, database })
+}
+
+/// Reads the value of the setting `name`; `None` for DEFAULT. The items of a search path are quoted where they have to be.
+pub(super) fn setting_value(parser: &mut Parser<'_>, name: &str) -> Parse<Option<String>> {
+    if word(parser, "DEFAULT") {
+        return Ok(None);
+    }
+    let items = list(parser, |parser| {
+        let next = parser.next_token();
+        let item = match next.token {
+            Token::SingleQuotedString(text) | Token::EscapedStringLiteral(text) => text,
+            Token::Word(word) => fold(&word.into_ident(next.span)),
+            Token::Minus => format!("-{}", parser.next_token().token),
+            other => other.to_string(),
+        };
+        Ok(if name.eq_ignore_ascii_case("search_path") { quote_identifier(&item) } else { item })
+    })?;
+    Ok(Some(items.join(", ")))
+}
+
+/// Reads the name of a setting, which dumps put in quotes.
+pub(super) fn setting_name(parser: &mut Parser<'_>) -> Parse<String> {
+    Ok(parser.parse_object_name(false)?.to_string().replace('"', ""))
 }

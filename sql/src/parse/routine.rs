@@ -11,7 +11,7 @@ use sqlparser::{
 use super::{
     own::{OwnStatement, Read},
     rescue::{is_word, starts},
-    roles::{Parse, RoleName, expect, identifier, list, role_name, skip, word, words},
+    roles::{Parse, RoleName, expect, identifier, list, role_name, setting_name, setting_value, skip, word, words},
     trigger::{CreateTrigger, trigger},
 };
 
@@ -356,7 +356,7 @@ fn option(parser: &mut Parser<'_>, options: &mut RoutineOptions) -> Parse<bool> 
     } else if word(parser, "SET") {
         options.settings.push(setting(parser)?);
     } else if word(parser, "RESET") {
-        options.settings.push((parser.parse_object_name(false)?.to_string(), SettingSyntax::Reset));
+        options.settings.push((setting_name(parser)?, SettingSyntax::Reset));
     } else if word(parser, "AS") {
         options.body = Some(quoted(parser)?);
     } else if word(parser, "RETURN") {
@@ -383,26 +383,19 @@ fn number(parser: &mut Parser<'_>) -> Parse<f32> {
 }
 
 fn setting(parser: &mut Parser<'_>) -> Parse<(String, SettingSyntax)> {
-    let name = match words(parser, &["TIME", "ZONE"]) {
+    let is_time_zone = words(parser, &["TIME", "ZONE"]);
+    let name = match is_time_zone {
         true => "TimeZone".to_owned(),
-        false => parser.parse_object_name(false)?.to_string(),
+        false => setting_name(parser)?,
     };
     if words(parser, &["FROM", "CURRENT"]) {
         return Ok((name, SettingSyntax::FromCurrent));
     }
-    if name != "TimeZone" && !word(parser, "TO") {
+    if !is_time_zone && !word(parser, "TO") {
         parser.expect_token(&Token::Eq)?;
     }
-    let values = list(parser, |parser| {
-        Ok(match parser.next_token().token {
-            Token::SingleQuotedString(text) => text,
-            Token::Minus => format!("-{}", parser.next_token().token),
-            other => other.to_string(),
-        })
-    })?;
-    let value = values.join(", ");
-    let is_default = value.eq_ignore_ascii_case("default");
-    Ok((name, if is_default { SettingSyntax::Reset } else { SettingSyntax::Value(value) }))
+    let value = setting_value(parser, &name)?;
+    Ok((name, value.map_or(SettingSyntax::Reset, SettingSyntax::Value)))
 }
 
 /// The text of a function: a literal of any kind.

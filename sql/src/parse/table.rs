@@ -12,6 +12,7 @@ use super::{
     rescue::is_word,
     roles::{expect, identifier, list, word, words},
 };
+use crate::names::{is_bytewise_collation, object_name};
 
 #[derive(Clone, Debug)]
 pub enum TableChange {
@@ -125,9 +126,7 @@ fn column(parser: &mut Parser<'_>) -> Result<TableOperation, ParserError> {
     let data_type = parser.parse_data_type()?;
     if word(parser, "COLLATE") {
         // There is one order of text, whatever it is called.
-        let collation = parser.parse_object_name(false)?.to_string().to_lowercase();
-        let known = ["\"c\"", "\"posix\"", "\"default\"", "\"c.utf-8\"", "\"ucs_basic\""];
-        if !known.iter().any(|known| collation.ends_with(known)) {
+        if !object_name(&parser.parse_object_name(false)?).is_ok_and(|(_, name)| is_bytewise_collation(&name)) {
             let token = parser.peek_token();
             return parser.expected("the collation \"C\"", token);
         }

@@ -36,6 +36,8 @@ pub enum Mode {
     Deferrable(bool),
     /// Reads the past: `AS OF SYSTEM TIME expression`.
     AsOf(Box<ast::Expr>),
+    /// Reads what another transaction reads: `SNAPSHOT` and the result of its `pg_export_snapshot()`.
+    Snapshot(String),
 }
 
 /// An isolation level as it is written and shown.
@@ -85,7 +87,7 @@ pub(super) fn read(parser: &mut Parser<'_>) -> Option<Result<Read, ParserError>>
         ["BEGIN", "WORK" | "TRANSACTION", ..] => (2, |modes| TransactionStatement::Begin { start: false, modes }),
         ["BEGIN", ..] => (1, |modes| TransactionStatement::Begin { start: false, modes }),
         ["START", "TRANSACTION", ..] => (2, |modes| TransactionStatement::Begin { start: true, modes }),
-        ["SET", "TRANSACTION", "SNAPSHOT", ..] => return None,
+
         ["SET", "TRANSACTION", ..] => (2, TransactionStatement::Set),
         ["SET", "LOCAL" | "SESSION", "TRANSACTION", ..] => (3, TransactionStatement::Set),
         ["SET", "SESSION", "CHARACTERISTICS", "AS", "TRANSACTION"] => (5, TransactionStatement::SetDefaults),
@@ -128,7 +130,7 @@ fn mode(parser: &mut Parser<'_>) -> Result<Mode, ParserError> {
             None => parser.expected("a transaction mode", token),
         }
     };
-    Ok(match word(parser, &["ISOLATION", "READ", "DEFERRABLE", "NOT", "AS"])? {
+    Ok(match word(parser, &["ISOLATION", "READ", "DEFERRABLE", "NOT", "SNAPSHOT", "AS"])? {
         0 => {
             word(parser, &["LEVEL"])?;
             Mode::Isolation(match word(parser, &["SERIALIZABLE", "REPEATABLE", "READ"])? {
@@ -146,6 +148,7 @@ fn mode(parser: &mut Parser<'_>) -> Result<Mode, ParserError> {
             word(parser, &["DEFERRABLE"])?;
             Mode::Deferrable(false)
         }
+        4 => Mode::Snapshot(parser.parse_literal_string()?),
         _ => {
             for expected in ["OF", "SYSTEM", "TIME"] {
                 word(parser, &[expected])?;

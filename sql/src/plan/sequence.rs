@@ -19,6 +19,9 @@ pub enum SequenceFunction {
     CurrentValue,
     SetValue,
     LastValue,
+    /// `txid_current`, also called `pg_current_xact_id`.
+    TransactionNumber,
+    ExportSnapshot,
     /// `pg_sleep`: no sequence, but like them a call that takes more than computing.
     Sleep,
     /// `pg_notify`. As little a sequence.
@@ -29,7 +32,9 @@ pub enum SequenceFunction {
 }
 
 impl SequenceFunction {
-    const ALL: [SequenceFunction; 6] = [
+    const ALL: [SequenceFunction; 8] = [
+        SequenceFunction::ExportSnapshot,
+        SequenceFunction::TransactionNumber,
         SequenceFunction::NextValue,
         SequenceFunction::CurrentValue,
         SequenceFunction::SetValue,
@@ -39,6 +44,7 @@ impl SequenceFunction {
     ];
 
     pub fn by_name(name: &str) -> Option<SequenceFunction> {
+        let name = if name == "pg_current_xact_id" { "txid_current" } else { name };
         let found = Self::ALL.into_iter().find(|function| function.name() == name);
         let found = found.or_else(|| Advisory::by_name(name).map(SequenceFunction::Advisory));
         found.or_else(|| Size::by_name(name).map(SequenceFunction::Size))
@@ -50,6 +56,8 @@ impl SequenceFunction {
             SequenceFunction::CurrentValue => "currval",
             SequenceFunction::SetValue => "setval",
             SequenceFunction::LastValue => "lastval",
+            SequenceFunction::TransactionNumber => "txid_current",
+            SequenceFunction::ExportSnapshot => "pg_export_snapshot",
             SequenceFunction::Sleep => "pg_sleep",
             SequenceFunction::Notify => "pg_notify",
             SequenceFunction::Advisory(function) => function.name(),
@@ -60,7 +68,7 @@ impl SequenceFunction {
     /// Whether what it does is undone with the transaction.
     pub fn is_of_transaction(self) -> bool {
         match self {
-            SequenceFunction::Notify => true,
+            SequenceFunction::Notify | SequenceFunction::ExportSnapshot => true,
             SequenceFunction::Advisory(lock) => lock.is_of_transaction(),
             _ => false,
         }
@@ -70,6 +78,7 @@ impl SequenceFunction {
         match self {
             SequenceFunction::Sleep | SequenceFunction::Notify => DataType::VOID,
             SequenceFunction::Advisory(function) => function.returns(),
+            SequenceFunction::ExportSnapshot => DataType::TEXT,
             _ => DataType::INT8,
         }
     }

@@ -190,6 +190,8 @@ impl Plan {
                 SequenceFunction::SetValue => Some("setval()"),
                 SequenceFunction::CurrentValue
                 | SequenceFunction::LastValue
+                | SequenceFunction::TransactionNumber
+                | SequenceFunction::ExportSnapshot
                 | SequenceFunction::Sleep
                 | SequenceFunction::Notify
                 | SequenceFunction::Advisory(_)

@@ -66,12 +66,26 @@ pub struct Star {
     pub is_listed: bool,
 }
 
+/// Words after which a bracket holds the fields of a row.
+const BEFORE_ROWS: [&str; 10] = ["row", "values", "select", "where", "from", "in", "and", "or", "not", "when"];
+
 /// Where a text has `r.*`.
 pub fn stars(text: &str) -> Vec<Star> {
     // Cheap for nearly all texts.
     let Some(tokens) = text.contains('*').then(|| tokens(text).ok()).flatten() else { return Vec::new() };
     let mut stars = Vec::new();
+    // For each open bracket, whether it holds the arguments of a function: there a record stays whole.
+    let mut are_arguments = Vec::new();
     for (at, pair) in tokens.windows(2).enumerate() {
+        match (&pair[0].kind, &pair[1].kind) {
+            (Kind::Word(word), Kind::Sign("(")) => are_arguments.push(!BEFORE_ROWS.contains(&word.as_str())),
+            (before, Kind::Sign("(")) => are_arguments.push(matches!(before, Kind::Name(_))),
+            (_, Kind::Sign(")")) => drop(are_arguments.pop()),
+            (_, Kind::Word(word)) if word == "select" || word == "returning" => {
+                are_arguments.last_mut().into_iter().for_each(|last| *last = false)
+            }
+            _ => {}
+        }
         if !matches!((&pair[0].kind, &pair[1].kind), (Kind::Sign("."), Kind::Sign("*"))) {
             continue;
         }
@@ -97,7 +111,12 @@ pub fn stars(text: &str) -> Vec<Star> {
             Some(Kind::Word(word)) => ["from", "where", "union", "order", "limit"].contains(&word.as_str()),
             _ => false,
         };
-        stars.push(Star { names, start: tokens[first].start, end: pair[1].end, is_listed: opens && closes });
+        stars.push(Star {
+            names,
+            start: tokens[first].start,
+            end: pair[1].end,
+            is_listed: opens && closes && are_arguments.last() != Some(&true),
+        });
     }
     stars
 }

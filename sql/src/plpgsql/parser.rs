@@ -224,17 +224,17 @@ impl Parser<'_> {
             let message = format!("variable \"{}\" is declared CONSTANT", self.variables[variable].name);
             return Err(SqlError::new(SqlState("22005"), message).at(lexer::position(self.text, start)));
         }
-        let mut rest = names.split_off(count);
-        let field = rest.pop();
-        if !rest.is_empty() {
-            return Err(self.error_at(start, format!("\"{}\" is not a known variable", rest.join("."))));
-        }
-        let mut subscripts = Vec::new();
-        while self.sign("[") {
+        let mut rest = names.split_off(count).into_iter();
+        let field = rest.next();
+        let (mut subscripts, mut subfields) = (Vec::new(), Vec::from_iter(rest));
+        while subfields.is_empty() && self.sign("[") {
             subscripts.push(self.sql_until(&["]"])?);
             self.expect_sign("]")?;
         }
-        Ok(Target { variable, field, subscripts })
+        while self.sign(".") {
+            subfields.push(self.name()?);
+        }
+        Ok(Target { variable, field, subscripts, subfields })
     }
 
     pub fn targets(&mut self) -> Result<Vec<Target>> {

@@ -8,10 +8,12 @@ use super::{
     Portal, Session,
     job::Later,
     portal::Run,
-    prepare::failed_block,
+    program::run_text,
     run::{Advance, read_only},
-    temporary::is_temporary,
+    state::failed_block,
+    temporary::{have_temporary_schema, is_temporary, note_on_commit},
     transcript::Request,
+    truncate::{due_on_truncate, fire_on_truncate},
 };
 use crate::{
     catalog::{Snapshot, routine::Timing},
@@ -23,115 +25,108 @@ use crate::{
 /// How often a statement begins anew because others came first. Each time it has more locks than before, so two or three are many.
 const ATTEMPTS_MAX: u32 = 30;
 
-impl Session {
-    pub(super) async fn change_schema(&mut self, portal: &mut Portal) -> Result<Advance> {
-        portal.run = Run::Done;
-        self.ask(|| Request::Once("a change of the schema"));
-        let parsed = Arc::clone(&portal.prepared.statement.parsed);
-        if is_temporary(&parsed.body) {
-            self.have_temporary_schema().await?;
-        }
-        let Some(transaction) = self.transaction() else { return Err(failed_block()) };
-        if transaction.characteristics.read_only {
-            return Err(read_only(ddl::tag(&parsed.body)));
-        }
-        let due = Box::pin(self.due_on_truncate(&parsed.body)).await?;
-        self.fire_on_truncate(&due, Timing::Before).await?;
-        let canceller = self.activity.canceller.clone();
-        let runtime = Arc::clone(&self.database.client.runtime);
-        let timeout = self.statement_timeout();
-        let advance = canceller.guard(&runtime, timeout, pin!(self.change_until_settled(&parsed))).await?;
-        self.note_on_commit(&parsed.body);
-        self.fire_on_truncate(&due, Timing::After).await?;
-        Ok(advance)
+pub(super) async fn change_schema(session: &mut Session, portal: &mut Portal) -> Result<Advance> {
+    portal.run = Run::Done;
+    session.ask(|| Request::Once("a change of the schema"));
+    let parsed = Arc::clone(&portal.prepared.statement.parsed);
+    if is_temporary(&parsed.body) {
+        have_temporary_schema(session).await?;
     }
+    let Some(transaction) = session.transaction() else { return Err(failed_block()) };
+    if transaction.characteristics.read_only {
+        return Err(read_only(ddl::tag(&parsed.body)));
+    }
+    let due = Box::pin(due_on_truncate(session, &parsed.body)).await?;
+    fire_on_truncate(session, &due, Timing::Before).await?;
+    let advance = session.limits().guard(pin!(change_until_settled(session, &parsed))).await?;
+    note_on_commit(session, &parsed.body);
+    fire_on_truncate(session, &due, Timing::After).await?;
+    Ok(advance)
+}
 
-    pub(super) async fn change_until_settled(&mut self, parsed: &Parsed) -> Result<Advance> {
-        let mut attempt = 0;
-        loop {
-            match self.try_change(parsed).await? {
-                Done::Yes(rows, tag) => return Ok(Advance::Finished(rows, self.run_sequels().await?.unwrap_or(tag))),
-                Done::Overtaken(_) if attempt < ATTEMPTS_MAX => attempt += 1,
-                Done::Overtaken(error) => return Err(error),
+pub(super) async fn change_until_settled(session: &mut Session, parsed: &Parsed) -> Result<Advance> {
+    let mut attempt = 0;
+    loop {
+        match try_change(session, parsed).await? {
+            Done::Yes(rows, tag) => return Ok(Advance::Finished(rows, run_sequels(session).await?.unwrap_or(tag))),
+            Done::Overtaken(_) if attempt < ATTEMPTS_MAX => attempt += 1,
+            Done::Overtaken(error) => return Err(error),
+        }
+    }
+}
+
+/// Runs what a schema change has left to the session. Returns the command tag, if that changes it.
+fn run_sequels(session: &mut Session) -> base::BoxFuture<'_, Result<Option<String>>> {
+    Box::pin(async move {
+        let mut tag = None;
+        for sequel in std::mem::take(&mut session.transaction().ok_or_else(failed_block)?.changes.sequels) {
+            match sequel {
+                ddl::Sequel::Fill(text) => tag = Some(format!("SELECT {}", run_text(session, &text).await?)),
+                ddl::Sequel::Forbid(text, error) if run_text(session, &text).await? > 0 => return Err(error),
+                ddl::Sequel::Forbid(..) => {}
             }
         }
-    }
+        Ok(tag)
+    })
+}
 
-    /// Runs what a schema change has left to the session. Returns the command tag, if that changes it.
-    fn run_sequels(&mut self) -> base::BoxFuture<'_, Result<Option<String>>> {
-        Box::pin(async move {
-            let mut tag = None;
-            for sequel in std::mem::take(&mut self.transaction().ok_or_else(failed_block)?.changes.sequels) {
-                match sequel {
-                    ddl::Sequel::Fill(text) => tag = Some(format!("SELECT {}", self.run_text(&text).await?)),
-                    ddl::Sequel::Forbid(text, error) if self.run_text(&text).await? > 0 => return Err(error),
-                    ddl::Sequel::Forbid(..) => {}
-                }
-            }
-            Ok(tag)
-        })
+/// Runs the statement on the newest catalog. If it is overtaken, nothing is left of it but its locks.
+async fn try_change(session: &mut Session, parsed: &Parsed) -> Result<Done> {
+    let database = Arc::clone(&session.database);
+    let canceller = session.activity.canceller.clone();
+    let fills_later = matches!(session.job, Later::Perhaps);
+    let Some(transaction) = session.transaction() else { return Err(failed_block()) };
+    transaction.changes.fills_later = fills_later;
+    if ddl::changes_catalog(&parsed.body) {
+        database.catalog.catch_up(&mut transaction.txn).await?;
     }
+    let mut environment = session.environment().await?;
+    let catalog = session.snapshot().await?;
+    let mut notices = Vec::new();
+    let Some(transaction) = session.transaction() else { return Err(failed_block()) };
+    let as_of = transaction.txn.stamp().await?;
+    let (start, before) = (transaction.txn.savepoint(), transaction.changes.clone());
+    let change = SchemaChange::new(
+        &database,
+        (&mut transaction.txn, &mut transaction.changes),
+        (as_of, start),
+        &mut environment,
+        (&mut notices, &canceller),
+        &parsed.source,
+    );
+    let done = change.run(&parsed.body).await;
+    transaction.forget_catalog();
+    match done {
+        Ok(Done::Overtaken(_)) => {
+            transaction.txn.undo_writes(start);
+            transaction.txn.release(start);
+            transaction.changes = before;
+        }
+        // What it had to say of its failure counts as well.
+        _ => session.notices.extend(notices),
+    }
+    if let Ok(Done::Yes(..)) = done {
+        check_not_in_use(session, ddl::tag(&parsed.body), &catalog).await?;
+    }
+    done
+}
 
-    /// Runs the statement on the newest catalog. If it is overtaken, nothing is left of it but its locks.
-    async fn try_change(&mut self, parsed: &Parsed) -> Result<Done> {
-        let database = Arc::clone(&self.database);
-        let canceller = self.activity.canceller.clone();
-        let fills_later = matches!(self.job, Later::Perhaps);
-        let Some(transaction) = self.transaction() else { return Err(failed_block()) };
-        transaction.changes.fills_later = fills_later;
-        if ddl::changes_catalog(&parsed.body) {
-            database.catalog.catch_up(&mut transaction.txn).await?;
-        }
-        let mut environment = self.environment().await?;
-        let catalog = self.snapshot().await?;
-        let mut notices = Vec::new();
-        let Some(transaction) = self.transaction() else { return Err(failed_block()) };
-        let as_of = transaction.txn.stamp().await?;
-        let (start, before) = (transaction.txn.savepoint(), transaction.changes.clone());
-        let change = SchemaChange::new(
-            &database,
-            (&mut transaction.txn, &mut transaction.changes),
-            (as_of, start),
-            &mut environment,
-            (&mut notices, &canceller),
-            &parsed.source,
-        );
-        let done = change.run(&parsed.body).await;
-        transaction.forget_catalog();
-        match done {
-            Ok(Done::Overtaken(_)) => {
-                transaction.txn.undo_writes(start);
-                transaction.txn.release(start);
-                transaction.changes = before;
-            }
-            // What it had to say of its failure counts as well.
-            _ => self.notices.append(&mut notices),
-        }
-        if let Ok(Done::Yes(..)) = done {
-            self.check_not_in_use(ddl::tag(&parsed.body), &catalog).await?;
-        }
-        done
+/// Fails with 55006 if `command` has changed a table that a running plan or an open cursor still knows as it was `before`.
+async fn check_not_in_use(session: &mut Session, command: &str, before: &Snapshot) -> Result<()> {
+    let mut in_use = session.programs.in_use.clone();
+    let cursors = session.transaction().into_iter().flat_map(|transaction| transaction.cursors.values());
+    in_use.extend(cursors.flat_map(|cursor| cursor.relations()));
+    let reshapes = ["ALTER TABLE", "CREATE INDEX", "DROP", "TRUNCATE"].iter().any(|start| command.starts_with(start));
+    if in_use.is_empty() || !reshapes {
+        return Ok(());
     }
-
-    /// Fails with 55006 if `command` has changed a table that a running plan or an open cursor still knows as it was `before`.
-    async fn check_not_in_use(&mut self, command: &str, before: &Snapshot) -> Result<()> {
-        let mut in_use = self.programs.in_use.clone();
-        let cursors = self.transaction().into_iter().flat_map(|transaction| transaction.cursors.values());
-        in_use.extend(cursors.flat_map(|cursor| cursor.relations()));
-        let reshapes =
-            ["ALTER TABLE", "CREATE INDEX", "DROP", "TRUNCATE"].iter().any(|start| command.starts_with(start));
-        if in_use.is_empty() || !reshapes {
-            return Ok(());
-        }
-        let after = self.snapshot().await?;
-        let mut tables =
-            in_use.iter().filter_map(|oid| before.get(TableId(*oid))).filter(|relation| relation.table().is_some());
-        let Some(table) = tables.find(|table| after.get(table.id).is_none_or(|now| now.version != table.version))
-        else {
-            return Ok(());
-        };
-        let message =
-            format!("cannot {command} \"{}\" because it is being used by active queries in this session", table.name);
-        Err(SqlError::new(SqlState("55006"), message))
-    }
+    let after = session.snapshot().await?;
+    let mut tables =
+        in_use.iter().filter_map(|oid| before.get(TableId(*oid))).filter(|relation| relation.table().is_some());
+    let Some(table) = tables.find(|table| after.get(table.id).is_none_or(|now| now.version != table.version)) else {
+        return Ok(());
+    };
+    let message =
+        format!("cannot {command} \"{}\" because it is being used by active queries in this session", table.name);
+    Err(SqlError::new(SqlState("55006"), message))
 }

@@ -4,7 +4,11 @@ use std::{collections::BTreeSet, pin::pin, sync::Arc};
 
 use sqlparser::ast;
 
-use super::{Session, prepare::failed_block, state::State};
+use super::{
+    Session,
+    program::fire_trigger,
+    state::{State, failed_block},
+};
 use crate::{
     bind,
     catalog::{CatalogView, Snapshot},
@@ -17,73 +21,72 @@ use crate::{
     names::object_name,
 };
 
-impl Session {
-    /// `names`: `None` for ALL. With `deferred` off, what was put off is checked now.
-    pub(super) async fn set_constraints(&mut self, names: Option<&[ast::ObjectName]>, deferred: bool) -> Result<()> {
-        if !matches!(self.state, State::Open(_)) && self.programs.depth == 0 {
-            let message = "SET CONSTRAINTS can only be used in transaction blocks";
-            self.notice("WARNING", SqlState::NO_ACTIVE_SQL_TRANSACTION, message);
-            return Ok(());
-        }
-        let constraints = match names {
-            None => None,
-            Some(names) => {
-                let snapshot = self.snapshot().await?;
-                let (view, _) = self.view(&snapshot)?;
-                let found = names.iter().map(|name| constraints_named(&snapshot, &view.search_path, name));
-                Some(found.collect::<Result<Vec<_>>>()?.into_iter().flatten().collect::<BTreeSet<u32>>())
-            }
-        };
-        if !deferred {
-            self.check_deferred(constraints.as_ref()).await?;
-        }
-        if let Some(transaction) = self.transaction() {
-            transaction.deferral.set(constraints.as_ref(), deferred);
-            if !deferred && transaction.savepoints.is_empty() {
-                transaction.deferral.settle(constraints.as_ref());
-            }
-        }
-        Ok(())
+/// `names`: `None` for ALL. With `deferred` off, what was put off is checked now.
+pub(super) async fn set_constraints(
+    session: &mut Session,
+    names: Option<&[ast::ObjectName]>,
+    deferred: bool,
+) -> Result<()> {
+    if !matches!(session.state, State::Open(_)) && session.programs.depth == 0 {
+        let message = "SET CONSTRAINTS can only be used in transaction blocks";
+        session.notices.warn(SqlState::NO_ACTIVE_SQL_TRANSACTION, message);
+        return Ok(());
     }
+    let constraints = match names {
+        None => None,
+        Some(names) => {
+            let snapshot = session.snapshot().await?;
+            let (view, _) = session.variables.view(&snapshot)?;
+            let found = names.iter().map(|name| constraints_named(&snapshot, &view.search_path, name));
+            Some(found.collect::<Result<Vec<_>>>()?.into_iter().flatten().collect::<BTreeSet<u32>>())
+        }
+    };
+    if !deferred {
+        check_deferred(session, constraints.as_ref()).await?;
+    }
+    if let Some(transaction) = session.transaction() {
+        transaction.deferral.set(constraints.as_ref(), deferred);
+        if !deferred && transaction.savepoints.is_empty() {
+            transaction.deferral.settle(constraints.as_ref());
+        }
+    }
+    Ok(())
+}
 
-    async fn fire_deferred(&mut self, firings: Vec<Arc<DeferredFiring>>) -> Result<()> {
-        self.begin_statement(false)?;
-        for firing in firings {
-            self.database.client.runtime.yield_now().await;
-            let snapshot = self.snapshot().await?;
-            let mut triggers = snapshot.routines.triggers_of(firing.table.id).iter();
-            if let Some(trigger) = triggers.find(|trigger| trigger.oid == firing.trigger) {
-                let (old, new) = (firing.old.as_deref(), firing.new.as_deref());
-                self.fire_trigger(Firing { old, new, ..Firing::new(trigger, &firing.table, firing.event) }).await?;
-            }
+async fn fire_deferred(session: &mut Session, firings: Vec<Arc<DeferredFiring>>) -> Result<()> {
+    session.begin_statement(false)?;
+    for firing in firings {
+        session.database.client.runtime.yield_now().await;
+        let snapshot = session.snapshot().await?;
+        let mut triggers = snapshot.routines.triggers_of(firing.table.id).iter();
+        if let Some(trigger) = triggers.find(|trigger| trigger.oid == firing.trigger) {
+            let (old, new) = (firing.old.as_deref(), firing.new.as_deref());
+            fire_trigger(session, Firing { old, new, ..Firing::new(trigger, &firing.table, firing.event) }).await?;
         }
-        Ok(())
     }
+    Ok(())
+}
 
-    /// Checks what constraints have put off (`None`: all of them).
-    pub(super) async fn check_deferred(&mut self, constraints: Option<&BTreeSet<u32>>) -> Result<()> {
-        // Triggers may give rise to further firings, and to doubts.
-        while let Some(firings) = self.transaction().map(|transaction| transaction.deferral.take_firings(constraints))
-            && !firings.is_empty()
-        {
-            let (canceller, runtime) = (self.activity.canceller.clone(), Arc::clone(&self.database.client.runtime));
-            canceller.guard(&runtime, self.statement_timeout(), Box::pin(self.fire_deferred(firings)).as_mut()).await?;
-        }
-        let doubtful = self.transaction().map(|transaction| transaction.deferral.doubtful(constraints));
-        let Some(doubtful) = doubtful.filter(|doubtful| !doubtful.is_empty()) else { return Ok(()) };
-        self.begin_statement(false)?;
-        let environment = self.environment().await?;
-        let due: Vec<Due> = doubtful
-            .into_iter()
-            .filter_map(|doubtful| due(doubtful, &environment.sequences.catalog).transpose())
-            .collect::<Result<_>>()?;
-        let canceller = self.activity.canceller.clone();
-        let runtime = Arc::clone(&self.database.client.runtime);
-        let timeout = self.statement_timeout();
-        let transaction = self.transaction().ok_or_else(failed_block)?;
-        let mut context = environment.context(&mut transaction.txn, canceller.flag());
-        canceller.guard(&runtime, timeout, pin!(check_due(&due, &mut context))).await
+/// Checks what constraints have put off (`None`: all of them).
+pub(super) async fn check_deferred(session: &mut Session, constraints: Option<&BTreeSet<u32>>) -> Result<()> {
+    // Triggers may give rise to further firings, and to doubts.
+    while let Some(firings) = session.transaction().map(|transaction| transaction.deferral.take_firings(constraints))
+        && !firings.is_empty()
+    {
+        session.limits().guard(Box::pin(fire_deferred(session, firings)).as_mut()).await?;
     }
+    let doubtful = session.transaction().map(|transaction| transaction.deferral.doubtful(constraints));
+    let Some(doubtful) = doubtful.filter(|doubtful| !doubtful.is_empty()) else { return Ok(()) };
+    session.begin_statement(false)?;
+    let environment = session.environment().await?;
+    let due: Vec<Due> = doubtful
+        .into_iter()
+        .filter_map(|doubtful| due(doubtful, &environment.sequences.catalog).transpose())
+        .collect::<Result<_>>()?;
+    let limits = session.limits();
+    let transaction = session.transaction().ok_or_else(failed_block)?;
+    let mut context = environment.context(&mut transaction.txn, limits.canceller.flag());
+    limits.guard(pin!(check_due(&due, &mut context))).await
 }
 
 /// The tables that a doubt is about; `None`: they are gone.

@@ -6,11 +6,11 @@ use sqlparser::ast::{self, CopySource, CopyTarget, Statement as Ast};
 
 use super::{
     Ending, Portal, Session, Step,
+    cursor::finish_cursors_on,
     portal::Run,
-    prepare::failed_block,
     program::Lent,
     run::{Advance, read_only},
-    state::State,
+    state::{State, failed_block},
     transcript::Request,
 };
 use crate::{
@@ -26,164 +26,149 @@ use crate::{
     shared::cache,
 };
 
-impl Session {
-    pub(super) async fn begin_copy(&mut self, portal: &mut Portal, syntax: &Ast) -> Result<Advance> {
-        let Ast::Copy { source, to, target, options, legacy_options, .. } = syntax else {
-            return Err(SqlError::internal("not COPY"));
-        };
-        if matches!(target, CopyTarget::File { .. } | CopyTarget::Program { .. }) {
-            return Err(SqlError::unsupported("COPY to or from a file of the server")
-                .hint("Use psql's \\copy, or COPY … STDIN and STDOUT."));
+pub(super) async fn begin_copy(session: &mut Session, portal: &mut Portal, syntax: &Ast) -> Result<Advance> {
+    let Ast::Copy { source, to, target, options, legacy_options, .. } = syntax else {
+        return Err(SqlError::internal("not COPY"));
+    };
+    if matches!(target, CopyTarget::File { .. } | CopyTarget::Program { .. }) {
+        return Err(SqlError::unsupported("COPY to or from a file of the server")
+            .hint("Use psql's \\copy, or COPY … STDIN and STDOUT."));
+    }
+    let options = Options::new(options, legacy_options)?;
+    session.ask(|| Request::Once("COPY"));
+    match (source, to) {
+        (CopySource::Table { table_name, columns }, false) => {
+            begin_copy_in(session, portal, table_name, columns, options).await
         }
-        let options = Options::new(options, legacy_options)?;
-        self.ask(|| Request::Once("COPY"));
-        match (source, to) {
-            (CopySource::Table { table_name, columns }, false) => {
-                self.begin_copy_in(portal, table_name, columns, options).await
-            }
-            (CopySource::Query(_), false) => {
-                Err(SqlError::new(SqlState::SYNTAX_ERROR, "syntax error at or near \"FROM\""))
-            }
-            (source, true) => self.begin_copy_out(portal, source, options).await,
+        (CopySource::Query(_), false) => Err(SqlError::new(SqlState::SYNTAX_ERROR, "syntax error at or near \"FROM\"")),
+        (source, true) => begin_copy_out(session, portal, source, options).await,
+    }
+}
+
+async fn begin_copy_in(
+    session: &mut Session,
+    portal: &mut Portal,
+    name: &ast::ObjectName,
+    columns: &[ast::Ident],
+    options: Options,
+) -> Result<Advance> {
+    // The data comes once only.
+    session.indelible += 1;
+    let snapshot = session.snapshot().await?;
+    let (view, catalog) = session.variables.view(&snapshot)?;
+    let relation = find_table(&catalog, name)?;
+    let columns = positions(&relation, columns)?;
+    let (insert, needs) = bind::bind_insert(&relation, &columns, &catalog)?;
+    needs.check(&snapshot, view.role)?;
+    finish_cursors_on(session, &[relation.id.0]).await?;
+    let mut environment = session.environment().await?;
+    let database = Arc::clone(&session.database);
+    let Some(transaction) = session.transaction() else { return Err(failed_block()) };
+    if transaction.characteristics.read_only {
+        return Err(read_only("COPY FROM"));
+    }
+    let functions = insert.target.triggers.iter().map(|call| call.trigger.function);
+    let relied_on = insert.targets.0.keys().map(|id| id.0).chain([relation.id.0]).chain(functions);
+    cache::depend_on(&mut transaction.txn, relied_on.filter(|oid| *oid >= FIRST_USER_OID));
+    let table = relation.table().ok_or_else(|| SqlError::internal("COPY into something else than a table"))?;
+    // A load would not meet the rows that the transaction has written in the usual way.
+    if transaction.changes.takes_bulk(table) && !transaction.txn.may_have_written(&table_span(relation.id)) {
+        environment.unseen = Some(relation.id);
+        let spaces: Vec<_> = table.indexes.iter().map(|index| index.id).collect();
+        backfill::prepare_bulk(&database, &mut transaction.txn, &mut transaction.changes, relation.id, spaces).await?;
+    }
+    let (count, binary) = (columns.len(), options.binary);
+    let copy = CopyIn::new(transaction.serial, relation, &columns, options, insert, environment);
+    portal.run = Run::CopyIn(Box::new(copy));
+    Ok(Advance::Step(Step::CopyIn { columns: count, binary }))
+}
+
+async fn begin_copy_out(
+    session: &mut Session,
+    portal: &mut Portal,
+    source: &CopySource,
+    options: Options,
+) -> Result<Advance> {
+    let snapshot = session.snapshot().await?;
+    let (view, catalog) = session.variables.view(&snapshot)?;
+    let text = match source {
+        CopySource::Query(query) => query.to_string(),
+        CopySource::Table { table_name, columns } => {
+            let relation = find_table(&catalog, table_name)?;
+            let columns = positions(&relation, columns)?;
+            select_text(&relation, &columns)
+        }
+    };
+    let parsed = crate::parse::parse(&text)?;
+    let Some(crate::parse::Body::Sql(syntax)) = parsed.into_iter().next().map(|parsed| parsed.body) else {
+        return Err(SqlError::internal("COPY of no statement"));
+    };
+    let bind_options = BindOptions { source: &text, parameters: &[] };
+    let bound = bind::bind_statement(&syntax, &catalog, &bind_options)?;
+    bound.needs.check(&snapshot, view.role)?;
+    let Some(columns) = bound.columns else {
+        return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "COPY query must have a RETURNING clause"));
+    };
+    let relations: Vec<u32> = bound.relations.keys().map(|id| id.0).filter(|oid| *oid >= FIRST_USER_OID).collect();
+    if let Some(command) = bound.statement.writes() {
+        if session.transaction().is_some_and(|transaction| transaction.characteristics.read_only) {
+            return Err(read_only(command));
+        }
+        finish_cursors_on(session, &relations).await?;
+    }
+    let cursor = exec::start(Arc::new(optimize::optimize(bound.statement)?));
+    let environment = session.environment().await?;
+    let Some(transaction) = session.transaction() else { return Err(failed_block()) };
+    cache::depend_on(&mut transaction.txn, relations.iter().copied());
+    let (count, binary) = (columns.len(), options.binary);
+    let copy = CopyOut::new(transaction.serial, relations, cursor, columns, options, environment);
+    portal.run = Run::CopyOut(Box::new(copy));
+    Ok(Advance::Step(Step::CopyOut { columns: count, binary }))
+}
+
+pub(super) async fn advance_copy_out(session: &mut Session, portal: &mut Portal) -> Result<Advance> {
+    let Run::CopyOut(copy) = &mut portal.run else { return Err(SqlError::internal("not COPY TO")) };
+    let limits = session.limits();
+    session.state.must_be_in(copy.serial)?;
+    let mut lent = Lent::new(session, &copy.relations)?;
+    let (txn, mut host) = lent.parts();
+    let lines = limits.guard(pin!(copy.next(txn, &mut host, &limits.canceller))).await?;
+    match lines {
+        Some(lines) => Ok(Advance::Step(Step::CopyData(lines))),
+        None => {
+            let tag = format!("COPY {}", copy.rows());
+            portal.run = Run::Done;
+            Ok(Advance::Finished(Vec::new(), tag))
         }
     }
+}
 
-    async fn begin_copy_in(
-        &mut self,
-        portal: &mut Portal,
-        name: &ast::ObjectName,
-        columns: &[ast::Ident],
-        options: Options,
-    ) -> Result<Advance> {
-        // The data comes once only.
-        self.indelible += 1;
-        let snapshot = self.snapshot().await?;
-        let (view, catalog) = self.view(&snapshot)?;
-        let relation = find_table(&catalog, name)?;
-        let columns = positions(&relation, columns)?;
-        let (insert, needs) = bind::bind_insert(&relation, &columns, &catalog)?;
-        needs.check(&snapshot, view.role)?;
-        self.finish_cursors_on(&[relation.id.0]).await?;
-        let mut environment = self.environment().await?;
-        let database = Arc::clone(&self.database);
-        let Some(transaction) = self.transaction() else { return Err(failed_block()) };
-        if transaction.characteristics.read_only {
-            return Err(read_only("COPY FROM"));
-        }
-        let functions = insert.target.triggers.iter().map(|call| call.trigger.function);
-        let relied_on = insert.targets.0.keys().map(|id| id.0).chain([relation.id.0]).chain(functions);
-        cache::depend_on(&mut transaction.txn, relied_on.filter(|oid| *oid >= FIRST_USER_OID));
-        let table = relation.table().ok_or_else(|| SqlError::internal("COPY into something else than a table"))?;
-        // A load would not meet the rows that the transaction has written in the usual way.
-        if transaction.changes.takes_bulk(table) && !transaction.txn.may_have_written(&table_span(relation.id)) {
-            environment.unseen = Some(relation.id);
-            let spaces: Vec<_> = table.indexes.iter().map(|index| index.id).collect();
-            backfill::prepare_bulk(&database, &mut transaction.txn, &mut transaction.changes, relation.id, spaces)
-                .await?;
-        }
-        let (count, binary) = (columns.len(), options.binary);
-        let copy = CopyIn::new(transaction.serial, relation, &columns, options, insert, environment);
-        portal.run = Run::CopyIn(Box::new(copy));
-        Ok(Advance::Step(Step::CopyIn { columns: count, binary }))
-    }
-
-    async fn begin_copy_out(&mut self, portal: &mut Portal, source: &CopySource, options: Options) -> Result<Advance> {
-        let snapshot = self.snapshot().await?;
-        let (view, catalog) = self.view(&snapshot)?;
-        let text = match source {
-            CopySource::Query(query) => query.to_string(),
-            CopySource::Table { table_name, columns } => {
-                let relation = find_table(&catalog, table_name)?;
-                let columns = positions(&relation, columns)?;
-                select_text(&relation, &columns)
-            }
-        };
-        let parsed = crate::parse::parse(&text)?;
-        let Some(crate::parse::Body::Sql(syntax)) = parsed.into_iter().next().map(|parsed| parsed.body) else {
-            return Err(SqlError::internal("COPY of no statement"));
-        };
-        let bind_options = BindOptions { source: &text, parameters: &[] };
-        let bound = bind::bind_statement(&syntax, &catalog, &bind_options)?;
-        bound.needs.check(&snapshot, view.role)?;
-        let Some(columns) = bound.columns else {
-            return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "COPY query must have a RETURNING clause"));
-        };
-        let relations: Vec<u32> = bound.relations.keys().map(|id| id.0).filter(|oid| *oid >= FIRST_USER_OID).collect();
-        if let Some(command) = bound.statement.writes() {
-            if self.transaction().is_some_and(|transaction| transaction.characteristics.read_only) {
-                return Err(read_only(command));
-            }
-            self.finish_cursors_on(&relations).await?;
-        }
-        let cursor = exec::start(Arc::new(optimize::optimize(bound.statement)?));
-        let environment = self.environment().await?;
-        let Some(transaction) = self.transaction() else { return Err(failed_block()) };
-        cache::depend_on(&mut transaction.txn, relations.iter().copied());
-        let (count, binary) = (columns.len(), options.binary);
-        let copy = CopyOut::new(transaction.serial, relations, cursor, columns, options, environment);
-        portal.run = Run::CopyOut(Box::new(copy));
-        Ok(Advance::Step(Step::CopyOut { columns: count, binary }))
-    }
-
-    pub(super) async fn advance_copy_out(&mut self, portal: &mut Portal) -> Result<Advance> {
-        let Run::CopyOut(copy) = &mut portal.run else { return Err(SqlError::internal("not COPY TO")) };
-        let canceller = self.activity.canceller.clone();
-        let runtime = Arc::clone(&self.database.client.runtime);
-        let timeout = self.statement_timeout();
-        let serial = copy.serial;
-        if self.transaction().is_none_or(|transaction| transaction.serial != serial) {
-            return Err(failed_block());
-        }
-        let mut lent = Lent::new(self, &copy.relations)?;
+pub(super) async fn take_copy_data(session: &mut Session, portal: &mut Portal, data: bytes::Bytes) -> Result<()> {
+    let Run::CopyIn(copy) = &mut portal.run else { return Err(not_copying()) };
+    let limits = session.limits();
+    let database = Arc::clone(&session.database);
+    session.state.must_be_in(copy.serial)?;
+    {
+        let mut lent = Lent::new(session, &[copy.relation.id.0])?;
         let (txn, mut host) = lent.parts();
-        let lines = canceller.guard(&runtime, timeout, pin!(copy.next(txn, &mut host, &canceller))).await?;
-        match lines {
-            Some(lines) => Ok(Advance::Step(Step::CopyData(lines))),
-            None => {
-                let tag = format!("COPY {}", copy.rows());
-                portal.run = Run::Done;
-                Ok(Advance::Finished(Vec::new(), tag))
-            }
-        }
+        limits.guard(pin!(copy.data(&data, txn, &mut host, &limits.canceller))).await?;
     }
+    session.transaction().ok_or_else(failed_block)?.account_writes(&database)
+}
 
-    pub(super) async fn take_copy_data(&mut self, portal: &mut Portal, data: bytes::Bytes) -> Result<()> {
-        let Run::CopyIn(copy) = &mut portal.run else { return Err(not_copying()) };
-        let canceller = self.activity.canceller.clone();
-        let runtime = Arc::clone(&self.database.client.runtime);
-        let database = Arc::clone(&self.database);
-        let timeout = self.statement_timeout();
-        let serial = copy.serial;
-        if self.transaction().is_none_or(|transaction| transaction.serial != serial) {
-            return Err(failed_block());
-        }
-        {
-            let mut lent = Lent::new(self, &[copy.relation.id.0])?;
-            let (txn, mut host) = lent.parts();
-            canceller.guard(&runtime, timeout, pin!(copy.data(&data, txn, &mut host, &canceller))).await?;
-        }
-        self.transaction().ok_or_else(failed_block)?.account_writes(&database)
+pub(super) async fn finish_copy(session: &mut Session, portal: &mut Portal, ending: Ending) -> Result<String> {
+    let Run::CopyIn(copy) = std::mem::replace(&mut portal.run, Run::Done) else { return Err(not_copying()) };
+    let limits = session.limits();
+    session.state.must_be_in(copy.serial)?;
+    let rows = {
+        let mut lent = Lent::new(session, &[copy.relation.id.0])?;
+        let (txn, mut host) = lent.parts();
+        limits.guard(pin!(copy.finish(txn, &mut host, &limits.canceller))).await?
+    };
+    if ending == Ending::Commit && matches!(session.state, State::Implicit(_)) {
+        session.commit_implicit().await?;
     }
-
-    pub(super) async fn finish_copy(&mut self, portal: &mut Portal, ending: Ending) -> Result<String> {
-        let Run::CopyIn(copy) = std::mem::replace(&mut portal.run, Run::Done) else { return Err(not_copying()) };
-        let canceller = self.activity.canceller.clone();
-        let runtime = Arc::clone(&self.database.client.runtime);
-        let timeout = self.statement_timeout();
-        let serial = copy.serial;
-        if self.transaction().is_none_or(|transaction| transaction.serial != serial) {
-            return Err(failed_block());
-        }
-        let rows = {
-            let mut lent = Lent::new(self, &[copy.relation.id.0])?;
-            let (txn, mut host) = lent.parts();
-            canceller.guard(&runtime, timeout, pin!(copy.finish(txn, &mut host, &canceller))).await?
-        };
-        if ending == Ending::Commit && matches!(self.state, State::Implicit(_)) {
-            self.commit_implicit().await?;
-        }
-        Ok(format!("COPY {rows}"))
-    }
+    Ok(format!("COPY {rows}"))
 }
 
 fn not_copying() -> SqlError {

@@ -6,7 +6,12 @@ use std::{pin::pin, sync::Arc};
 use sqlparser::ast::{self, FetchDirection, Statement as Ast};
 
 use super::{
-    Portal, Session, Statement, Step, named::synthetic, portal::Run, prepare::failed_block, run::Advance, state::State,
+    Portal, Session, Statement, Step,
+    named::synthetic,
+    portal::Run,
+    prepare::prepare_statement,
+    run::{Advance, advance_plan, start_plan},
+    state::{State, failed_block},
     transcript::Request,
 };
 use crate::{
@@ -79,171 +84,177 @@ impl Fetched {
     }
 }
 
-impl Session {
-    /// FETCH and MOVE.
-    pub(super) async fn go_to(&mut self, portal: &mut Portal, place: Place<'_>) -> Result<Advance> {
-        portal.run = Run::Done;
-        let Fetched { rows, count, .. } =
-            self.fetch(&fold(place.name), Motion::of(place.direction), !place.moves).await?;
-        Ok(Advance::Finished(rows, format!("{} {count}", if place.moves { "MOVE" } else { "FETCH" })))
-    }
+/// FETCH and MOVE.
+pub(super) async fn go_to(session: &mut Session, portal: &mut Portal, place: Place<'_>) -> Result<Advance> {
+    portal.run = Run::Done;
+    let Fetched { rows, count, .. } =
+        fetch(session, &fold(place.name), Motion::of(place.direction), !place.moves).await?;
+    Ok(Advance::Finished(rows, format!("{} {count}", if place.moves { "MOVE" } else { "FETCH" })))
+}
 
-    /// DECLARE, whose parameters are those of its query.
-    pub(super) async fn declare(&mut self, portal: &mut Portal, statements: &[ast::Declare]) -> Result<Advance> {
-        portal.run = Run::Done;
-        let (declare, name, query) = declared(statements)?;
-        let holds = declare.hold == Some(true);
-        if !holds && !matches!(self.state, State::Open(_)) {
-            let message = "DECLARE CURSOR can only be used in transaction blocks";
-            return Err(SqlError::new(SqlState::NO_ACTIVE_SQL_TRANSACTION, message));
-        }
-        if self.named_cursor_columns(&name).is_ok() {
-            return Err(SqlError::new(SqlState("42P03"), format!("cursor \"{name}\" already exists")));
-        }
-        let prepared = self.prepare_statement(&query, &portal.prepared.parameters).await?;
-        let mut running = Portal::new(Arc::clone(&prepared), Arc::clone(&portal.parameters));
-        self.start_plan(&mut running, &prepared, Arc::clone(&portal.parameters)).await?;
-        let text = Arc::clone(&portal.prepared.statement.text);
-        self.open_cursor(name, running, text, (holds, declare.scroll.unwrap_or(holds))).await?;
-        Ok(Advance::Finished(Vec::new(), "DECLARE CURSOR".to_owned()))
+/// DECLARE, whose parameters are those of its query.
+pub(super) async fn declare(
+    session: &mut Session,
+    portal: &mut Portal,
+    statements: &[ast::Declare],
+) -> Result<Advance> {
+    portal.run = Run::Done;
+    let (declare, name, query) = declared(statements)?;
+    let holds = declare.hold == Some(true);
+    if !holds && !matches!(session.state, State::Open(_)) {
+        let message = "DECLARE CURSOR can only be used in transaction blocks";
+        return Err(SqlError::new(SqlState::NO_ACTIVE_SQL_TRANSACTION, message));
     }
-
-    /// Gives a running portal a name. PostgreSQL computes a cursor WITH HOLD at the commit; its rows are the same now.
-    pub(super) async fn open_cursor(
-        &mut self,
-        name: String,
-        mut portal: Portal,
-        text: Arc<str>,
-        (holds, scrolls): (bool, bool),
-    ) -> Result<()> {
-        let kept = if holds || scrolls { Some(self.remaining_rows(&mut portal, 0).await?) } else { None };
-        let declared_at = self.now_micros();
-        let transaction = self.transaction().ok_or_else(failed_block)?;
-        let depth = transaction.savepoints.len();
-        transaction.cursors.insert(
-            name,
-            NamedCursor { portal, text, declared_at, depth, holds, scrolls, kept, position: 0, current: None },
-        );
-        Ok(())
+    if session.named_cursor_columns(&name).is_ok() {
+        return Err(SqlError::new(SqlState("42P03"), format!("cursor \"{name}\" already exists")));
     }
+    let prepared = prepare_statement(session, &query, &portal.prepared.parameters).await?;
+    let mut running = Portal::new(Arc::clone(&prepared), Arc::clone(&portal.parameters));
+    start_plan(session, &mut running, &prepared, Arc::clone(&portal.parameters)).await?;
+    let text = Arc::clone(&portal.prepared.statement.text);
+    open_cursor(session, name, running, text, (holds, declare.scroll.unwrap_or(holds))).await?;
+    Ok(Advance::Finished(Vec::new(), "DECLARE CURSOR".to_owned()))
+}
 
-    /// Computes the remaining rows of the cursors that read one of `relations`, before a statement writes there. A cursor must not see
-    /// what its transaction writes after it was opened.
-    pub(super) async fn finish_cursors_on(&mut self, relations: &[u32]) -> Result<()> {
-        loop {
-            let transaction = self.transaction().ok_or_else(failed_block)?;
-            let reads = |cursor: &NamedCursor| cursor.relations().iter().any(|oid| relations.contains(oid));
-            let name = transaction.cursors.iter().find(|(_, cursor)| reads(cursor)).map(|(name, _)| name.clone());
-            let Some((name, mut cursor)) = name.and_then(|name| transaction.cursors.remove_entry(&name)) else {
-                return Ok(());
-            };
-            self.indelible += 1;
-            self.ask(|| Request::Once("a change under an open cursor"));
-            // The time of the statement that writes is drawn first, so that the cursor keeps its own.
-            self.transaction().ok_or_else(failed_block)?.txn.stamp().await?;
-            cursor.kept = Some(self.remaining_rows(&mut cursor.portal, cursor.position).await?);
-            self.transaction().ok_or_else(failed_block)?.cursors.insert(name, cursor);
-        }
-    }
+/// Gives a running portal a name. PostgreSQL computes a cursor WITH HOLD at the commit; its rows are the same now.
+pub(super) async fn open_cursor(
+    session: &mut Session,
+    name: String,
+    mut portal: Portal,
+    text: Arc<str>,
+    (holds, scrolls): (bool, bool),
+) -> Result<()> {
+    let kept = if holds || scrolls { Some(remaining_rows(session, &mut portal, 0).await?) } else { None };
+    let declared_at = session.now_micros();
+    let transaction = session.transaction().ok_or_else(failed_block)?;
+    let depth = transaction.savepoints.len();
+    transaction.cursors.insert(
+        name,
+        NamedCursor { portal, text, declared_at, depth, holds, scrolls, kept, position: 0, current: None },
+    );
+    Ok(())
+}
 
-    async fn remaining_rows(&mut self, portal: &mut Portal, skipped: i64) -> Result<Kept> {
-        let mut rows = Spool::new(Reservation::in_workspace(&self.database.memory, 0, self.workspace()));
-        let mut len = skipped;
-        while !matches!(portal.run, Run::Done) {
-            for row in self.some_rows(portal, ROWS_AT_ONCE).await? {
-                rows.push(row).await?;
-                len += 1;
-            }
-        }
-        Ok(Kept { rows: IndexedRows::of(rows).await?, skipped, len })
-    }
-
-    async fn some_rows(&mut self, portal: &mut Portal, count: usize) -> Result<Vec<Row>> {
-        match self.advance(portal, count).await? {
-            Advance::Finished(rows, _) | Advance::Step(Step::Rows(rows) | Step::Suspended(rows)) => Ok(rows),
-            Advance::Step(_) => Err(SqlError::internal("a cursor gave something else than rows")),
-        }
-    }
-
-    pub(super) async fn fetch(&mut self, name: &str, motion: Motion, wants_rows: bool) -> Result<Fetched> {
-        let own = self.transaction().and_then(|transaction| transaction.cursors.remove(name));
-        let is_own = own.is_some();
-        let mut cursor = own.or_else(|| self.held.remove(name)).ok_or_else(|| no_cursor(name))?;
-        let memory = Reservation::new(&self.database.memory, self.database.options.statement_memory_bytes_max);
-        let width = cursor.portal.prepared.columns.as_ref().map_or(0, Vec::len);
-        let mut fetched =
-            Fetched { width, hidden: None, rows: Vec::new(), count: 0, memory: wants_rows.then_some(memory) };
-        let moved = self.move_cursor(&mut cursor, motion, &mut fetched).await;
-        // Also after an error: the statement may be repeated.
-        if !is_own {
-            self.held.insert(name.to_owned(), cursor);
-        } else if let Some(transaction) = self.transaction() {
-            transaction.cursors.insert(name.to_owned(), cursor);
-        }
-        moved.map(|()| fetched)
-    }
-
-    async fn move_cursor(&mut self, cursor: &mut NamedCursor, motion: Motion, fetched: &mut Fetched) -> Result<()> {
-        let (first, last) = motion.positions(cursor.position, cursor.kept.as_ref().map_or(0, |kept| kept.len));
-        let stays_at_start = (last, cursor.position) == (0, 0);
-        let goes_back = matches!(motion, Motion::Absolute(..0)) || first <= cursor.position && !stays_at_start;
-        if goes_back && !cursor.scrolls {
-            return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, "cursor can only scan forward")
-                .hint("Declare it with SCROLL option to enable backward scan."));
-        }
-        let Some(Kept { rows, skipped, len }) = &mut cursor.kept else {
-            while cursor.position < last && !matches!(cursor.portal.run, Run::Done) {
-                for row in
-                    self.some_rows(&mut cursor.portal, ROWS_AT_ONCE.min((last - cursor.position) as usize)).await?
-                {
-                    cursor.position += 1;
-                    if cursor.position >= first {
-                        fetched.add(row)?;
-                    }
-                }
-            }
-            cursor.current = fetched.hidden.take().filter(|_| cursor.position == last);
+/// Computes the remaining rows of the cursors that read one of `relations`, before a statement writes there. A cursor must not see
+/// what its transaction writes after it was opened.
+pub(super) async fn finish_cursors_on(session: &mut Session, relations: &[u32]) -> Result<()> {
+    loop {
+        let transaction = session.transaction().ok_or_else(failed_block)?;
+        let reads = |cursor: &NamedCursor| cursor.relations().iter().any(|oid| relations.contains(oid));
+        let name = transaction.cursors.iter().find(|(_, cursor)| reads(cursor)).map(|(name, _)| name.clone());
+        let Some((name, mut cursor)) = name.and_then(|name| transaction.cursors.remove_entry(&name)) else {
             return Ok(());
         };
-        let (canceller, runtime) = (self.activity.canceller.clone(), Arc::clone(&self.database.client.runtime));
-        let (low, high) = (first.min(last).max(*skipped + 1), first.max(last).min(*len));
-        let taking = async {
-            for position in (low..=high).map(|position| if first <= last { position } else { low + high - position }) {
-                fetched.add(rows.get((position - *skipped) as usize - 1).await?.clone())?;
-            }
-            Ok(())
-        };
-        canceller.guard(&runtime, self.statement_timeout(), pin!(taking)).await?;
-        cursor.position = last.clamp(0, *len + 1);
-        cursor.current = fetched.hidden.take().filter(|_| (1..=*len).contains(&last));
-        // Rows that were kept are not computed again.
-        self.indelible += 1;
-        Ok(())
+        session.indelible += 1;
+        session.ask(|| Request::Once("a change under an open cursor"));
+        // The time of the statement that writes is drawn first, so that the cursor keeps its own.
+        session.transaction().ok_or_else(failed_block)?.txn.stamp().await?;
+        cursor.kept = Some(remaining_rows(session, &mut cursor.portal, cursor.position).await?);
+        session.transaction().ok_or_else(failed_block)?.cursors.insert(name, cursor);
     }
+}
 
-    /// The columns of a cursor that DECLARE has made.
-    pub fn named_cursor_columns(&mut self, name: &str) -> Result<Option<Vec<OutputColumn>>> {
-        let own = self.transaction().and_then(|transaction| transaction.cursors.get(name));
-        let columns = own.map(|cursor| cursor.portal.prepared.columns.clone());
-        let held = || self.held.get(name).map(|cursor| cursor.portal.prepared.columns.clone());
-        columns.or_else(held).ok_or_else(|| no_cursor(name))
+async fn remaining_rows(session: &mut Session, portal: &mut Portal, skipped: i64) -> Result<Kept> {
+    let mut rows = Spool::new(Reservation::in_workspace(&session.database.memory, 0, session.workspace()));
+    let mut len = skipped;
+    while !matches!(portal.run, Run::Done) {
+        for row in some_rows(session, portal, ROWS_AT_ONCE).await? {
+            rows.push(row).await?;
+            len += 1;
+        }
     }
+    Ok(Kept { rows: IndexedRows::of(rows).await?, skipped, len })
+}
 
-    pub(super) fn close_cursor(&mut self, cursor: &ast::CloseCursor) -> Result<String> {
-        match cursor {
-            ast::CloseCursor::All => {
-                if let Some(transaction) = self.transaction() {
-                    transaction.cursors.clear();
+async fn some_rows(session: &mut Session, portal: &mut Portal, count: usize) -> Result<Vec<Row>> {
+    match advance_plan(session, portal, count).await? {
+        Advance::Finished(rows, _) | Advance::Step(Step::Rows(rows) | Step::Suspended(rows)) => Ok(rows),
+        Advance::Step(_) => Err(SqlError::internal("a cursor gave something else than rows")),
+    }
+}
+
+pub(super) async fn fetch(session: &mut Session, name: &str, motion: Motion, wants_rows: bool) -> Result<Fetched> {
+    let own = session.transaction().and_then(|transaction| transaction.cursors.remove(name));
+    let is_own = own.is_some();
+    let mut cursor = own.or_else(|| session.resources.held.remove(name)).ok_or_else(|| no_cursor(name))?;
+    let memory = Reservation::new(&session.database.memory, session.database.options.statement_memory_bytes_max);
+    let width = cursor.portal.prepared.columns.as_ref().map_or(0, Vec::len);
+    let mut fetched = Fetched { width, hidden: None, rows: Vec::new(), count: 0, memory: wants_rows.then_some(memory) };
+    let moved = move_cursor(session, &mut cursor, motion, &mut fetched).await;
+    // Also after an error: the statement may be repeated.
+    if !is_own {
+        session.resources.held.insert(name.to_owned(), cursor);
+    } else if let Some(transaction) = session.transaction() {
+        transaction.cursors.insert(name.to_owned(), cursor);
+    }
+    moved.map(|()| fetched)
+}
+
+async fn move_cursor(
+    session: &mut Session,
+    cursor: &mut NamedCursor,
+    motion: Motion,
+    fetched: &mut Fetched,
+) -> Result<()> {
+    let (first, last) = motion.positions(cursor.position, cursor.kept.as_ref().map_or(0, |kept| kept.len));
+    let stays_at_start = (last, cursor.position) == (0, 0);
+    let goes_back = matches!(motion, Motion::Absolute(..0)) || first <= cursor.position && !stays_at_start;
+    if goes_back && !cursor.scrolls {
+        return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, "cursor can only scan forward")
+            .hint("Declare it with SCROLL option to enable backward scan."));
+    }
+    let Some(Kept { rows, skipped, len }) = &mut cursor.kept else {
+        while cursor.position < last && !matches!(cursor.portal.run, Run::Done) {
+            for row in
+                some_rows(session, &mut cursor.portal, ROWS_AT_ONCE.min((last - cursor.position) as usize)).await?
+            {
+                cursor.position += 1;
+                if cursor.position >= first {
+                    fetched.add(row)?;
                 }
-                self.held.clear();
-                Ok("CLOSE CURSOR ALL".to_owned())
             }
-            ast::CloseCursor::Specific { name } => {
-                let name = fold(name);
-                let own = self.transaction().and_then(|transaction| transaction.cursors.remove(&name));
-                let closed = own.or_else(|| self.held.remove(&name));
-                closed.map(|_| "CLOSE CURSOR".to_owned()).ok_or_else(|| no_cursor(&name))
+        }
+        cursor.current = fetched.hidden.take().filter(|_| cursor.position == last);
+        return Ok(());
+    };
+    let limits = session.limits();
+    let (low, high) = (first.min(last).max(*skipped + 1), first.max(last).min(*len));
+    let taking = async {
+        for position in (low..=high).map(|position| if first <= last { position } else { low + high - position }) {
+            fetched.add(rows.get((position - *skipped) as usize - 1).await?.clone())?;
+        }
+        Ok(())
+    };
+    limits.guard(pin!(taking)).await?;
+    cursor.position = last.clamp(0, *len + 1);
+    cursor.current = fetched.hidden.take().filter(|_| (1..=*len).contains(&last));
+    // Rows that were kept are not computed again.
+    session.indelible += 1;
+    Ok(())
+}
+
+/// The columns of a cursor that DECLARE has made.
+pub(super) fn cursor_columns(session: &mut Session, name: &str) -> Result<Option<Vec<OutputColumn>>> {
+    let own = session.transaction().and_then(|transaction| transaction.cursors.get(name));
+    let columns = own.map(|cursor| cursor.portal.prepared.columns.clone());
+    let held = || session.resources.held.get(name).map(|cursor| cursor.portal.prepared.columns.clone());
+    columns.or_else(held).ok_or_else(|| no_cursor(name))
+}
+
+pub(super) fn close_cursor(session: &mut Session, cursor: &ast::CloseCursor) -> Result<String> {
+    match cursor {
+        ast::CloseCursor::All => {
+            if let Some(transaction) = session.transaction() {
+                transaction.cursors.clear();
             }
+            session.resources.held.clear();
+            Ok("CLOSE CURSOR ALL".to_owned())
+        }
+        ast::CloseCursor::Specific { name } => {
+            let name = fold(name);
+            let own = session.transaction().and_then(|transaction| transaction.cursors.remove(&name));
+            let closed = own.or_else(|| session.resources.held.remove(&name));
+            closed.map(|_| "CLOSE CURSOR".to_owned()).ok_or_else(|| no_cursor(&name))
         }
     }
 }

@@ -19,159 +19,121 @@ use crate::{
     settings::Identity,
 };
 
-const ROLE: &str = "role";
-const SESSION: &str = "session_authorization";
-const INVALID_AUTHORIZATION: SqlState = SqlState("28000");
+pub(super) const ROLE: &str = "role";
+pub(super) const SESSION: &str = "session_authorization";
 
-impl Session {
-    /// Looks its roles up. One that was dropped has no rights any more; without the role that has signed in the session ends.
-    pub(super) fn recognise(&mut self, roles: &RoleSet) -> Result<()> {
-        if roles.get(self.activity.role).is_none() {
-            self.activity.canceller.terminate();
-            return Err(SqlError::new(INVALID_AUTHORIZATION, "the role of this session was dropped"));
+/// Runs the statement if it is one of these; its tag.
+pub(super) async fn identity_statement(session: &mut Session, syntax: &Ast) -> Result<Option<&'static str>> {
+    match syntax {
+        Ast::Set(Set::SetRole { context_modifier, role_name }) => {
+            let name = role_name.as_ref().map(fold).filter(|name| name != "none");
+            let local = matches!(context_modifier, Some(ContextModifier::Local));
+            set_role(session, name, local).await?;
+            Ok(Some("SET"))
         }
-        let Identity { session, role } = self.settings.identity();
-        if [Some(session), role].into_iter().flatten().any(|role| roles.get(role).is_none()) {
-            return Err(SqlError::new(INVALID_AUTHORIZATION, "the role that this session acts as was dropped")
-                .hint("Use RESET ROLE or RESET SESSION AUTHORIZATION."));
+        Ast::Set(Set::SetSessionAuthorization(param)) => {
+            let name = match &param.kind {
+                Authorization::Default => None,
+                Authorization::User(name) => Some(fold(name)),
+            };
+            set_session_user(session, name, matches!(param.scope, ContextModifier::Local)).await?;
+            Ok(Some("SET"))
         }
-        self.settings.show_identity(&|role| shown(roles, role));
-        Ok(())
-    }
-
-    /// Runs the statement if it is one of these; its tag.
-    pub(super) async fn identity_statement(&mut self, syntax: &Ast) -> Result<Option<&'static str>> {
-        match syntax {
-            Ast::Set(Set::SetRole { context_modifier, role_name }) => {
-                let name = role_name.as_ref().map(fold).filter(|name| name != "none");
-                let local = matches!(context_modifier, Some(ContextModifier::Local));
-                self.set_role(name, local).await?;
-                Ok(Some("SET"))
+        Ast::Set(Set::SingleAssignment { scope, variable, values, .. }) => {
+            let name = variable.to_string().to_ascii_lowercase();
+            if name != ROLE && name != SESSION {
+                return Ok(None);
             }
-            Ast::Set(Set::SetSessionAuthorization(param)) => {
-                let name = match &param.kind {
-                    Authorization::Default => None,
-                    Authorization::User(name) => Some(fold(name)),
-                };
-                self.set_session_user(name, matches!(param.scope, ContextModifier::Local)).await?;
-                Ok(Some("SET"))
+            let value = match &values[..] {
+                [ast::Expr::Identifier(word)] => fold(word),
+                [ast::Expr::Value(value)] => match &value.value {
+                    ast::Value::SingleQuotedString(text) => text.clone(),
+                    other => other.to_string(),
+                },
+                _ => return Err(SqlError::new(SqlState::SYNTAX_ERROR, format!("syntax error in \"{syntax}\""))),
+            };
+            let none = value == "none" || value == "default";
+            let local = matches!(scope, Some(ContextModifier::Local));
+            match name.as_str() {
+                ROLE => set_role(session, (!none).then_some(value), local).await?,
+                _ => set_session_user(session, (!none).then_some(value), local).await?,
             }
-            Ast::Set(Set::SingleAssignment { scope, variable, values, .. }) => {
-                let name = variable.to_string().to_ascii_lowercase();
-                if name != ROLE && name != SESSION {
-                    return Ok(None);
-                }
-                let value = match &values[..] {
-                    [ast::Expr::Identifier(word)] => fold(word),
-                    [ast::Expr::Value(value)] => match &value.value {
-                        ast::Value::SingleQuotedString(text) => text.clone(),
-                        other => other.to_string(),
-                    },
-                    _ => return Err(SqlError::new(SqlState::SYNTAX_ERROR, format!("syntax error in \"{syntax}\""))),
-                };
-                let none = value == "none" || value == "default";
-                let local = matches!(scope, Some(ContextModifier::Local));
-                match name.as_str() {
-                    ROLE => self.set_role((!none).then_some(value), local).await?,
-                    _ => self.set_session_user((!none).then_some(value), local).await?,
-                }
-                Ok(Some("SET"))
+            Ok(Some("SET"))
+        }
+        Ast::Reset(reset) => match &reset.reset {
+            ast::Reset::SessionAuthorization => {
+                set_session_user(session, None, false).await?;
+                Ok(Some("RESET"))
             }
-            Ast::Reset(reset) => match &reset.reset {
-                ast::Reset::SessionAuthorization => {
-                    self.set_session_user(None, false).await?;
-                    Ok(Some("RESET"))
-                }
-                ast::Reset::ConfigurationParameter(name) if name.to_string().eq_ignore_ascii_case(ROLE) => {
-                    self.set_role(None, false).await?;
-                    Ok(Some("RESET"))
-                }
-                _ => Ok(None),
-            },
+            ast::Reset::ConfigurationParameter(name) if name.to_string().eq_ignore_ascii_case(ROLE) => {
+                set_role(session, None, false).await?;
+                Ok(Some("RESET"))
+            }
             _ => Ok(None),
-        }
+        },
+        _ => Ok(None),
     }
+}
 
-    fn must_be_unrestricted(&self, setting: &str) -> Result<()> {
-        if self.programs.is_restricted {
-            return Err(SqlError::new(
-                DENIED,
-                format!("cannot set parameter \"{setting}\" within security-definer function"),
-            ));
-        }
-        Ok(())
+fn must_be_unrestricted(session: &Session, setting: &str) -> Result<()> {
+    if session.programs.is_restricted {
+        return Err(SqlError::new(
+            DENIED,
+            format!("cannot set parameter \"{setting}\" within security-definer function"),
+        ));
     }
+    Ok(())
+}
 
-    async fn set_role(&mut self, name: Option<String>, local: bool) -> Result<()> {
-        self.must_be_unrestricted(ROLE)?;
-        let snapshot = self.snapshot().await?;
-        let session = self.settings.identity().session;
-        let role = match name {
-            None => None,
-            Some(name) => {
-                let role = named(&snapshot.roles, &name)?;
-                let facts = snapshot.roles.facts();
-                let member = privilege::membership(facts, session, false).contains(&role);
-                if !member && !privilege::is_superuser(facts, session) {
-                    return Err(SqlError::new(DENIED, format!("permission denied to set role \"{name}\"")));
-                }
-                Some(role)
+async fn set_role(session: &mut Session, name: Option<String>, local: bool) -> Result<()> {
+    must_be_unrestricted(session, ROLE)?;
+    let snapshot = session.snapshot().await?;
+    let user = session.variables.settings.identity().session;
+    let role = match name {
+        None => None,
+        Some(name) => {
+            let role = named(&snapshot.roles, &name)?;
+            let facts = snapshot.roles.facts();
+            let member = privilege::membership(facts, user, false).contains(&role);
+            if !member && !privilege::is_superuser(facts, user) {
+                return Err(SqlError::new(DENIED, format!("permission denied to set role \"{name}\"")));
             }
-        };
-        self.settings.set_identity(Identity { session, role }, local, &|role| shown(&snapshot.roles, role));
-        Ok(())
-    }
-
-    async fn set_session_user(&mut self, name: Option<String>, local: bool) -> Result<()> {
-        self.must_be_unrestricted(SESSION)?;
-        let own = self.activity.role;
-        let snapshot = self.snapshot().await?;
-        let session = name.map_or(Ok(own), |name| named(&snapshot.roles, &name))?;
-        if session != own && !privilege::is_superuser(snapshot.roles.facts(), own) {
-            return Err(SqlError::new(DENIED, "permission denied to set session authorization"));
+            Some(role)
         }
-        self.settings.set_identity(Identity { session, role: None }, local, &|role| shown(&snapshot.roles, role));
-        Ok(())
-    }
+    };
+    session.variables.set_identity(Identity { session: user, role }, local, &snapshot.roles);
+    Ok(())
+}
 
-    /// Writes down that something was refused.
-    pub(super) fn audit_denied(&self, error: &SqlError) {
-        if error.state() != DENIED {
-            return;
-        }
-        self.database.audit_later(Record {
-            unix_micros: self.database.client.runtime.wall_micros(),
-            event: "denied".to_owned(),
-            role: self.current_user().to_owned(),
-            address: self.activity.client.address.map_or(String::new(), |address| address.to_string()),
-            object: self.activity.database.name.clone(),
-            succeeded: false,
-            detail: error.fields().message.clone(),
-        });
+async fn set_session_user(session: &mut Session, name: Option<String>, local: bool) -> Result<()> {
+    must_be_unrestricted(session, SESSION)?;
+    let own = session.activity.role;
+    let snapshot = session.snapshot().await?;
+    let user = name.map_or(Ok(own), |name| named(&snapshot.roles, &name))?;
+    if user != own && !privilege::is_superuser(snapshot.roles.facts(), own) {
+        return Err(SqlError::new(DENIED, "permission denied to set session authorization"));
     }
+    session.variables.set_identity(Identity { session: user, role: None }, local, &snapshot.roles);
+    Ok(())
+}
 
-    /// Whoever has signed in is who the session works for again.
-    pub(super) fn reset_identity(&mut self) {
-        let identity = Identity { session: self.activity.role, role: None };
-        // By the name of the sign-in, until the next statement looks into the catalog.
-        let (user, superuser) = (&self.activity.user, self.activity.client.superuser);
-        self.settings.set_identity(identity, false, &|_| (user.clone(), superuser));
+/// Writes down that something was refused.
+pub(super) fn audit_denied(session: &Session, error: &SqlError) {
+    if error.state() != DENIED {
+        return;
     }
-
-    /// The name of the role that is acting, as it was seen last.
-    pub(super) fn current_user(&self) -> &str {
-        match self.settings.get(ROLE) {
-            "none" => self.settings.get(SESSION),
-            role => role,
-        }
-    }
+    session.database.audit_later(Record {
+        unix_micros: session.database.client.runtime.wall_micros(),
+        event: "denied".to_owned(),
+        role: session.variables.current_user().to_owned(),
+        address: session.activity.client.address.map_or(String::new(), |address| address.to_string()),
+        object: session.activity.database.name.clone(),
+        succeeded: false,
+        detail: error.fields().message.clone(),
+    });
 }
 
 fn named(roles: &RoleSet, name: &str) -> Result<RoleId> {
     let message = || format!("role \"{name}\" does not exist");
     roles.named(name).map(|role| role.oid).ok_or_else(|| SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message()))
-}
-
-pub(super) fn shown(roles: &RoleSet, role: RoleId) -> (String, bool) {
-    (roles.name(role), privilege::is_superuser(roles.facts(), role))
 }

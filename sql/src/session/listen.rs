@@ -12,11 +12,54 @@ use crate::{
     error::{Result, SqlError},
     names::fold,
     shared::{
+        Database,
         activity::Activity,
-        notification::{self, Notification},
+        notification::{self, Listener},
         signals::{Signal, Signals},
     },
 };
+
+/// The channels that a session listens to.
+#[derive(Default)]
+pub(super) struct Channels {
+    listener: Option<Listener>,
+}
+
+impl Channels {
+    async fn subscribe(&mut self, database: &Database, oid: u32) -> Result<()> {
+        if self.listener.is_none() {
+            self.listener = Some(database.listeners.subscribe(oid).await?);
+        }
+        Ok(())
+    }
+
+    /// Applies the signals of a committed transaction. Sessions of this gateway get its notifications before its client goes on.
+    pub(super) async fn apply(&mut self, signals: &Signals, database: &Database) {
+        let Some(listener) = &self.listener else { return };
+        let (mut has_notified, mut listens) = (false, true);
+        for signal in signals.take() {
+            match signal {
+                Signal::Notify { .. } => has_notified = true,
+                Signal::Listen(channel) => {
+                    listener.listen(&channel);
+                    listens = true;
+                }
+                Signal::Unlisten(channel) => listens = listener.unlisten(channel.as_deref()),
+            }
+        }
+        if !listens {
+            self.listener = None;
+        }
+        if has_notified && let Err(error) = database.listeners.read_on().await {
+            tracing::debug!(%error, "notifications come a little later");
+        }
+    }
+
+    /// The listener, if a session in `state` gets notifications.
+    pub(super) fn receiving(&self, state: &State) -> Option<&Listener> {
+        self.listener.as_ref().filter(|_| state.is_idle())
+    }
+}
 
 impl Transaction {
     /// Before the commit: what others are to know of it becomes part of it.
@@ -30,75 +73,30 @@ impl Transaction {
     }
 }
 
-impl Session {
-    pub(super) async fn signal_statement(&mut self, syntax: &Ast) -> Result<Advance> {
-        let (signal, tag) = match syntax {
-            Ast::NOTIFY { channel, payload } => {
-                let payload = payload.clone().unwrap_or_default();
-                (Signal::Notify { channel: fold(channel), payload }, "NOTIFY")
-            }
-            Ast::LISTEN { channel } => {
-                if self.listener.is_none() {
-                    self.listener = Some(self.database.listeners.subscribe(self.activity.database.oid).await?);
-                }
-                (Signal::Listen(fold(channel)), "LISTEN")
-            }
-            Ast::UNLISTEN { channel } => (Signal::Unlisten(named(channel)), "UNLISTEN"),
-            _ => return Err(SqlError::internal("not a statement about channels")),
-        };
-        self.signal(&signal)?;
-        self.note(|| Request::Signal(signal));
-        Ok(Advance::Finished(Vec::new(), tag.to_owned()))
-    }
+pub(super) async fn signal_statement(session: &mut Session, syntax: &Ast) -> Result<Advance> {
+    let (signal, tag) = match syntax {
+        Ast::NOTIFY { channel, payload } => {
+            let payload = payload.clone().unwrap_or_default();
+            (Signal::Notify { channel: fold(channel), payload }, "NOTIFY")
+        }
+        Ast::LISTEN { channel } => {
+            session.channels.subscribe(&session.database, session.activity.database.oid).await?;
+            (Signal::Listen(fold(channel)), "LISTEN")
+        }
+        Ast::UNLISTEN { channel } => (Signal::Unlisten(named(channel)), "UNLISTEN"),
+        _ => return Err(SqlError::internal("not a statement about channels")),
+    };
+    add_signal(session, &signal)?;
+    session.note(|| Request::Signal(signal));
+    Ok(Advance::Finished(Vec::new(), tag.to_owned()))
+}
 
-    /// Adds one to the transaction that is open.
-    pub(super) fn signal(&mut self, signal: &Signal) -> Result<()> {
-        let Some(transaction) = self.transaction() else { return Err(SqlError::internal("no transaction")) };
-        match signal {
-            Signal::Notify { channel, payload } => transaction.signals.notify(channel, payload),
-            other => transaction.signals.add(other.clone()),
-        }
-    }
-
-    /// After the commit. What is for sessions of this gateway, its own before all, is handed out before the client goes on.
-    pub(super) async fn apply_signals(&mut self, signals: &Signals) {
-        let list = signals.take();
-        let mut has_said = false;
-        for signal in &list {
-            let Some(listener) = &self.listener else { continue };
-            match signal {
-                Signal::Notify { .. } => has_said = true,
-                Signal::Listen(channel) => listener.listen(channel),
-                Signal::Unlisten(channel) if !listener.unlisten(channel.as_deref()) => self.listener = None,
-                Signal::Unlisten(_) => {}
-            }
-        }
-        if has_said && let Err(error) = self.database.listeners.read_on().await {
-            tracing::debug!(%error, "notifications come a little later");
-        }
-    }
-
-    /// What was said on the channels that the session listens to, since the last call; nothing while a transaction is open. After an
-    /// error the session must end.
-    pub fn take_notifications(&mut self) -> Result<Vec<Notification>> {
-        match (&self.state, &self.listener) {
-            (State::Idle, Some(listener)) => listener.take(),
-            _ => Ok(Vec::new()),
-        }
-    }
-
-    /// Completes when there is something for [`Session::take_notifications`].
-    pub fn notified(&self) -> impl Future<Output = ()> + Send + use<> {
-        let arrival = match (&self.state, &self.listener) {
-            (State::Idle, Some(listener)) => Some(listener.arrival()),
-            _ => None,
-        };
-        async {
-            match arrival {
-                Some(arrival) => arrival.await,
-                None => std::future::pending().await,
-            }
-        }
+/// Adds one to the transaction that is open.
+pub(super) fn add_signal(session: &mut Session, signal: &Signal) -> Result<()> {
+    let Some(transaction) = session.transaction() else { return Err(SqlError::internal("no transaction")) };
+    match signal {
+        Signal::Notify { channel, payload } => transaction.signals.notify(channel, payload),
+        other => transaction.signals.add(other.clone()),
     }
 }
 

@@ -1,41 +1,21 @@
-//! What a session has given names to, as `pg_prepared_statements` and `pg_cursors` list it.
+//! Reports of a session for the system views: its activity, statistics, prepared statements and cursors.
 
 use std::sync::Arc;
 
 use base::Monotonic;
 
-use super::{Portal, Prepared, Session, Step};
+use super::{Portal, Session, Step, state::State};
 use crate::{
     error::{Result, SqlError},
     shared::statistics::{Call, Caller, rows_of_tag},
-    views::session_objects::{ListedCursor, ListedStatement, Listing},
+    views::session_objects::{ListedCursor, Listing},
 };
 
-impl Session {
-    /// Notes that the protocol has given a statement this name; `None`: that it has taken the name away.
-    pub fn list_statement(&self, name: &str, prepared: Option<&Prepared>) {
-        match prepared {
-            Some(prepared) => self.list(name, &prepared.statement.text, prepared, false),
-            None => drop(self.listed.lock().remove(name)),
-        }
-    }
-
-    pub(super) fn list(&self, name: &str, text: &Arc<str>, prepared: &Prepared, from_sql: bool) {
-        let statement = ListedStatement {
-            text: Arc::clone(text),
-            prepared_at: self.now_micros(),
-            parameters: prepared.parameters.clone(),
-            from_sql,
-        };
-        self.listed.lock().insert(name.to_owned(), statement);
-    }
-
-    pub(super) fn listing(&mut self) -> Listing {
-        let own = self.transaction().map(|transaction| transaction.cursors.iter().map(listed).collect());
-        let mut cursors: Vec<ListedCursor> = own.unwrap_or_default();
-        cursors.extend(self.held.iter().map(listed));
-        Listing { statements: Arc::clone(&self.listed), cursors }
-    }
+pub(super) fn named_objects(session: &mut Session) -> Listing {
+    let own = session.transaction().map(|transaction| transaction.cursors.iter().map(listed).collect());
+    let mut cursors: Vec<ListedCursor> = own.unwrap_or_default();
+    cursors.extend(session.resources.held.iter().map(listed));
+    Listing { statements: session.statements.listed(), cursors }
 }
 
 fn listed((name, cursor): (&String, &super::NamedCursor)) -> ListedCursor {
@@ -48,24 +28,61 @@ fn listed((name, cursor): (&String, &super::NamedCursor)) -> ListedCursor {
     }
 }
 
-impl Session {
-    /// For the statistics of statements: one call, or the continuation of one.
-    pub(crate) fn count(&mut self, portal: &Portal, first: bool, started: Monotonic, outcome: &Result<Step>) {
-        let runtime = &self.database.client.runtime;
-        self.database.statistics.record(Call {
-            caller: Caller { role: self.activity.role, database: self.activity.database.oid },
-            text: &portal.prepared.statement.text,
-            first,
-            took: runtime.now().since(started),
-            rows: match outcome {
-                Ok(Step::Complete(_, tag)) => rows_of_tag(tag),
-                Ok(Step::Suspended(_)) => portal.brought() as u64,
-                _ => 0,
-            },
-            error: outcome.as_ref().err().map(SqlError::state),
-            retries: std::mem::take(&mut self.retries),
-            plan: portal.prepared.plan(),
-            at: runtime.wall_micros(),
-        });
+/// For the statistics of statements: one call, or the continuation of one.
+pub(crate) fn count_call(
+    session: &mut Session,
+    portal: &Portal,
+    first: bool,
+    started: Monotonic,
+    outcome: &Result<Step>,
+) {
+    let runtime = &session.database.client.runtime;
+    session.database.statistics.record(Call {
+        caller: Caller { role: session.activity.role, database: session.activity.database.oid },
+        text: &portal.prepared.statement.text,
+        first,
+        took: runtime.now().since(started),
+        rows: match outcome {
+            Ok(Step::Complete(_, tag)) => rows_of_tag(tag),
+            Ok(Step::Suspended(_)) => portal.brought() as u64,
+            _ => 0,
+        },
+        error: outcome.as_ref().err().map(SqlError::state),
+        retries: session.repetitions.take_retries(),
+        plan: portal.prepared.plan(),
+        at: runtime.wall_micros(),
+    });
+}
+
+pub(super) fn report_active(session: &Session, text: &Arc<str>) {
+    let now = session.database.client.runtime.wall_micros();
+    let mut activity = session.activity.now.lock();
+    activity.state = "active";
+    activity.query = Arc::clone(text);
+    activity.query_start = Some(now);
+    activity.state_change = Some(now);
+}
+
+pub(super) fn report_idle(session: &Session) {
+    let now = session.database.client.runtime.wall_micros();
+    let mut activity = session.activity.now.lock();
+    activity.state = match &session.state {
+        State::Idle => "idle",
+        State::Implicit(_) | State::Open(_) => "idle in transaction",
+        State::Failed(_) => "idle in transaction (aborted)",
+    };
+    activity.state_change = Some(now);
+    activity.transaction_start = match &session.state {
+        State::Implicit(transaction) | State::Open(transaction) => {
+            Some(transaction.micros + crate::types::datetime::POSTGRES_EPOCH_MICROS)
+        }
+        State::Idle | State::Failed(_) => None,
+    };
+    if activity.transaction_start.is_none() {
+        session.activity.locks.lock().of_transaction.clear();
+    }
+    let name = session.variables.settings.get("application_name");
+    if activity.application_name != name {
+        activity.application_name = name.to_owned();
     }
 }

@@ -1,10 +1,6 @@
 //! Prepared statements and portals: what a statement is between parse and its last row.
 
-use std::{
-    collections::{HashMap, VecDeque},
-    hash::Hash,
-    sync::Arc,
-};
+use std::{collections::VecDeque, sync::Arc};
 
 use parking_lot::Mutex;
 use sqlparser::ast;
@@ -156,42 +152,5 @@ impl Portal {
             Run::Rows(running) => running.portion.rows,
             _ => 0,
         }
-    }
-}
-
-/// A bounded cache that forgets, at the latest, what was not used while as many others were.
-pub(super) struct TextCache<K, V> {
-    young: HashMap<K, V>,
-    old: HashMap<K, V>,
-    capacity: usize,
-}
-
-impl<K: Hash + Eq + Clone, V: Clone> TextCache<K, V> {
-    pub(super) fn new(capacity: usize) -> TextCache<K, V> {
-        TextCache { young: HashMap::new(), old: HashMap::new(), capacity }
-    }
-
-    pub(super) fn get<Q: Hash + Eq + ?Sized>(&mut self, key: &Q) -> Option<V>
-    where
-        K: std::borrow::Borrow<Q>,
-    {
-        if let Some(value) = self.young.get(key) {
-            return Some(value.clone());
-        }
-        let (key, value) = self.old.remove_entry(key)?;
-        self.insert(key, value.clone());
-        Some(value)
-    }
-
-    pub(super) fn insert(&mut self, key: K, value: V) {
-        if self.young.len() >= self.capacity {
-            self.old = std::mem::take(&mut self.young);
-        }
-        self.young.insert(key, value);
-    }
-
-    pub(super) fn clear(&mut self) {
-        self.young.clear();
-        self.old.clear();
     }
 }

@@ -6,10 +6,11 @@ use parking_lot::Mutex;
 use sqlparser::ast;
 
 use super::{
-    CACHED_TEXT_BYTES, Prepared, Session, Statement, cursor,
+    Prepared, Session, Statement, cursor,
     portal::Planned,
-    state::{State, Transaction},
-    utility,
+    program::call_columns,
+    state::{State, Transaction, failed_block},
+    utility::{self, utility_columns},
 };
 use crate::{
     bind::{self, BindOptions},
@@ -23,184 +24,170 @@ use crate::{
     types::{DataType, SessionView},
 };
 
-impl Session {
-    /// As [`Session::prepare_statement`], until it is cancelled or takes too long: the catalog may be slow to come.
-    pub(super) async fn prepare_guarded(&mut self, statement: &Statement, types: &[DataType]) -> Result<Arc<Prepared>> {
-        let canceller = self.activity.canceller.clone();
-        let runtime = Arc::clone(&self.database.client.runtime);
-        let timeout = self.statement_timeout();
-        canceller.guard(&runtime, timeout, pin!(self.prepare_with_newest(statement, types))).await
-    }
+/// As [`prepare_statement`], until it is cancelled or takes too long: the catalog may be slow to come.
+pub(super) async fn prepare_guarded(
+    session: &mut Session,
+    statement: &Statement,
+    types: &[DataType],
+) -> Result<Arc<Prepared>> {
+    session.limits().guard(pin!(prepare_with_newest(session, statement, types))).await
+}
 
-    /// In an open transaction at SERIALIZABLE a table that somebody has made since is not there; unless the transaction can go on to the
-    /// present, because all that it has read is the same there. PostgreSQL finds such a table, too.
-    async fn prepare_with_newest(&mut self, statement: &Statement, types: &[DataType]) -> Result<Arc<Prepared>> {
-        let error = match self.prepare_statement(statement, types).await {
-            Err(error) if error.state() == SqlState::UNDEFINED_TABLE => error,
-            other => return other,
-        };
-        let State::Open(transaction) = &mut self.state else { return Err(error) };
-        let may_move = transaction.characteristics.level == Level::Serializable && transaction.past.is_none();
-        if !may_move || self.database.catalog.catch_up(&mut transaction.txn).await.is_err() {
-            return Err(error);
-        }
-        self.prepare_statement(statement, types).await
+/// In an open transaction at SERIALIZABLE a table that somebody has made since is not there; unless the transaction can go on to the
+/// present, because all that it has read is the same there. PostgreSQL finds such a table, too.
+async fn prepare_with_newest(
+    session: &mut Session,
+    statement: &Statement,
+    types: &[DataType],
+) -> Result<Arc<Prepared>> {
+    let error = match prepare_statement(session, statement, types).await {
+        Err(error) if error.state() == SqlState::UNDEFINED_TABLE => error,
+        other => return other,
+    };
+    let State::Open(transaction) = &mut session.state else { return Err(error) };
+    let may_move = transaction.characteristics.level == Level::Serializable && transaction.past.is_none();
+    if !may_move || session.database.catalog.catch_up(&mut transaction.txn).await.is_err() {
+        return Err(error);
     }
+    prepare_statement(session, statement, types).await
+}
 
-    pub(super) async fn prepare_statement(
-        &mut self,
-        statement: &Statement,
-        types: &[DataType],
-    ) -> Result<Arc<Prepared>> {
-        if statement.parsed.as_of.is_some() {
-            self.ensure_transaction_for(statement).await?;
-        }
-        let syntax = match &statement.parsed.body {
-            Body::Empty => return Ok(Prepared::without_rows(statement)),
-            Body::SplitAt { .. } | Body::Own(_) => None,
-            Body::Sql(syntax) => Some(&**syntax),
-        };
-        self.check_databases(&statement.parsed)?;
-        if matches!(self.state, State::Failed(_)) && !syntax.is_some_and(utility::ends_failed_block) {
-            return Err(failed_block());
-        }
-        match syntax {
-            Some(syntax) if bind::is_plannable(syntax) => {
-                self.ask_description(statement, types);
-                let prepared = self.prepare_plan(statement, syntax, types).await?;
-                self.answer(|digester| digester.description(&prepared))?;
-                Ok(prepared)
-            }
-            Some(ast::Statement::Declare { stmts }) if statement.text.contains('$') => {
-                let (_, _, query) = cursor::declared(stmts)?;
-                let parameters = Box::pin(self.prepare_statement(&query, types)).await?.parameters.clone();
-                Ok(Arc::new(Prepared { parameters, ..Prepared::bare(statement) }))
-            }
-            Some(ast::Statement::Call(call)) => {
-                let columns = Box::pin(self.call_columns(call)).await?;
-                Ok(Arc::new(Prepared { columns, ..Prepared::bare(statement) }))
-            }
-            Some(syntax) => {
-                let columns = self.utility_columns(syntax)?;
-                Ok(Arc::new(Prepared { columns, ..Prepared::bare(statement) }))
-            }
-            None => {
-                let columns = statement.parsed.body.own_columns();
-                let columns = columns.map(|names| names.iter().map(|name| utility::text_column(name)).collect());
-                Ok(Arc::new(Prepared { columns, ..Prepared::bare(statement) }))
-            }
-        }
+pub(super) async fn prepare_statement(
+    session: &mut Session,
+    statement: &Statement,
+    types: &[DataType],
+) -> Result<Arc<Prepared>> {
+    if statement.parsed.as_of.is_some() {
+        session.ensure_transaction_for(statement).await?;
     }
-
-    async fn prepare_plan(
-        &mut self,
-        statement: &Statement,
-        syntax: &ast::Statement,
-        types: &[DataType],
-    ) -> Result<Arc<Prepared>> {
-        self.ensure_transaction();
-        self.begin_statement(true)?;
-        let key = (Arc::clone(&statement.parsed.source), types.to_vec());
-        // A text of several statements has no plan of its own under this key.
-        let cacheable = statement.parsed.source.len() <= CACHED_TEXT_BYTES
-            && statement.parsed.source.trim_end_matches([';', ' ', '\n']).trim_start() == &*statement.text;
-        if cacheable && let Some(prepared) = self.prepared.get(&key) {
-            // What was described must still be right: then the execution will find the plan right as well.
-            let columns = prepared.columns.clone();
-            match self.planned(&prepared).await {
-                Ok(_) => return Ok(prepared),
-                Err(error) if error.state() != SqlState::FEATURE_NOT_SUPPORTED || columns.is_none() => {
-                    return Err(error);
-                }
-                // Another result type than before: prepare it anew.
-                Err(_) => {}
-            }
-        }
-        let (planned, parameters, columns) = self.bind_plan(statement, syntax, types).await?;
-        let prepared = Arc::new(Prepared {
-            parameters,
-            columns,
-            statement: statement.clone(),
-            planned: Mutex::new(Some(Arc::new(planned))),
-        });
-        if cacheable {
-            self.prepared.insert(key, Arc::clone(&prepared));
-        }
-        Ok(prepared)
+    let syntax = match &statement.parsed.body {
+        Body::Empty => return Ok(Prepared::without_rows(statement)),
+        Body::SplitAt { .. } | Body::Own(_) => None,
+        Body::Sql(syntax) => Some(&**syntax),
+    };
+    check_databases(session, &statement.parsed)?;
+    if matches!(session.state, State::Failed(_)) && !syntax.is_some_and(utility::ends_failed_block) {
+        return Err(failed_block());
     }
-
-    /// The plan of a prepared statement, true for the current transaction, which from now on depends on its descriptors.
-    pub(super) async fn planned(&mut self, prepared: &Prepared) -> Result<Arc<Planned>> {
-        let kept = prepared.planned.lock().clone();
-        let snapshot = self.snapshot().await?;
-        let (view, catalog) = self.view(&snapshot)?;
-        let is_current = |kept: &Arc<Planned>| Arc::ptr_eq(&kept.snapshot, &snapshot) && Arc::ptr_eq(&kept.view, &view);
-        let still_good =
-            kept.as_ref().filter(|kept| !is_current(kept)).and_then(|kept| kept.in_catalog(&catalog, &view));
-        let planned = match (kept, still_good) {
-            (_, Some(planned)) => {
-                let planned = Arc::new(planned);
-                *prepared.planned.lock() = Some(Arc::clone(&planned));
-                planned
-            }
-            (Some(kept), None) if is_current(&kept) => kept,
-            _ => {
-                let Body::Sql(syntax) = &prepared.statement.parsed.body else {
-                    return Err(SqlError::internal("a plan for a statement without one"));
-                };
-                let (planned, parameters, columns) =
-                    self.bind_plan(&prepared.statement, syntax, &prepared.parameters).await?;
-                if !prepared.matches(&parameters, columns.as_deref()) {
-                    let message = "cached plan must not change result type";
-                    // Drivers (asyncpg, the one for JDBC) prepare the statement again when they see this name.
-                    let error = SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message);
-                    return Err(error.routine("RevalidateCachedQuery"));
-                }
-                let planned = Arc::new(planned);
-                *prepared.planned.lock() = Some(Arc::clone(&planned));
-                planned
-            }
-        };
-        // At READ COMMITTED, who only reads a table is done with it when the statement ends.
-        let ends_with_statement = |transaction: &Transaction| {
-            transaction.characteristics.level == Level::ReadCommitted && planned.statement.writes().is_none()
-        };
-        if let Some(transaction) = self.transaction().filter(|transaction| !ends_with_statement(transaction)) {
-            cache::depend_on(&mut transaction.txn, planned.relations.iter().copied());
+    match syntax {
+        Some(syntax) if bind::is_plannable(syntax) => {
+            session.ask_description(statement, types);
+            let prepared = prepare_plan(session, statement, syntax, types).await?;
+            session.answer(|digester| digester.description(&prepared))?;
+            Ok(prepared)
         }
-        Ok(planned)
-    }
-
-    async fn bind_plan(
-        &mut self,
-        statement: &Statement,
-        syntax: &ast::Statement,
-        types: &[DataType],
-    ) -> Result<(Planned, Vec<DataType>, Option<Vec<OutputColumn>>)> {
-        let snapshot = self.snapshot().await?;
-        let (view, catalog) = self.view(&snapshot)?;
-        let options = BindOptions { source: &statement.parsed.source, parameters: types };
-        let bound = bind::bind_statement(syntax, &catalog, &options)?;
-        Planned::new(bound, &snapshot, view)
-    }
-
-    /// Refuses names that lead to another database.
-    pub(super) fn check_databases(&self, parsed: &Parsed) -> Result<()> {
-        let here = &self.activity.database.name;
-        match parsed.placed.iter().find(|parts| parts.first() != Some(here)) {
-            Some(parts) => Err(other_database(&parts.join("."))),
-            None => Ok(()),
+        Some(ast::Statement::Declare { stmts }) if statement.text.contains('$') => {
+            let (_, _, query) = cursor::declared(stmts)?;
+            let parameters = Box::pin(prepare_statement(session, &query, types)).await?.parameters.clone();
+            Ok(Arc::new(Prepared { parameters, ..Prepared::bare(statement) }))
+        }
+        Some(ast::Statement::Call(call)) => {
+            let columns = Box::pin(call_columns(session, call)).await?;
+            Ok(Arc::new(Prepared { columns, ..Prepared::bare(statement) }))
+        }
+        Some(syntax) => {
+            let columns = utility_columns(session, syntax)?;
+            Ok(Arc::new(Prepared { columns, ..Prepared::bare(statement) }))
+        }
+        None => {
+            let columns = statement.parsed.body.own_columns();
+            let columns = columns.map(|names| names.iter().map(|name| utility::text_column(name)).collect());
+            Ok(Arc::new(Prepared { columns, ..Prepared::bare(statement) }))
         }
     }
+}
 
-    /// The catalog for the next statement; begins the implicit transaction where none is open.
-    pub(super) async fn snapshot(&mut self) -> Result<Arc<Snapshot>> {
-        self.ensure_transaction();
-        let (database, home) = (Arc::clone(&self.database), Arc::clone(&self.activity.database));
-        match self.transaction() {
-            Some(transaction) => transaction.snapshot(&database, &home).await,
-            None => Err(failed_block()),
+async fn prepare_plan(
+    session: &mut Session,
+    statement: &Statement,
+    syntax: &ast::Statement,
+    types: &[DataType],
+) -> Result<Arc<Prepared>> {
+    session.ensure_transaction();
+    session.begin_statement(true)?;
+    if let Some(prepared) = session.statements.cached(statement, types) {
+        // What was described must still be right: then the execution will find the plan right as well.
+        let columns = prepared.columns.clone();
+        match current_plan(session, &prepared).await {
+            Ok(_) => return Ok(prepared),
+            Err(error) if error.state() != SqlState::FEATURE_NOT_SUPPORTED || columns.is_none() => {
+                return Err(error);
+            }
+            // Another result type than before: prepare it anew.
+            Err(_) => {}
         }
+    }
+    let (planned, parameters, columns) = bind_plan(session, statement, syntax, types).await?;
+    let prepared = Arc::new(Prepared {
+        parameters,
+        columns,
+        statement: statement.clone(),
+        planned: Mutex::new(Some(Arc::new(planned))),
+    });
+    session.statements.cache(&prepared, types);
+    Ok(prepared)
+}
+
+/// The plan of a prepared statement, true for the current transaction, which from now on depends on its descriptors.
+pub(super) async fn current_plan(session: &mut Session, prepared: &Prepared) -> Result<Arc<Planned>> {
+    let kept = prepared.planned.lock().clone();
+    let snapshot = session.snapshot().await?;
+    let (view, catalog) = session.variables.view(&snapshot)?;
+    let is_current = |kept: &Arc<Planned>| Arc::ptr_eq(&kept.snapshot, &snapshot) && Arc::ptr_eq(&kept.view, &view);
+    let still_good = kept.as_ref().filter(|kept| !is_current(kept)).and_then(|kept| kept.in_catalog(&catalog, &view));
+    let planned = match (kept, still_good) {
+        (_, Some(planned)) => {
+            let planned = Arc::new(planned);
+            *prepared.planned.lock() = Some(Arc::clone(&planned));
+            planned
+        }
+        (Some(kept), None) if is_current(&kept) => kept,
+        _ => {
+            let Body::Sql(syntax) = &prepared.statement.parsed.body else {
+                return Err(SqlError::internal("a plan for a statement without one"));
+            };
+            let (planned, parameters, columns) =
+                bind_plan(session, &prepared.statement, syntax, &prepared.parameters).await?;
+            if !prepared.matches(&parameters, columns.as_deref()) {
+                let message = "cached plan must not change result type";
+                // Drivers (asyncpg, the one for JDBC) prepare the statement again when they see this name.
+                let error = SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message);
+                return Err(error.routine("RevalidateCachedQuery"));
+            }
+            let planned = Arc::new(planned);
+            *prepared.planned.lock() = Some(Arc::clone(&planned));
+            planned
+        }
+    };
+    // At READ COMMITTED, who only reads a table is done with it when the statement ends.
+    let ends_with_statement = |transaction: &Transaction| {
+        transaction.characteristics.level == Level::ReadCommitted && planned.statement.writes().is_none()
+    };
+    if let Some(transaction) = session.transaction().filter(|transaction| !ends_with_statement(transaction)) {
+        cache::depend_on(&mut transaction.txn, planned.relations.iter().copied());
+    }
+    Ok(planned)
+}
+
+async fn bind_plan(
+    session: &mut Session,
+    statement: &Statement,
+    syntax: &ast::Statement,
+    types: &[DataType],
+) -> Result<(Planned, Vec<DataType>, Option<Vec<OutputColumn>>)> {
+    let snapshot = session.snapshot().await?;
+    let (view, catalog) = session.variables.view(&snapshot)?;
+    let options = BindOptions { source: &statement.parsed.source, parameters: types };
+    let bound = bind::bind_statement(syntax, &catalog, &options)?;
+    Planned::new(bound, &snapshot, view)
+}
+
+/// Refuses names that lead to another database.
+pub(super) fn check_databases(session: &Session, parsed: &Parsed) -> Result<()> {
+    let here = &session.activity.database.name;
+    match parsed.placed.iter().find(|parts| parts.first() != Some(here)) {
+        Some(parts) => Err(other_database(&parts.join("."))),
+        None => Ok(()),
     }
 }
 
@@ -240,10 +227,4 @@ impl Prepared {
         };
         self.parameters == parameters && self.columns.as_deref().map(types) == columns.map(types)
     }
-}
-
-/// The answer to everything within a failed block.
-pub(super) fn failed_block() -> SqlError {
-    let message = "current transaction is aborted, commands ignored until end of transaction block";
-    SqlError::new(SqlState::IN_FAILED_SQL_TRANSACTION, message)
 }

@@ -15,23 +15,67 @@
 use std::{collections::BTreeMap, pin::pin, sync::Arc, time::Duration};
 
 use base::Monotonic;
+use futures::FutureExt;
 
 use super::{
-    Portal, Prepared, Session, Statement, Step,
+    Portal, Session, Statement, Step,
+    conflict::explain,
+    listen::add_signal,
+    modes::mirror_characteristics,
     portal::Run,
-    prepare::failed_block,
-    run::Advance,
-    state::State,
+    prepare::prepare_statement,
+    run::{Advance, advance_plan, start_pinned},
+    state::{State, failed_block},
     transcript::{
-        Answer, Digest, Digester, Entry, Extent, NOTHING, Pins, Request, Scene, Text, Transcript, UNREPEATABLE_ERROR,
-        is_passing,
+        Answer, Digest, Digester, Entry, Extent, NOTHING, Pins, Request, Scene, Text, Transcript, is_passing,
     },
 };
 use crate::{
     error::{Result, SqlError, SqlState},
-    shared::conflict_statistics::Conflict,
-    types::{DataType, Row},
+    shared::{Database, conflict_statistics::Conflict},
+    types::Row,
 };
+
+/// The state of repetitions that outlasts a transaction.
+pub(super) struct Repetitions {
+    database: Arc<Database>,
+    /// Attempts beyond the first of the statement that runs.
+    retries: u64,
+    /// The conflict that the last request has ended with, where the client may not have been told yet.
+    conflict: Option<Conflict>,
+    /// Counts portals of blocks.
+    portals: u64,
+    digester: Option<Arc<Digester>>,
+}
+
+impl Repetitions {
+    pub(super) fn new(database: Arc<Database>) -> Repetitions {
+        Repetitions { database, retries: 0, conflict: None, portals: 0, digester: None }
+    }
+
+    /// The last conflict that a request ended with has reached the client, or was `avoided` nevertheless.
+    pub(super) fn settle_conflict(&mut self, avoided: bool) {
+        if let Some(conflict) = self.conflict.take() {
+            self.database.conflicts.add(conflict, avoided);
+        }
+    }
+
+    pub(super) fn digester(&mut self) -> Arc<Digester> {
+        let runtime = &self.database.client.runtime;
+        let fresh = || Arc::new(Digester::new([runtime.random_u128(), runtime.random_u128()]));
+        Arc::clone(self.digester.get_or_insert_with(fresh))
+    }
+
+    pub(super) fn next_portal(&mut self) -> u64 {
+        self.portals += 1;
+        self.portals
+    }
+
+    /// Returns the number of retries since the last call.
+    pub(super) fn take_retries(&mut self) -> u64 {
+        std::mem::take(&mut self.retries)
+    }
+}
 
 /// The repetitions of one request.
 pub(super) struct Attempts {
@@ -42,6 +86,8 @@ pub(super) struct Attempts {
     notices: usize,
     /// Outside a block something of the transaction has left.
     handed_out: bool,
+    /// See `AdvisoryLocks::changes`.
+    lock_changes: u64,
 }
 
 /// A portal that is run again.
@@ -52,377 +98,255 @@ struct Again {
     is_wanted: bool,
 }
 
-impl Session {
-    /// To be asked for before a request is executed.
-    pub(super) fn attempts(&self) -> Attempts {
-        let handed_out = matches!(&self.state, State::Implicit(transaction) if transaction.handed_out);
-        Attempts { made: 0, until: None, notices: self.notices.len(), handed_out }
-    }
-
-    /// What to do about the error of a request. `Ok`: the transaction stands where it stood before the request, which is to be
-    /// repeated. Otherwise it is what the client gets.
-    pub(super) async fn recover(&mut self, error: SqlError, attempts: &mut Attempts) -> Result<()> {
-        if !error.fields().retryable {
-            return Err(error);
-        }
-        let conflict = Conflict::new(&error, &self.activity, &self.database);
-        let recovered = Box::pin(self.begin_anew(error, attempts)).await;
-        match recovered {
-            Ok(()) => self.database.conflicts.add(conflict, true),
-            // The gateway may still have a way.
-            Err(_) => self.conflict = Some(conflict),
-        }
-        recovered
-    }
-
-    /// The last conflict that a request ended with has reached the client, or was `avoided` nevertheless.
-    pub(super) fn settle_conflict(&mut self, avoided: bool) {
-        if let Some(conflict) = self.conflict.take() {
-            self.database.conflicts.add(conflict, avoided);
-        }
-    }
-
-    async fn begin_anew(&mut self, error: SqlError, attempts: &mut Attempts) -> Result<()> {
-        let ignores = self.database.options.faults.retry_after_handed_out;
-        match &self.state {
-            State::Open(transaction) => {
-                if let Some(obstacle) = transaction.transcript.obstacle().filter(|_| !ignores) {
-                    if transaction.transcript.is_off() {
-                        return Err(error);
-                    }
-                    let context = format!("the transaction was not repeated because of {obstacle}");
-                    return Err(self.explain(error).context(context));
-                }
-                // To return there gives locks back, and may be all that the client has to do.
-                if error.state() == SqlState::DEADLOCK_DETECTED && !transaction.savepoints.is_empty() {
-                    return Err(error);
-                }
-            }
-            _ if attempts.handed_out => return Err(error),
-            _ => {}
-        }
-        let (until, is_ours) = self.time_to_repeat(attempts);
-        loop {
-            attempts.made += 1;
-            if attempts.made >= self.database.options.attempts_max {
-                return Err(error.final_answer());
-            }
-            self.retries += 1;
-            // What the attempt had to say is as void as what it did.
-            self.notices.truncate(attempts.notices);
-            self.pending_settings.lock().clear();
-            self.restart_transaction(until).await;
-            self.back_off(attempts.made).await?;
-            let is_late = |session: &Session| is_ours && session.database.client.runtime.now() >= until;
-            let context = match self.catch_up().await {
-                Ok(None) => return Ok(()),
-                Ok(Some(text)) => format!("the answer to \"{}\" has changed", beginning(&text)),
-                Err(again) if again.fields().retryable => continue,
-                Err(_) if is_late(self) => "repeating the transaction took too long".to_owned(),
-                // Whoever cancels is not to be told of conflicts.
-                Err(end) if end.state() == SqlState::QUERY_CANCELED => return Err(end),
-                Err(obstacle) => format!("the transaction could not be repeated: {}", obstacle.fields().message),
-            };
-            return Err(self.explain(error).context(context));
-        }
-    }
-
-    /// Until when; and whether that is not the statement's own limit.
-    fn time_to_repeat(&self, attempts: &mut Attempts) -> (Monotonic, bool) {
-        let limit = self.database.options.repeat_time_max;
-        let left = self.statement_timeout();
-        let now = self.database.client.runtime.now();
-        let until = *attempts.until.get_or_insert(now + limit);
-        match left.map(|left| now + left) {
-            Some(end) if end <= until => (end, false),
-            _ => (until, true),
-        }
-    }
-
-    /// Puts a new transaction in the place of one that has failed: an implicit one is begun with the next statement.
-    async fn restart_transaction(&mut self, until: Monotonic) {
-        if !matches!(self.state, State::Open(_)) {
-            return self.undo().await;
-        }
-        self.serial += 1;
-        let serial = self.serial;
-        let client = self.database.client.clone();
-        let activity = Arc::clone(&self.activity);
-        if let Some(transaction) = self.transaction() {
-            let txn = client.begin_with(transaction.characteristics.level.isolation());
-            activity.now.lock().transaction = Some(txn.id());
-            transaction.transcript.forget_unanswered();
-            transaction.restart(txn, serial, until).rollback().await;
-        }
-    }
-
-    /// Waits a random while, longer after each attempt.
-    pub(super) async fn back_off(&mut self, attempt: u32) -> Result<()> {
-        let runtime = Arc::clone(&self.database.client.runtime);
-        let limit = 1u64 << attempt.min(8);
-        let sleep = runtime.sleep(Duration::from_millis(runtime.random_u64() % limit));
-        let canceller = self.activity.canceller.clone();
-        canceller
-            .guard(
-                &runtime,
-                None,
-                pin!(async {
-                    sleep.await;
-                    Ok(())
-                }),
-            )
-            .await
-    }
-
-    /// Brings a block that was begun anew to where it was for its client. The text of the statement whose answer has changed, if one has.
-    async fn catch_up(&mut self) -> Result<Option<Arc<str>>> {
-        let State::Open(transaction) = &mut self.state else { return Ok(None) };
-        // While it is away nothing is written down.
-        let transcript = std::mem::take(&mut transaction.transcript);
-        let cursors = std::mem::take(&mut transaction.cursors);
-        let scene = Scene { settings: self.settings.mark(), characteristics: transaction.characteristics };
-        let notices = self.notices.len();
-        let outcome = self.ask_all(&transcript).await;
-        self.notices.truncate(notices);
-        self.set_scene(&scene);
-        if let State::Open(transaction) = &mut self.state {
-            transaction.transcript = transcript;
-            transaction.cursors = cursors;
-            if let Ok(None) = outcome {
-                transaction.behind = None;
-            }
-        }
-        outcome
-    }
-
-    async fn ask_all(&mut self, transcript: &Transcript) -> Result<Option<Arc<str>>> {
-        let mut portals: BTreeMap<u64, Again> = BTreeMap::new();
-        let mut text = Arc::from("");
-        for entry in transcript.entries() {
-            if let Request::Prepare(asked) | Request::Start { text: asked, .. } = &entry.request {
-                text = Arc::clone(&asked.text);
-            }
-            if !self.answers_as_before(entry, &mut portals).await? {
-                return Ok(Some(text));
-            }
-        }
-        let Some(transaction) = self.transaction() else { return Ok(None) };
-        for (number, again) in portals {
-            if let (Run::Rows(running), true) = (again.portal.run, again.is_wanted) {
-                transaction.revived.insert(number, running);
-            }
-        }
-        Ok(None)
-    }
-
-    async fn answers_as_before(&mut self, entry: &Entry, portals: &mut BTreeMap<u64, Again>) -> Result<bool> {
-        let faults = self.database.options.faults;
-        let is_query = matches!(entry.request, Request::Prepare(_) | Request::Start { .. } | Request::Take { .. });
-        if faults.retry_after_handed_out && is_query {
-            return Ok(true);
-        }
-        self.set_scene(&entry.scene);
-        let answer = match self.ask_again(&entry.request, portals).await {
-            Ok(answer) => Some(Answer::Given(answer)),
-            Err(error) if is_passing(&error) => return Err(error),
-            Err(error) => Some(Answer::Refused(self.digester().error(&self.explain(error))?)),
-        };
-        let is_forgotten = faults.forget_errors && matches!(entry.answer, Some(Answer::Refused(_)));
-        Ok(answer == entry.answer || is_forgotten || faults.skip_comparison)
-    }
-
-    async fn ask_again(&mut self, request: &Request, portals: &mut BTreeMap<u64, Again>) -> Result<Digest> {
-        match request {
-            Request::Prepare(text) => {
-                let statement = self.statement_again(text)?;
-                let prepared = self.prepare_statement(&statement, &text.types).await?;
-                self.digester().description(&prepared)
-            }
-            Request::Start { text, parameters, pins } => {
-                // Besides the transcript and whoever runs the portal nobody has its draws.
-                let is_wanted = Arc::strong_count(&pins.draws) > 1;
-                let statement = self.statement_again(text)?;
-                let prepared = self.prepare_statement(&statement, &text.types).await?;
-                let mut portal = Portal::new(Arc::clone(&prepared), Arc::clone(parameters));
-                pins.draws.rewind();
-                self.begin_statement(false)?;
-                self.start_pinned(&mut portal, &prepared, Arc::clone(parameters), Some(pins.clone())).await?;
-                portals.insert(pins.portal, Again { portal, pins: pins.clone(), is_wanted });
-                Ok(NOTHING)
-            }
-            Request::Take { portal, extent } => match portals.get_mut(portal) {
-                Some(again) => self.take_again(again, *extent).await,
-                None => Err(SqlError::internal("rows of a portal that was not begun")),
-            },
-            Request::Savepoint(_) | Request::Release(_) | Request::RollbackTo(_) => {
-                let settings = self.settings.mark();
-                let keep_writes = self.database.options.faults.drop_savepoint_undo;
-                let transaction = self.transaction().ok_or_else(failed_block)?;
-                match request {
-                    Request::Savepoint(name) => transaction.set_savepoint(name, settings),
-                    Request::Release(name) => drop(transaction.release(name)),
-                    Request::RollbackTo(name) => drop(transaction.rollback_to(name, keep_writes)),
-                    _ => {}
-                }
-                Ok(NOTHING)
-            }
-            Request::Signal(signal) => self.signal(signal).map(|()| NOTHING),
-            Request::Once(name) => Err(SqlError::internal(format!("{name} cannot be asked again"))),
-        }
-    }
-
-    fn statement_again(&self, text: &Text) -> Result<Statement> {
-        let found = self.parse(&text.source)?.into_iter().find(|statement| statement.text == text.text);
-        let found = found.ok_or_else(|| SqlError::internal("a statement that is not in its text"))?;
-        Ok(if text.is_for_cursor { found.for_cursor() } else { found })
-    }
-
-    /// The digest of as many rows as before.
-    async fn take_again(&mut self, again: &mut Again, extent: Extent) -> Result<Digest> {
-        let prepared = Arc::clone(&again.portal.prepared);
-        let mut digest = self.digester().rows(&prepared);
-        let mut count = 0;
-        let tag = loop {
-            let limit = match extent {
-                Extent::Step(limit) => limit,
-                Extent::Rows(rows) => rows - count,
-                // With one more, which must not come.
-                Extent::End(rows) => rows + 1 - count,
-            };
-            let (rows, tag) = rows_of(self.advance(&mut again.portal, limit).await?)?;
-            digest.add(&rows, &|| self.format_options())?;
-            count += rows.len();
-            if tag.is_some() || matches!(extent, Extent::Step(_)) || rows.len() >= limit {
-                break tag;
-            }
-        };
-        if !again.pins.draws.are_same(tag.is_some()) {
-            // Nobody can have been answered this.
-            return Ok(NOTHING);
-        }
-        Ok(digest.finish(tag.as_deref()))
-    }
-
-    fn set_scene(&mut self, scene: &Scene) {
-        self.settings.return_to(scene.settings.clone());
-        if let Some(transaction) = self.transaction() {
-            transaction.characteristics = scene.characteristics;
-        }
-        self.mirror_characteristics();
-    }
-
-    fn digester(&mut self) -> Arc<Digester> {
-        let runtime = &self.database.client.runtime;
-        let fresh = || Arc::new(Digester::new([runtime.random_u128(), runtime.random_u128()]));
-        Arc::clone(self.digester.get_or_insert_with(fresh))
+/// To be asked for before a request is executed.
+pub(super) fn begin_attempts(session: &Session) -> Attempts {
+    let handed_out = matches!(&session.state, State::Implicit(transaction) if transaction.handed_out);
+    Attempts {
+        made: 0,
+        until: None,
+        notices: session.notices.mark(),
+        handed_out,
+        lock_changes: session.resources.locks.changes(),
     }
 }
 
-/// Writing down what a block is asked and answers. Nothing happens outside of blocks, where the transaction cannot be repeated any
-/// more, and while it is being repeated.
-impl Session {
-    /// Whether queries and their answers are written down.
-    fn writes_down(&self) -> bool {
-        let transcript = match &self.state {
-            State::Open(transaction) => &transaction.transcript,
-            _ => return false,
+/// What to do about the error of a request. `Ok`: the transaction stands where it stood before the request, which is to be
+/// repeated. Otherwise it is what the client gets.
+pub(super) async fn recover(session: &mut Session, error: SqlError, attempts: &mut Attempts) -> Result<()> {
+    if !error.fields().retryable {
+        return Err(error);
+    }
+    let conflict = Conflict::new(&error, &session.activity, &session.database);
+    let recovered = Box::pin(begin_anew(session, error, attempts)).await;
+    match recovered {
+        Ok(()) => session.database.conflicts.add(conflict, true),
+        // The gateway may still have a way.
+        Err(_) => session.repetitions.conflict = Some(conflict),
+    }
+    recovered
+}
+
+async fn begin_anew(session: &mut Session, error: SqlError, attempts: &mut Attempts) -> Result<()> {
+    if attempts.lock_changes != session.resources.locks.changes() {
+        return Err(explain(session, error)
+            .context("the statement was not repeated because of an advisory lock of the session"));
+    }
+    let ignores = session.database.options.faults.retry_after_handed_out;
+    match &session.state {
+        State::Open(transaction) => {
+            if let Some(obstacle) = transaction.transcript.obstacle().filter(|_| !ignores) {
+                if transaction.transcript.is_off() {
+                    return Err(error);
+                }
+                let context = format!("the transaction was not repeated because of {obstacle}");
+                return Err(explain(session, error).context(context));
+            }
+            // To return there gives locks back, and may be all that the client has to do.
+            if error.state() == SqlState::DEADLOCK_DETECTED && !transaction.savepoints.is_empty() {
+                return Err(error);
+            }
+        }
+        _ if attempts.handed_out => return Err(error),
+        _ => {}
+    }
+    let (until, is_ours) = time_to_repeat(session, attempts);
+    loop {
+        attempts.made += 1;
+        if attempts.made >= session.database.options.attempts_max {
+            return Err(error.final_answer());
+        }
+        session.repetitions.retries += 1;
+        // What the attempt had to say is as void as what it did.
+        session.notices.return_to(attempts.notices);
+        session.variables.forget_pending_settings();
+        restart_transaction(session, until).await;
+        back_off(session, attempts.made).await?;
+        let is_late = |session: &Session| is_ours && session.database.client.runtime.now() >= until;
+        let context = match catch_up(session).await {
+            Ok(None) => return Ok(()),
+            Ok(Some(text)) => format!("the answer to \"{}\" has changed", beginning(&text)),
+            Err(again) if again.fields().retryable => continue,
+            Err(_) if is_late(session) => "repeating the transaction took too long".to_owned(),
+            // Whoever cancels is not to be told of conflicts.
+            Err(end) if end.state() == SqlState::QUERY_CANCELED => return Err(end),
+            Err(obstacle) => format!("the transaction could not be repeated: {}", obstacle.fields().message),
         };
-        transcript.is_kept() && !transcript.is_off()
+        return Err(explain(session, error).context(context));
     }
+}
 
-    /// What will make another run of the statement that begins now the same as this one.
-    pub(super) fn pins(&mut self) -> Option<Pins> {
-        match &self.state {
-            State::Open(transaction) if transaction.transcript.is_off() => {
-                self.ask(|| Request::Once("locus.retry_transactions = off"));
-                return None;
+/// Until when; and whether that is not the statement's own limit.
+fn time_to_repeat(session: &Session, attempts: &mut Attempts) -> (Monotonic, bool) {
+    let limit = session.database.options.repeat_time_max;
+    let left = session.statement_timeout();
+    let now = session.database.client.runtime.now();
+    let until = *attempts.until.get_or_insert(now + limit);
+    match left.map(|left| now + left) {
+        Some(end) if end <= until => (end, false),
+        _ => (until, true),
+    }
+}
+
+/// Puts a new transaction in the place of one that has failed: an implicit one is begun with the next statement.
+async fn restart_transaction(session: &mut Session, until: Monotonic) {
+    if !matches!(session.state, State::Open(_)) {
+        return session.undo().await;
+    }
+    session.serial += 1;
+    let serial = session.serial;
+    let client = session.database.client.clone();
+    let activity = Arc::clone(&session.activity);
+    if let Some(transaction) = session.transaction() {
+        let txn = client.begin_with(transaction.characteristics.level.isolation());
+        activity.now.lock().transaction = Some(txn.id());
+        transaction.transcript.forget_unanswered();
+        transaction.restart(txn, serial, until).rollback().await;
+    }
+}
+
+/// Waits a random while, longer after each attempt.
+pub(super) async fn back_off(session: &mut Session, attempt: u32) -> Result<()> {
+    let runtime = Arc::clone(&session.database.client.runtime);
+    let limit = 1u64 << attempt.min(8);
+    let sleep = runtime.sleep(Duration::from_millis(runtime.random_u64() % limit));
+    session.activity.canceller.guard(&runtime, None, pin!(sleep.map(Ok))).await
+}
+
+/// Brings a block that was begun anew to where it was for its client. The text of the statement whose answer has changed, if one has.
+async fn catch_up(session: &mut Session) -> Result<Option<Arc<str>>> {
+    let State::Open(transaction) = &mut session.state else { return Ok(None) };
+    // While it is away nothing is written down.
+    let transcript = std::mem::take(&mut transaction.transcript);
+    let cursors = std::mem::take(&mut transaction.cursors);
+    let scene = Scene { settings: session.variables.settings.mark(), characteristics: transaction.characteristics };
+    let notices = session.notices.mark();
+    let outcome = ask_all(session, &transcript).await;
+    session.notices.return_to(notices);
+    set_scene(session, &scene);
+    if let State::Open(transaction) = &mut session.state {
+        transaction.transcript = transcript;
+        transaction.cursors = cursors;
+        if let Ok(None) = outcome {
+            transaction.behind = None;
+        }
+    }
+    outcome
+}
+
+async fn ask_all(session: &mut Session, transcript: &Transcript) -> Result<Option<Arc<str>>> {
+    let mut portals: BTreeMap<u64, Again> = BTreeMap::new();
+    let mut text = Arc::from("");
+    for entry in transcript.entries() {
+        if let Request::Prepare(asked) | Request::Start { text: asked, .. } = &entry.request {
+            text = Arc::clone(&asked.text);
+        }
+        if !answers_as_before(session, entry, &mut portals).await? {
+            return Ok(Some(text));
+        }
+    }
+    let Some(transaction) = session.transaction() else { return Ok(None) };
+    for (number, again) in portals {
+        if let (Run::Rows(running), true) = (again.portal.run, again.is_wanted) {
+            transaction.revived.insert(number, running);
+        }
+    }
+    Ok(None)
+}
+
+async fn answers_as_before(session: &mut Session, entry: &Entry, portals: &mut BTreeMap<u64, Again>) -> Result<bool> {
+    let faults = session.database.options.faults;
+    let is_query = matches!(entry.request, Request::Prepare(_) | Request::Start { .. } | Request::Take { .. });
+    if faults.retry_after_handed_out && is_query {
+        return Ok(true);
+    }
+    set_scene(session, &entry.scene);
+    let answer = match ask_again(session, &entry.request, portals).await {
+        Ok(answer) => Some(Answer::Given(answer)),
+        Err(error) if is_passing(&error) => return Err(error),
+        Err(error) => Some(Answer::Refused(session.repetitions.digester().error(&explain(session, error))?)),
+    };
+    let is_forgotten = faults.forget_errors && matches!(entry.answer, Some(Answer::Refused(_)));
+    Ok(answer == entry.answer || is_forgotten || faults.skip_comparison)
+}
+
+async fn ask_again(session: &mut Session, request: &Request, portals: &mut BTreeMap<u64, Again>) -> Result<Digest> {
+    match request {
+        Request::Prepare(text) => {
+            let statement = statement_again(session, text)?;
+            let prepared = prepare_statement(session, &statement, &text.types).await?;
+            session.repetitions.digester().description(&prepared)
+        }
+        Request::Start { text, parameters, pins } => {
+            // Besides the transcript and whoever runs the portal nobody has its draws.
+            let is_wanted = Arc::strong_count(&pins.draws) > 1;
+            let statement = statement_again(session, text)?;
+            let prepared = prepare_statement(session, &statement, &text.types).await?;
+            let mut portal = Portal::new(Arc::clone(&prepared), Arc::clone(parameters));
+            pins.draws.rewind();
+            session.begin_statement(false)?;
+            start_pinned(session, &mut portal, &prepared, Arc::clone(parameters), Some(pins.clone())).await?;
+            portals.insert(pins.portal, Again { portal, pins: pins.clone(), is_wanted });
+            Ok(NOTHING)
+        }
+        Request::Take { portal, extent } => match portals.get_mut(portal) {
+            Some(again) => take_again(session, again, *extent).await,
+            None => Err(SqlError::internal("rows of a portal that was not begun")),
+        },
+        Request::Savepoint(_) | Request::Release(_) | Request::RollbackTo(_) => {
+            let settings = session.variables.settings.mark();
+            let keep_writes = session.database.options.faults.drop_savepoint_undo;
+            let transaction = session.transaction().ok_or_else(failed_block)?;
+            match request {
+                Request::Savepoint(name) => transaction.set_savepoint(name, settings),
+                Request::Release(name) => drop(transaction.release(name)),
+                Request::RollbackTo(name) => drop(transaction.rollback_to(name, keep_writes)),
+                _ => {}
             }
-            _ if self.writes_down() => {}
-            _ => return None,
+            Ok(NOTHING)
         }
-        self.portals += 1;
-        Some(Pins { portal: self.portals, micros: self.now_micros(), draws: Arc::default() })
+        Request::Signal(signal) => add_signal(session, signal).map(|()| NOTHING),
+        Request::Once(name) => Err(SqlError::internal(format!("{name} cannot be asked again"))),
     }
+}
 
-    /// A query is about to be bound.
-    pub(super) fn ask_description(&mut self, statement: &Statement, types: &[DataType]) {
-        if self.writes_down() {
-            self.ask(|| Request::Prepare(Text::new(statement, types)));
-        }
-    }
+fn statement_again(session: &Session, text: &Text) -> Result<Statement> {
+    let found = session.parse(&text.source)?.into_iter().find(|statement| statement.text == text.text);
+    let found = found.ok_or_else(|| SqlError::internal("a statement that is not in its text"))?;
+    Ok(if text.is_for_cursor { found.for_cursor() } else { found })
+}
 
-    /// Before something is asked of the transaction.
-    pub(super) fn ask(&mut self, request: impl FnOnce() -> Request) {
-        if let State::Open(transaction) = &mut self.state
-            && transaction.transcript.is_kept()
-        {
-            let scene = Scene { settings: self.settings.mark(), characteristics: transaction.characteristics };
-            transaction.transcript.ask(scene, request());
+/// The digest of as many rows as before.
+async fn take_again(session: &mut Session, again: &mut Again, extent: Extent) -> Result<Digest> {
+    let prepared = Arc::clone(&again.portal.prepared);
+    let mut digest = session.repetitions.digester().rows(&prepared);
+    let mut count = 0;
+    let tag = loop {
+        let limit = match extent {
+            Extent::Step(limit) => limit,
+            Extent::Rows(rows) => rows - count,
+            // With one more, which must not come.
+            Extent::End(rows) => rows + 1 - count,
+        };
+        let (rows, tag) = rows_of(advance_plan(session, &mut again.portal, limit).await?)?;
+        digest.add(&rows, &|| session.format_options())?;
+        count += rows.len();
+        if tag.is_some() || matches!(extent, Extent::Step(_)) || rows.len() >= limit {
+            break tag;
         }
+    };
+    if !again.pins.draws.are_same(tag.is_some()) {
+        // Nobody can have been answered this.
+        return Ok(NOTHING);
     }
+    Ok(digest.finish(tag.as_deref()))
+}
 
-    /// What came of it.
-    pub(super) fn answer(&mut self, digest: impl FnOnce(&Digester) -> Result<Digest>) -> Result<()> {
-        if self.writes_down() {
-            let digest = digest(&self.digester())?;
-            if let State::Open(transaction) = &mut self.state {
-                transaction.transcript.answer(digest);
-            }
-        }
-        Ok(())
+fn set_scene(session: &mut Session, scene: &Scene) {
+    session.variables.settings.return_to(scene.settings.clone());
+    if let Some(transaction) = session.transaction() {
+        transaction.characteristics = scene.characteristics;
     }
-
-    /// As [`Session::answer`], for rows of a portal; with the command tag if they were the last.
-    pub(super) fn answer_rows(
-        &mut self,
-        prepared: &Prepared,
-        rows: &[Row],
-        tag: Option<&str>,
-        pins: &Pins,
-    ) -> Result<()> {
-        if self.writes_down() {
-            if !pins.draws.are_known() {
-                self.ask(|| Request::Once("too many values of volatile functions"));
-                return Ok(());
-            }
-            let mut digest = self.digester().rows(prepared);
-            digest.add(rows, &|| self.format_options())?;
-            let extent = if tag.is_some() { Extent::End(rows.len()) } else { Extent::Rows(rows.len()) };
-            let digest = digest.finish(tag);
-            if let State::Open(transaction) = &mut self.state {
-                transaction.transcript.answer_rows(extent, digest, pins.draws.take_bytes());
-            }
-        }
-        Ok(())
-    }
-
-    /// The client is told what came of its request.
-    pub(super) fn settle(&mut self) {
-        if let State::Open(transaction) = &mut self.state {
-            transaction.transcript.settle();
-        }
-    }
-
-    /// Something has been done that says nothing, and is to be done again.
-    pub(super) fn note(&mut self, request: impl FnOnce() -> Request) {
-        self.ask(request);
-        if let State::Open(transaction) = &mut self.state {
-            transaction.transcript.answer(NOTHING);
-            transaction.transcript.settle();
-        }
-    }
-
-    /// The client is told of an error. It concludes from it what it would from rows: that a key exists, that a divisor is zero.
-    pub(super) fn refuse(&mut self, error: &SqlError) {
-        let digest = self.writes_down().then(|| self.digester().error(error));
-        if let State::Open(transaction) = &mut self.state {
-            match digest {
-                _ if is_passing(error) => transaction.transcript.forget_unanswered(),
-                Some(Ok(digest)) => transaction.transcript.refuse(digest),
-                _ => transaction.transcript.give_up(UNREPEATABLE_ERROR),
-            }
-        }
-    }
+    mirror_characteristics(session);
 }
 
 fn rows_of(advance: Advance) -> Result<(Vec<Row>, Option<String>)> {

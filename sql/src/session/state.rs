@@ -10,7 +10,7 @@ use crate::{
     catalog::{DatabaseInfo, Snapshot, store::CATALOG_TABLE},
     ddl::ChangeState,
     encode::table_span,
-    error::Result,
+    error::{Result, SqlError, SqlState},
     exec::{Deferral, Reservation, change::deferred::Modes},
     settings::{Characteristics, SettingsMark},
     shared::{Database, signals::Signals},
@@ -25,6 +25,20 @@ pub(super) enum State {
     Open(Box<Transaction>),
     /// A statement of the block has failed: nothing but its end, or a return to a savepoint, is accepted.
     Failed(Failed),
+}
+
+impl State {
+    pub(super) fn is_idle(&self) -> bool {
+        matches!(self, State::Idle)
+    }
+
+    /// Fails unless the transaction with this `serial` is still open.
+    pub(super) fn must_be_in(&self, serial: u64) -> Result<()> {
+        match self {
+            State::Implicit(transaction) | State::Open(transaction) if transaction.serial == serial => Ok(()),
+            _ => Err(failed_block()),
+        }
+    }
 }
 
 pub(super) struct Failed {
@@ -229,4 +243,10 @@ impl Transaction {
         self.forget_catalog();
         Some(settings)
     }
+}
+
+/// The answer to everything within a failed block.
+pub(super) fn failed_block() -> SqlError {
+    let message = "current transaction is aborted, commands ignored until end of transaction block";
+    SqlError::new(SqlState::IN_FAILED_SQL_TRANSACTION, message)
 }

@@ -7,7 +7,13 @@ use base::{Span, TableId};
 use sqlparser::ast::{self, LockTableMode};
 use txn::SpanMode;
 
-use super::{Session, control::outside_block, prepare::failed_block, run::Advance, state::State, transcript::Request};
+use super::{
+    Session,
+    control::outside_block,
+    run::{Advance, read_only},
+    state::{State, failed_block},
+    transcript::Request,
+};
 use crate::{
     access,
     bind::{self, BindOptions},
@@ -16,42 +22,51 @@ use crate::{
     encode::IndexLayout,
     error::{Result, SqlError, SqlState},
     names::object_name,
-    shared::cache,
+    shared::{activity::Locked, cache},
 };
 
-impl Session {
-    pub(super) async fn lock_tables(&mut self, lock: &ast::Lock) -> Result<Advance> {
-        if !matches!(self.state, State::Open(_)) {
-            return Err(outside_block("LOCK TABLE"));
-        }
-        // It would let others in for a moment, and reads nothing that could tell whether somebody came.
-        self.ask(|| Request::Once("LOCK TABLE"));
-        let mode = lock.lock_mode.as_ref().map_or(SpanMode::AccessExclusive, span_mode);
-        let snapshot = self.snapshot().await?;
-        let (view, catalog) = self.view(&snapshot)?;
-        let mut tables: BTreeMap<TableId, (String, Span)> = BTreeMap::new();
-        for target in &lock.tables {
-            let (schema, name) = object_name(&target.name)?;
-            let relation = catalog.relation(schema.as_deref(), &name);
-            let relation = relation.ok_or_else(|| no_relation(schema.as_deref(), &name))?;
-            if !access::held(&snapshot, &relation, view.role).intersects(any_of(mode)) {
-                return Err(access::denied_relation(&relation));
-            }
-            for table in tables_of(&relation, &catalog)? {
-                tables.insert(table.id, (table.name.clone(), rows_of(&table)?));
-            }
-        }
-        let canceller = self.activity.canceller.clone();
-        let runtime = Arc::clone(&self.database.client.runtime);
-        let timeout = self.statement_timeout();
-        let Some(transaction) = self.transaction() else { return Err(failed_block()) };
-        cache::depend_on(&mut transaction.txn, tables.keys().map(|id| id.0));
-        let spans: Vec<Span> = tables.values().map(|(_, span)| span.clone()).collect();
-        let locked = transaction.txn.lock_spans(&spans, mode, !lock.nowait);
-        let locked = canceller.guard(&runtime, timeout, pin!(async { Ok(locked.await?) })).await;
-        locked.map_err(|error| about_tables(error, &tables))?;
-        Ok(Advance::Finished(Vec::new(), "LOCK TABLE".to_owned()))
+pub(super) async fn lock_tables(session: &mut Session, lock: &ast::Lock) -> Result<Advance> {
+    if !matches!(session.state, State::Open(_)) && !session.programs.is_running() {
+        return Err(outside_block("LOCK TABLE"));
     }
+    // It would let others in for a moment, and reads nothing that could tell whether somebody came.
+    session.ask(|| Request::Once("LOCK TABLE"));
+    let mode = lock.lock_mode.as_ref().map_or(SpanMode::AccessExclusive, span_mode);
+    let snapshot = session.snapshot().await?;
+    let (view, catalog) = session.variables.view(&snapshot)?;
+    let mut tables: BTreeMap<TableId, (String, Span)> = BTreeMap::new();
+    for target in &lock.tables {
+        let (schema, name) = object_name(&target.name)?;
+        let relation = catalog.relation(schema.as_deref(), &name);
+        let relation = relation.ok_or_else(|| no_relation(schema.as_deref(), &name))?;
+        if !access::held(&snapshot, &relation, view.role).intersects(any_of(mode)) {
+            return Err(access::denied_relation(&relation));
+        }
+        for table in tables_of(&relation, &catalog)? {
+            tables.insert(table.id, (table.name.clone(), rows_of(&table)?));
+        }
+    }
+    let limits = session.limits();
+    let Some(transaction) = session.transaction() else { return Err(failed_block()) };
+    if transaction.past.is_some() {
+        // The past does not change, which is all that the weakest lock promises.
+        return match mode {
+            SpanMode::AccessShare => Ok(Advance::Finished(Vec::new(), "LOCK TABLE".to_owned())),
+            _ => Err(read_only("LOCK TABLE")),
+        };
+    }
+    cache::depend_on(&mut transaction.txn, tables.keys().map(|id| id.0));
+    let spans: Vec<Span> = tables.values().map(|(_, span)| span.clone()).collect();
+    let locked = transaction.txn.lock_spans(&spans, mode, !lock.nowait);
+    let locked = limits.guard(pin!(async { Ok(locked.await?) })).await;
+    locked.map_err(|error| about_tables(error, &tables))?;
+    session
+        .activity
+        .locks
+        .lock()
+        .of_transaction
+        .extend(tables.keys().map(|id| (Locked::Table(id.0), format!("{mode:?}Lock"))));
+    Ok(Advance::Finished(Vec::new(), "LOCK TABLE".to_owned()))
 }
 
 fn span_mode(mode: &LockTableMode) -> SpanMode {

@@ -7,7 +7,7 @@ use base::BoxFuture;
 use sqlparser::ast::{self, Statement as Ast};
 use txn::{Isolation, LockMode, Txn, TxnClient, WaitPolicy};
 
-use super::{Ending, Session, Startup, Step, state::State};
+use super::{Ending, Session, Startup, Step, change::change_until_settled, constraints::check_deferred};
 use crate::{
     catalog::{
         databases::DatabaseInfo,
@@ -17,7 +17,7 @@ use crate::{
     },
     error::{Result, SqlError},
     names::{TEMPORARY_PREFIX, always_quoted, fold, temporary_number},
-    parse::Body,
+    parse::{Body, OwnStatement, RoutineStatement},
     shared::database::Database,
     types::ClientInfo,
 };
@@ -36,95 +36,95 @@ enum OnCommit {
     DeleteRows,
 }
 
-impl Session {
-    /// Before a statement that makes something temporary: there is a name for where it goes.
-    pub(super) async fn have_temporary_schema(&mut self) -> Result<()> {
-        if self.temporary.is_some() {
-            return Ok(());
-        }
-        let number = self.database.sequences.oid().await?;
-        let Some(lock) = lock(&self.database.client, number).await? else {
-            return Err(SqlError::internal("somebody has this session's temporary schema"));
-        };
-        let schema = format!("{TEMPORARY_PREFIX}{number}");
-        self.temporary = Some(Temporary { schema, lock, on_commit: BTreeMap::new() });
-        self.view = None;
-        Ok(())
+/// Before a statement that makes something temporary: there is a name for where it goes.
+pub(super) async fn have_temporary_schema(session: &mut Session) -> Result<()> {
+    if session.resources.temporary.is_some() {
+        return Ok(());
     }
-
-    /// After `CREATE TEMPORARY TABLE`.
-    pub(super) fn note_on_commit(&mut self, body: &Body) {
-        let (Some(temporary), Body::Sql(syntax)) = (&mut self.temporary, body) else { return };
-        let Ast::CreateTable(create) = &**syntax else { return };
-        let Some(name) = create.name.0.last().and_then(|part| part.as_ident()) else { return };
-        let action = match create.on_commit {
-            Some(ast::OnCommit::Drop) => OnCommit::Drop,
-            Some(ast::OnCommit::DeleteRows) => OnCommit::DeleteRows,
-            Some(ast::OnCommit::PreserveRows) | None => {
-                temporary.on_commit.remove(&fold(name));
-                return;
-            }
-        };
-        temporary.on_commit.insert(fold(name), action);
-    }
-
-    /// Before a commit: what is to be done to temporary tables with it, and what constraints have put off.
-    pub(super) async fn prepare_commit(&mut self) -> Result<()> {
-        self.check_deferred(None).await?;
-        let actions = self.temporary.as_ref().map(|temporary| temporary.on_commit.clone()).unwrap_or_default();
-        if !actions.is_empty() && !self.transaction().is_none_or(|transaction| transaction.txn.is_read_only()) {
-            self.empty_temporary(actions).await?;
-        }
-        Ok(())
-    }
-
-    fn empty_temporary(&mut self, actions: BTreeMap<String, OnCommit>) -> BoxFuture<'_, Result<()>> {
-        Box::pin(self.empty_temporary_tables(actions))
-    }
-
-    async fn empty_temporary_tables(&mut self, actions: BTreeMap<String, OnCommit>) -> Result<()> {
-        let snapshot = self.snapshot().await?;
-        for (name, action) in actions {
-            let Some(temporary) = &mut self.temporary else { return Ok(()) };
-            let is_there = snapshot.named(&temporary.schema, &name).is_some();
-            if !is_there || action == OnCommit::Drop {
-                temporary.on_commit.remove(&name);
-            }
-            if is_there {
-                let verb = if action == OnCommit::Drop { "DROP TABLE" } else { "TRUNCATE" };
-                let text = format!("{verb} {}.{} CASCADE", always_quoted(&temporary.schema), always_quoted(&name));
-                for parsed in crate::parse::parse(&text)? {
-                    self.begin_statement(false)?;
-                    self.change_until_settled(&parsed).await?;
-                }
-            }
-        }
-        Ok(())
-    }
-
-    /// Drops what is temporary, outside of any transaction.
-    pub(super) async fn drop_temporary(&mut self) {
-        let Some(Temporary { schema, lock, .. }) = self.temporary.take() else { return };
-        self.view = None;
-        if let Err(error) = drop_schema(&self.database, &self.activity.database, &schema).await {
-            tracing::debug!(%error, schema, "will be dropped later");
-        }
-        lock.rollback().await;
-    }
-
-    pub(super) fn is_idle(&self) -> bool {
-        matches!(self.state, State::Idle)
-    }
+    let number = session.database.sequences.oid().await?;
+    let Some(lock) = lock(&session.database.client, number).await? else {
+        return Err(SqlError::internal("somebody has this session's temporary schema"));
+    };
+    let schema = format!("{TEMPORARY_PREFIX}{number}");
+    session.variables.set_temporary_schema(Some(schema.clone()));
+    session.resources.temporary = Some(Temporary { schema, lock, on_commit: BTreeMap::new() });
+    Ok(())
 }
 
-pub(super) fn discards_temporary(what: ast::DiscardObject) -> bool {
-    matches!(what, ast::DiscardObject::ALL | ast::DiscardObject::TEMP)
+/// After `CREATE TEMPORARY TABLE`.
+pub(super) fn note_on_commit(session: &mut Session, body: &Body) {
+    let (Some(temporary), Body::Sql(syntax)) = (&mut session.resources.temporary, body) else { return };
+    let Ast::CreateTable(create) = &**syntax else { return };
+    if !is_temporary(body) {
+        return;
+    }
+    let Some(name) = create.name.0.last().and_then(|part| part.as_ident()) else { return };
+    let action = match create.on_commit {
+        Some(ast::OnCommit::Drop) => OnCommit::Drop,
+        Some(ast::OnCommit::DeleteRows) => OnCommit::DeleteRows,
+        Some(ast::OnCommit::PreserveRows) | None => {
+            temporary.on_commit.remove(&fold(name));
+            return;
+        }
+    };
+    temporary.on_commit.insert(fold(name), action);
+}
+
+/// Before a commit: what is to be done to temporary tables with it, and what constraints have put off.
+pub(super) async fn prepare_commit(session: &mut Session) -> Result<()> {
+    check_deferred(session, None).await?;
+    let actions = session.resources.temporary.as_ref().map(|temporary| temporary.on_commit.clone()).unwrap_or_default();
+    if !actions.is_empty() && !session.transaction().is_none_or(|transaction| transaction.txn.is_read_only()) {
+        empty_temporary(session, actions).await?;
+    }
+    Ok(())
+}
+
+fn empty_temporary(session: &mut Session, actions: BTreeMap<String, OnCommit>) -> BoxFuture<'_, Result<()>> {
+    Box::pin(empty_temporary_tables(session, actions))
+}
+
+async fn empty_temporary_tables(session: &mut Session, actions: BTreeMap<String, OnCommit>) -> Result<()> {
+    let snapshot = session.snapshot().await?;
+    for (name, action) in actions {
+        let Some(temporary) = &mut session.resources.temporary else { return Ok(()) };
+        let is_there = snapshot.named(&temporary.schema, &name).is_some();
+        // The entry of a table that is dropped now stays, since the commit may fail.
+        if !is_there {
+            temporary.on_commit.remove(&name);
+        }
+        if is_there {
+            let verb = if action == OnCommit::Drop { "DROP TABLE" } else { "TRUNCATE" };
+            let text = format!("{verb} {}.{} CASCADE", always_quoted(&temporary.schema), always_quoted(&name));
+            for parsed in crate::parse::parse(&text)? {
+                session.begin_statement(false)?;
+                change_until_settled(session, &parsed).await?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Drops what is temporary, outside of any transaction.
+pub(super) async fn drop_temporary(session: &mut Session) {
+    let Some(Temporary { schema, lock, .. }) = session.resources.temporary.take() else { return };
+    session.variables.set_temporary_schema(None);
+    if let Err(error) = drop_schema(&session.database, &session.activity.database, &schema).await {
+        tracing::debug!(%error, schema, "will be dropped later");
+    }
+    lock.rollback().await;
 }
 
 /// Whether the statement makes something temporary.
 pub(super) fn is_temporary(body: &Body) -> bool {
-    let Body::Sql(syntax) = body else { return false };
     let names_it = |name: &ast::ObjectName| matches!(&name.0[..], [schema, _] if schema.as_ident().is_some_and(|schema| fold(schema) == TEMPORARY));
+    if let Body::Own(own) = body
+        && let OwnStatement::Routine(statement) = &**own
+        && let RoutineStatement::Create(create) = &**statement
+    {
+        return names_it(&create.name);
+    }
+    let Body::Sql(syntax) = body else { return false };
     match &**syntax {
         Ast::CreateTable(create) => create.temporary || names_it(&create.name),
         Ast::CreateView(create) => create.temporary || names_it(&create.name),
@@ -178,18 +178,16 @@ fn drop_schema<'a>(
             ..Startup::default()
         };
         let mut session = Session::new(Arc::clone(database), startup)?;
-        session.run_to_end(&format!("DROP SCHEMA IF EXISTS \"{schema}\" CASCADE")).await
+        run_to_end(&mut session, &format!("DROP SCHEMA IF EXISTS \"{schema}\" CASCADE")).await
     })
 }
 
-impl Session {
-    /// Runs a text of our own whose rows nobody wants.
-    async fn run_to_end(&mut self, text: &str) -> Result<()> {
-        for statement in self.parse(text)? {
-            let prepared = self.prepare(&statement, &[]).await?;
-            let mut portal = self.bind(&prepared, Vec::new())?;
-            while !matches!(self.execute(&mut portal, 0, Ending::Commit).await?, Step::Complete(..) | Step::Empty) {}
-        }
-        Ok(())
+/// Runs a text of our own whose rows nobody wants.
+async fn run_to_end(session: &mut Session, text: &str) -> Result<()> {
+    for statement in session.parse(text)? {
+        let prepared = session.prepare(&statement, &[]).await?;
+        let mut portal = session.bind(&prepared, Vec::new())?;
+        while !matches!(session.execute(&mut portal, 0, Ending::Commit).await?, Step::Complete(..) | Step::Empty) {}
     }
+    Ok(())
 }

@@ -2,10 +2,18 @@
 
 use sqlparser::ast::{self, Statement as Ast};
 
-use super::{Session, state::State};
+use super::{
+    Session,
+    cursor::close_cursor,
+    listen::Channels,
+    set::{reset_variable, set_variable, show_all, show_variable},
+    state::State,
+    temporary::drop_temporary,
+};
 use crate::{
     error::{Result, SqlError, SqlState},
     names::fold,
+    names::object_name,
     parse::{Body, OwnStatement},
     plan::OutputColumn,
     types::{DataType, Row},
@@ -32,6 +40,7 @@ pub(super) fn classify(body: &Body) -> Class {
                 | OwnStatement::AlterSequence(_)
                 | OwnStatement::AlterIdentity(_)
                 | OwnStatement::TransferLeader { .. }
+                | OwnStatement::AlterExtension { .. }
                 | OwnStatement::Comment(_)
                 | OwnStatement::Schema(_)
                 | OwnStatement::Move { .. }
@@ -64,93 +73,91 @@ pub(super) fn ends_failed_block(syntax: &Ast) -> bool {
     matches!(syntax, Ast::Commit { .. } | Ast::Rollback { .. })
 }
 
-impl Session {
-    /// The columns of a statement that is not planned; `None`: no rows.
-    pub(super) fn utility_columns(&mut self, syntax: &Ast) -> Result<Option<Vec<OutputColumn>>> {
-        Ok(match syntax {
-            Ast::ShowVariable { variable } => match &variable[..] {
-                [all] if all.value.eq_ignore_ascii_case("all") => {
-                    Some(["name", "setting", "description"].map(text_column).to_vec())
-                }
-                _ => Some(vec![text_column(&super::variables::shown_name(variable))]),
-            },
-            Ast::ShowVariables { .. } | Ast::ShowStatus { .. } => {
+/// The columns of a statement that is not planned; `None`: no rows.
+pub(super) fn utility_columns(session: &mut Session, syntax: &Ast) -> Result<Option<Vec<OutputColumn>>> {
+    Ok(match syntax {
+        Ast::ShowVariable { variable } => match &variable[..] {
+            [all] if all.value.eq_ignore_ascii_case("all") => {
                 Some(["name", "setting", "description"].map(text_column).to_vec())
             }
-            Ast::Execute { name: Some(name), .. } => self.named_statement(name)?.columns.clone(),
-            Ast::Fetch { name, .. } => self.named_cursor_columns(&fold(name))?,
-            _ => None,
-        })
-    }
-
-    /// Runs a statement of [`Class::Session`].
-    pub(super) fn session_statement(&mut self, syntax: &Ast) -> Result<(Vec<Row>, String)> {
-        let tag = match syntax {
-            Ast::Set(set) => {
-                self.set_variable(set)?;
-                "SET"
-            }
-            Ast::Reset(reset) => {
-                self.reset_variable(reset)?;
-                "RESET"
-            }
-            Ast::ShowVariable { variable } => return Ok((self.show_variable(variable)?, "SHOW".to_owned())),
-            Ast::ShowVariables { .. } | Ast::ShowStatus { .. } => return Ok((self.show_all(), "SHOW".to_owned())),
-            Ast::Discard { object_type } => return Ok((Vec::new(), self.discard(*object_type)?)),
-            Ast::Deallocate { name, .. } => return Ok((Vec::new(), self.deallocate(name)?)),
-            Ast::Close { cursor } => return Ok((Vec::new(), self.close_cursor(cursor)?)),
-            _ => return Err(SqlError::internal("not a statement of the session")),
-        };
-        Ok((Vec::new(), tag.to_owned()))
-    }
-
-    fn discard(&mut self, what: ast::DiscardObject) -> Result<String> {
-        self.indelible += 1;
-        match what {
-            ast::DiscardObject::ALL => {
-                if matches!(self.state, State::Open(_)) {
-                    let message = "DISCARD ALL cannot run inside a transaction block";
-                    return Err(SqlError::new(SqlState::ACTIVE_SQL_TRANSACTION, message));
-                }
-                self.reset_identity();
-                self.settings.reset_all();
-                self.named.clear();
-                self.listed.lock().clear();
-                self.held.clear();
-                self.listener = None;
-                self.prepared.clear();
-                self.sequences.lock().clear();
-                Ok("DISCARD ALL".to_owned())
-            }
-            ast::DiscardObject::PLANS => {
-                self.prepared.clear();
-                Ok("DISCARD PLANS".to_owned())
-            }
-            ast::DiscardObject::SEQUENCES => {
-                self.sequences.lock().clear();
-                Ok("DISCARD SEQUENCES".to_owned())
-            }
-            // Dropped before, outside of blocks.
-            ast::DiscardObject::TEMP if self.temporary.is_some() => {
-                Err(SqlError::unsupported("DISCARD TEMP in a transaction block"))
-            }
-            ast::DiscardObject::TEMP => Ok("DISCARD TEMP".to_owned()),
+            _ => Some(vec![text_column(&super::set::shown_name(variable))]),
+        },
+        Ast::ShowVariables { .. } | Ast::ShowStatus { .. } => {
+            Some(["name", "setting", "description"].map(text_column).to_vec())
         }
+        Ast::Execute { name: Some(name), .. } => session.statements.named(&object_name(name)?.1)?.columns.clone(),
+        Ast::Fetch { name, .. } => session.named_cursor_columns(&fold(name))?,
+        _ => None,
+    })
+}
+
+/// Runs a statement of [`Class::Session`].
+pub(super) fn session_statement(session: &mut Session, syntax: &Ast) -> Result<(Vec<Row>, String)> {
+    let tag = match syntax {
+        Ast::Set(set) => {
+            set_variable(session, set)?;
+            "SET"
+        }
+        Ast::Reset(reset) => {
+            reset_variable(session, reset)?;
+            "RESET"
+        }
+        Ast::ShowVariable { variable } => return Ok((show_variable(session, variable)?, "SHOW".to_owned())),
+        Ast::ShowVariables { .. } | Ast::ShowStatus { .. } => return Ok((show_all(session), "SHOW".to_owned())),
+        Ast::Discard { object_type } => return Ok((Vec::new(), discard(session, *object_type)?)),
+        Ast::Deallocate { name, .. } => {
+            session.indelible += 1;
+            session.statements.deallocate(name)?
+        }
+        Ast::Close { cursor } => return Ok((Vec::new(), close_cursor(session, cursor)?)),
+        _ => return Err(SqlError::internal("not a statement of the session")),
+    };
+    Ok((Vec::new(), tag.to_owned()))
+}
+
+/// Releases the part of DISCARD that lies in the cluster: temporary tables and advisory locks. Does nothing within a transaction.
+pub(super) async fn discard_in_cluster(session: &mut Session, what: ast::DiscardObject) {
+    if session.state.is_idle() && matches!(what, ast::DiscardObject::ALL | ast::DiscardObject::TEMP) {
+        drop_temporary(session).await;
+    }
+    if session.state.is_idle() && what == ast::DiscardObject::ALL {
+        session.resources.locks.release_all().await;
+    }
+}
+
+fn discard(session: &mut Session, what: ast::DiscardObject) -> Result<String> {
+    session.indelible += 1;
+    match what {
+        ast::DiscardObject::ALL => {
+            if matches!(session.state, State::Open(_)) {
+                let message = "DISCARD ALL cannot run inside a transaction block";
+                return Err(SqlError::new(SqlState::ACTIVE_SQL_TRANSACTION, message));
+            }
+            session.variables.reset_identity();
+            session.variables.settings.reset_all();
+            session.statements.deallocate_all();
+            session.resources.held.clear();
+            session.channels = Channels::default();
+            session.statements.forget_plans();
+            session.resources.sequences.lock().clear();
+            Ok("DISCARD ALL".to_owned())
+        }
+        ast::DiscardObject::PLANS => {
+            session.statements.forget_plans();
+            Ok("DISCARD PLANS".to_owned())
+        }
+        ast::DiscardObject::SEQUENCES => {
+            session.resources.sequences.lock().clear();
+            Ok("DISCARD SEQUENCES".to_owned())
+        }
+        // Dropped before, outside of blocks.
+        ast::DiscardObject::TEMP if session.resources.temporary.is_some() => {
+            Err(SqlError::unsupported("DISCARD TEMP in a transaction block"))
+        }
+        ast::DiscardObject::TEMP => Ok("DISCARD TEMP".to_owned()),
     }
 }
 
 pub(super) fn text_column(name: &str) -> OutputColumn {
     OutputColumn { name: name.to_owned(), ty: DataType::TEXT, typmod: -1, origin: None }
-}
-
-/// The order of `client_min_messages`.
-pub(super) fn severity_rank(severity: &str) -> u8 {
-    match severity {
-        "info" => 9,
-        "error" => 8,
-        "warning" => 7,
-        "notice" => 6,
-        "log" => 5,
-        _ => 1,
-    }
 }

@@ -1,161 +1,233 @@
-//! SET, RESET and SHOW.
+//! The settings and the identity of a session, and the forms of them that are kept until they or the catalog change.
 
-use sqlparser::ast::{self, ContextModifier, Set};
+use std::{sync::Arc, time::Duration};
 
-use super::{Session, state::State};
+use auth::privilege::{self, Privileges, RoleId};
+use parking_lot::Mutex;
+
+use super::identity::{ROLE, SESSION};
 use crate::{
+    access::schema_held,
+    catalog::{RoleSet, SessionCatalog, Snapshot, snapshot::TEMPORARY, system::is_system_schema},
     error::{Result, SqlError, SqlState},
-    names::{fold, quote_identifier},
-    settings,
-    types::{Row, Value},
+    parse::Level,
+    settings::{Characteristics, Identity, Settings},
+    shared::{Database, activity::Activity},
+    types::{FormatOptions, SessionView},
+    views::functions::{PendingSetting, SessionFunctions},
 };
 
-impl Session {
-    pub(super) fn set_variable(&mut self, set: &Set) -> Result<()> {
-        match set {
-            Set::SingleAssignment { scope, variable, values, .. } => {
-                let name = variable_name(variable);
-                let item = if name.eq_ignore_ascii_case("search_path") { schema_text } else { value_text };
-                let value = values.iter().map(item).collect::<Result<Vec<_>>>()?.join(", ");
-                let default = matches!(&values[..], [ast::Expr::Identifier(word)]
-                    if word.quote_style.is_none() && word.value.eq_ignore_ascii_case("default"));
-                self.assign(&name, (!default).then_some(&value), is_local(scope.as_ref()))
-            }
-            Set::MultipleAssignments { assignments } => assignments.iter().try_for_each(|assignment| {
-                let value = value_text(&assignment.value)?;
-                self.assign(&variable_name(&assignment.name), Some(&value), is_local(assignment.scope.as_ref()))
-            }),
-            Set::SetTimeZone { local, value } => {
-                let value = value_text(value)?;
-                self.assign("TimeZone", Some(&value), *local)
-            }
-            Set::SetNames { charset_name, .. } => self.assign("client_encoding", Some(&charset_name.value), false),
-            Set::SetNamesDefault {} => self.assign("client_encoding", None, false),
-            // What the parser of our own leaves to it.
-            Set::SetTransaction { .. } => Err(SqlError::unsupported("SET TRANSACTION SNAPSHOT")),
-            // Before it comes here (`identity`).
-            Set::SetRole { .. } | Set::SetSessionAuthorization(_) => Err(SqlError::internal("not a variable")),
-            Set::ParenthesizedAssignments { .. } | Set::SetSessionParam(_) => {
-                Err(SqlError::new(SqlState::SYNTAX_ERROR, format!("syntax error in \"{set}\"")))
-            }
-        }
-    }
+const INVALID_AUTHORIZATION: SqlState = SqlState("28000");
 
-    /// Assigns one setting, those of the transaction included.
-    fn assign(&mut self, name: &str, value: Option<&str>, local: bool) -> Result<()> {
-        // Within a function there is a transaction, too, whoever has begun it.
-        let in_block = !matches!(self.state, State::Idle) || self.programs.is_running();
-        if local && !in_block {
-            let message = "SET LOCAL can only be used in transaction blocks";
-            self.notice("WARNING", SqlState::NO_ACTIVE_SQL_TRANSACTION, message);
-            return Ok(());
-        }
-        if self.set_characteristic(&name.to_ascii_lowercase(), value)? {
-            return Ok(());
-        }
-        self.settings.set(name, value, local)
-    }
+pub(super) struct Variables {
+    database: Arc<Database>,
+    activity: Arc<Activity>,
+    pub settings: Settings,
+    /// Settings changed by functions (`set_config`) of the running statement.
+    pending_settings: Arc<Mutex<Vec<PendingSetting>>>,
+    temporary_schema: Option<String>,
+    view: Option<View>,
+    /// The result of `format_options`, and the generation of the settings that it was made from.
+    formats: Mutex<Option<(u64, FormatOptions)>>,
+}
 
-    pub(super) fn reset_variable(&mut self, reset: &ast::ResetStatement) -> Result<()> {
-        match &reset.reset {
-            ast::Reset::ALL => {
-                self.settings.reset_all();
-                Ok(())
-            }
-            ast::Reset::ConfigurationParameter(name) => self.assign(&variable_name(name), None, false),
-            ast::Reset::SessionAuthorization => Ok(()),
-        }
-    }
+/// The session as expressions see it, and what it was derived from.
+struct View {
+    generation: u64,
+    snapshot: Arc<Snapshot>,
+    view: Arc<SessionView>,
+    search_path: Arc<[String]>,
+}
 
-    pub(super) fn show_variable(&mut self, variable: &[ast::Ident]) -> Result<Vec<Row>> {
-        let name = shown_name(variable);
-        if name.eq_ignore_ascii_case("all") {
-            return Ok(self.show_all());
-        }
-        self.mirror_characteristics();
-        let value = self.settings.show(&name);
-        let value = value.ok_or_else(|| settings::unknown(&name))?;
-        Ok(vec![vec![Value::text(value)]])
-    }
-
-    pub(super) fn show_all(&mut self) -> Vec<Row> {
-        self.mirror_characteristics();
-        let row = |(name, value, description): (String, String, &str)| {
-            vec![Value::text(name), Value::text(value), Value::text(description)]
+impl Variables {
+    pub(super) fn new(database: Arc<Database>, activity: Arc<Activity>, settings: Settings) -> Variables {
+        let mut variables = Variables {
+            database,
+            activity,
+            settings,
+            pending_settings: Arc::default(),
+            temporary_schema: None,
+            view: None,
+            formats: Mutex::default(),
         };
-        self.settings.all().into_iter().map(row).collect()
+        variables.reset_identity();
+        variables
     }
-}
 
-/// `SET LOCAL …`.
-pub(super) fn is_set_local(statement: &ast::Statement) -> bool {
-    let ast::Statement::Set(set) = statement else { return false };
-    match set {
-        Set::SingleAssignment { scope, .. } => is_local(scope.as_ref()),
-        Set::MultipleAssignments { assignments } => assignments.iter().any(|one| is_local(one.scope.as_ref())),
-        Set::SetTimeZone { local, .. } => *local,
-        _ => false,
+    /// The catalog of the last statement.
+    pub(super) fn last_catalog(&self) -> Option<&Arc<Snapshot>> {
+        self.view.as_ref().map(|view| &view.snapshot)
     }
-}
 
-fn is_local(scope: Option<&ContextModifier>) -> bool {
-    matches!(scope, Some(ContextModifier::Local))
-}
+    pub(super) fn set_temporary_schema(&mut self, schema: Option<String>) {
+        self.temporary_schema = schema;
+        self.view = None;
+    }
 
-fn variable_name(name: &ast::ObjectName) -> String {
-    let parts: Vec<String> = name
-        .0
-        .iter()
-        .map(|part| match part {
-            ast::ObjectNamePart::Identifier(ident) => ident.value.clone(),
-            ast::ObjectNamePart::Function(function) => function.to_string(),
-        })
-        .collect();
-    parts.join(".")
-}
+    /// The functions that look into `catalog` or change settings.
+    pub(super) fn functions(&self, catalog: SessionCatalog) -> SessionFunctions {
+        SessionFunctions::new(Arc::clone(&self.database), catalog, Arc::clone(&self.pending_settings))
+    }
 
-/// The setting that SHOW names, with its two-word forms; also the name of its column.
-pub(super) fn shown_name(variable: &[ast::Ident]) -> String {
-    let words: Vec<&str> = variable.iter().map(|ident| ident.value.as_str()).collect();
-    match words.join(" ").to_ascii_lowercase().as_str() {
-        "time zone" => "TimeZone".to_owned(),
-        "session authorization" => "session_authorization".to_owned(),
-        "transaction isolation level" => "transaction_isolation".to_owned(),
-        _ => {
-            let name = words.join(".");
-            settings::definition(&name).map_or(name.to_ascii_lowercase(), |known| known.name.to_owned())
+    fn bare_view(&self) -> SessionView {
+        let settings = self.settings.all().into_iter().map(|(name, value, _)| (name.to_ascii_lowercase(), value));
+        let identity = self.settings.identity();
+        let user = self.current_user().to_owned();
+        SessionView {
+            role: identity.acting(),
+            session_role: identity.session,
+            search_path: self.settings.search_path(&user),
+            temporary_schema: self.temporary_schema.clone(),
+            session_user: self.settings.get("session_authorization").to_owned(),
+            user,
+            client: self.activity.client.clone(),
+            database: self.activity.database.name.clone(),
+            backend_pid: self.activity.pid,
+            time_zone: self.settings.get("TimeZone").to_owned(),
+            settings: settings.collect(),
+        }
+    }
+
+    /// The session as expressions see it, together with the catalog as names are looked up in it.
+    pub(super) fn view(&mut self, snapshot: &Arc<Snapshot>) -> Result<(Arc<SessionView>, SessionCatalog)> {
+        let is_fresh =
+            |view: &&View| view.generation == self.settings.generation() && Arc::ptr_eq(&view.snapshot, snapshot);
+        let view = match self.view.as_ref().filter(is_fresh) {
+            Some(view) => view,
+            None => self.renew_view(snapshot)?,
+        };
+        let catalog = SessionCatalog { snapshot: Arc::clone(snapshot), search_path: Arc::clone(&view.search_path) };
+        Ok((Arc::clone(&view.view), catalog))
+    }
+
+    fn renew_view(&mut self, snapshot: &Arc<Snapshot>) -> Result<&View> {
+        self.recognise(&snapshot.roles)?;
+        let (generation, search_path, snapshot) =
+            (self.settings.generation(), self.search_path(snapshot), Arc::clone(snapshot));
+        // Most changes of the catalog make no difference to it. Plans go by whether it is the same one.
+        let view = match self.view.take().filter(|old| old.generation == generation && *old.search_path == *search_path)
+        {
+            Some(old) => View { snapshot, ..old },
+            None => View {
+                generation,
+                snapshot,
+                search_path: search_path.as_slice().into(),
+                view: Arc::new(SessionView { search_path, ..self.bare_view() }),
+            },
+        };
+        Ok(self.view.insert(view))
+    }
+
+    /// The schemas of the setting `search_path` that exist and that the acting role may use.
+    fn search_path(&self, snapshot: &Snapshot) -> Vec<String> {
+        let (user, acting) = (self.current_user(), self.settings.identity().acting());
+        let mut path = self.settings.search_path(user);
+        // A user may be called as a system schema; that must not bring the system's views into sight.
+        if is_system_schema(user) && self.settings.get("search_path").contains("$user") {
+            path.retain(|name| name != user);
+        }
+        let visible = |name: &String| {
+            is_system_schema(name)
+                || snapshot
+                    .schema(name)
+                    .is_some_and(|schema| schema_held(snapshot, acting, schema.oid).contains(Privileges::USAGE))
+        };
+        // Temporary relations are found first, unless the path gives `pg_temp` a place: SECURITY DEFINER functions put it last.
+        let listed = path.iter().position(|name| name == TEMPORARY).unwrap_or(0);
+        let place = path[..listed].iter().filter(|name| visible(name)).count();
+        path.retain(visible);
+        path.splice(place..place, self.temporary_schema.clone().filter(|name| snapshot.schema(name).is_some()));
+        path
+    }
+
+    /// The session's settings as output functions need them, with the catalog of the last statement for the names that
+    /// `regclass` and its kin are shown by.
+    pub(super) fn format_options(&self) -> FormatOptions {
+        let generation = self.settings.generation();
+        let mut formats = self.formats.lock();
+        let mut options = match &*formats {
+            Some((made_at, options)) if *made_at == generation => options.clone(),
+            _ => {
+                let options = FormatOptions::from_session(&self.bare_view());
+                *formats = Some((generation, options.clone()));
+                options
+            }
+        };
+        if let Some(view) = &self.view {
+            let (snapshot, search_path) = (Arc::clone(&view.snapshot), Arc::clone(&view.search_path));
+            let catalog = SessionCatalog { snapshot, search_path };
+            options.types = Some(Arc::new(catalog.clone()));
+            options.catalog = Some(Arc::new(self.functions(catalog)));
+            options.session = Some(Arc::clone(&view.view));
+        }
+        options
+    }
+
+    /// A setting in milliseconds; 0 means that there is none.
+    pub(super) fn timeout_of(&self, name: &'static str) -> Option<Duration> {
+        let millis = self.settings.number(name).unsigned_abs();
+        (millis > 0).then(|| Duration::from_millis(millis))
+    }
+
+    /// Applies what `set_config` asked for.
+    pub(super) fn apply_pending_settings(&mut self) -> Result<()> {
+        let pending = std::mem::take(&mut *self.pending_settings.lock());
+        for setting in pending {
+            self.settings.set(&setting.name, setting.value.as_deref(), setting.local)?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn forget_pending_settings(&self) {
+        self.pending_settings.lock().clear();
+    }
+
+    /// Changes the roles that the session works for; if `local`, until the transaction ends.
+    pub(super) fn set_identity(&mut self, identity: Identity, local: bool, roles: &RoleSet) {
+        self.settings.set_identity(identity, local, &|role| shown(roles, role));
+    }
+
+    /// Looks its roles up. One that was dropped has no rights any more; without the role that has signed in the session ends.
+    fn recognise(&mut self, roles: &RoleSet) -> Result<()> {
+        if roles.get(self.activity.role).is_none() {
+            self.activity.canceller.terminate();
+            return Err(SqlError::new(INVALID_AUTHORIZATION, "the role of this session was dropped"));
+        }
+        let Identity { session, role } = self.settings.identity();
+        if [Some(session), role].into_iter().flatten().any(|role| roles.get(role).is_none()) {
+            return Err(SqlError::new(INVALID_AUTHORIZATION, "the role that this session acts as was dropped")
+                .hint("Use RESET ROLE or RESET SESSION AUTHORIZATION."));
+        }
+        self.settings.show_identity(&|role| shown(roles, role));
+        Ok(())
+    }
+
+    /// Whoever has signed in is who the session works for again.
+    pub(super) fn reset_identity(&mut self) {
+        let identity = Identity { session: self.activity.role, role: None };
+        // By the name of the sign-in, until the next statement looks into the catalog.
+        let (user, superuser) = (&self.activity.user, self.activity.client.superuser);
+        self.settings.set_identity(identity, false, &|_| (user.clone(), superuser));
+    }
+
+    /// The name of the role that is acting, as it was seen last.
+    pub(super) fn current_user(&self) -> &str {
+        match self.settings.get(ROLE) {
+            "none" => self.settings.get(SESSION),
+            role => role,
+        }
+    }
+
+    /// What a transaction that begins now is like.
+    pub(super) fn default_characteristics(&self) -> Characteristics {
+        Characteristics {
+            level: Level::parse(self.settings.get("default_transaction_isolation")).unwrap_or(Level::Serializable),
+            read_only: self.settings.is_on("default_transaction_read_only"),
+            deferrable: self.settings.is_on("default_transaction_deferrable"),
         }
     }
 }
 
-/// An item of a search path, quoted where it has to be. A string is one name.
-fn schema_text(value: &ast::Expr) -> Result<String> {
-    match value {
-        ast::Expr::Identifier(ident) => Ok(quote_identifier(&fold(ident))),
-        other => value_text(other).map(|name| quote_identifier(&name)),
-    }
-}
-
-/// A value on the right side of SET: a word, a string or a number.
-fn value_text(value: &ast::Expr) -> Result<String> {
-    match value {
-        ast::Expr::Identifier(ident) => Ok(ident.value.clone()),
-        ast::Expr::CompoundIdentifier(parts) => {
-            Ok(parts.iter().map(|ident| ident.value.as_str()).collect::<Vec<_>>().join("."))
-        }
-        ast::Expr::Value(value) => Ok(match &value.value {
-            ast::Value::SingleQuotedString(text)
-            | ast::Value::DoubleQuotedString(text)
-            | ast::Value::EscapedStringLiteral(text) => text.clone(),
-            ast::Value::DollarQuotedString(text) => text.value.clone(),
-            other => other.to_string(),
-        }),
-        ast::Expr::UnaryOp { op: ast::UnaryOperator::Minus, expr } => Ok(format!("-{}", value_text(expr)?)),
-        ast::Expr::UnaryOp { op: ast::UnaryOperator::Plus, expr } => value_text(expr),
-        ast::Expr::Interval(interval) => value_text(&interval.value),
-        other => {
-            let message = format!("syntax error at or near \"{other}\"");
-            Err(SqlError::new(SqlState::SYNTAX_ERROR, message))
-        }
-    }
+fn shown(roles: &RoleSet, role: RoleId) -> (String, bool) {
+    (roles.name(role), privilege::is_superuser(roles.facts(), role))
 }

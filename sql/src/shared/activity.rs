@@ -1,6 +1,7 @@
 //! What others see of a session: `pg_stat_activity`, and the handle that cancels its statement.
 
 use std::{
+    collections::BTreeSet,
     future::Future,
     pin::Pin,
     sync::{
@@ -18,7 +19,7 @@ use parking_lot::Mutex;
 use txn::CommitInfo;
 
 use crate::{
-    catalog::DatabaseInfo,
+    catalog::{DatabaseInfo, store::Lock},
     error::Result,
     interrupt::{Watch, Watched, cancelled},
 };
@@ -118,6 +119,21 @@ pub struct Activity {
     pub backend_start: i64,
     pub canceller: Canceller,
     pub now: Mutex<Now>,
+    pub locks: Mutex<ListedLocks>,
+}
+
+/// The locks that a session has asked for by name, each with its mode as `pg_locks` shows it.
+#[derive(Debug, Default)]
+pub struct ListedLocks {
+    pub of_session: BTreeSet<(Locked, String)>,
+    pub of_transaction: BTreeSet<(Locked, String)>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Locked {
+    /// By OID.
+    Table(u32),
+    Advisory(Lock),
 }
 
 #[derive(Clone, Debug, Default)]

@@ -290,6 +290,8 @@ fn advance(name: &str, sequence: &Sequence, state: SequenceState, wanted: u64) -
 pub struct SequenceMemory {
     values: BTreeMap<TableId, i64>,
     last: Option<TableId>,
+    /// `txid_current`, once the open transaction has asked for it.
+    pub transaction_number: Option<i64>,
 }
 
 impl SequenceMemory {
@@ -404,6 +406,14 @@ impl Sequences for StatementSequences {
             self.memory.lock().note(id, value);
         }
         Ok(value)
+    }
+
+    async fn transaction_number(&self) -> Result<i64> {
+        if let Some(number) = self.memory.lock().transaction_number {
+            return Ok(number);
+        }
+        let number = self.row_ids(1).await?;
+        Ok(*self.memory.lock().transaction_number.insert(number))
     }
 
     async fn last_value(&self) -> Result<i64> {

@@ -72,6 +72,7 @@ impl Dependencies<'_, '_> {
                 self.snapshot.schema_by_oid(other).map(|_| class::SCHEMA),
                 self.snapshot.get(TableId(other)).map(|_| class::RELATION),
                 self.snapshot.user_type(DataType(other)).map(|_| class::TYPE),
+                self.snapshot.routines.get(other).map(|_| class::ROUTINE),
             ];
             classes.into_iter().flatten().for_each(|class| self.add(object, (class, other, 0), 'n'));
         }

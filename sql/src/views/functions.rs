@@ -337,9 +337,7 @@ impl CatalogFunctions for SessionFunctions {
             | "pg_get_ruledef"
             | "pg_get_statisticsobjdef"
             | "pg_get_statisticsobjdef_columns"
-            | "pg_get_partition_constraintdef"
-            | "pg_sequence_last_value"
-            | "pg_describe_object" => Value::Null,
+            | "pg_get_partition_constraintdef" => Value::Null,
             other => {
                 let message = format!("function {other}() is not available here");
                 return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));

@@ -1,6 +1,6 @@
 //! `information_schema`.
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
 use super::{Output, SystemViews, definition, functions::shown_default, int4, objects::shown_indexes, text, yes_no};
 use crate::{
@@ -43,6 +43,8 @@ impl SystemViews {
             "domains" => self.domains(output),
             "domain_constraints" => self.domain_constraints(output),
             "routines" => self.information_routines(output),
+            "parameters" => self.information_parameters(output),
+            "view_table_usage" => self.view_table_usage(output),
             "triggers" => self.information_triggers(output),
             _ => {}
         }
@@ -116,8 +118,25 @@ impl SystemViews {
         }
     }
 
+    fn view_table_usage(&self, output: &mut Output<'_>) {
+        for view in self.catalog.snapshot.relations() {
+            let read: BTreeSet<_> =
+                view.view().iter().flat_map(|view| &view.meanings.relations).map(|named| named.id).collect();
+            for table in read.into_iter().filter_map(|id| self.catalog.snapshot.get(id)) {
+                output.row([
+                    ("view_catalog", output.catalog()),
+                    ("view_schema", text(view.schema.as_str())),
+                    ("view_name", text(view.name.as_str())),
+                    ("table_catalog", output.catalog()),
+                    ("table_schema", text(table.schema.as_str())),
+                    ("table_name", text(table.name.as_str())),
+                ]);
+            }
+        }
+    }
+
     /// The type of a column and where it is.
-    fn type_columns(&self, column: &Column) -> [(&'static str, Value); 3] {
+    pub(super) fn type_columns(&self, column: &Column) -> [(&'static str, Value); 3] {
         let made_by = self.catalog.snapshot.user_type(column.ty.element().unwrap_or(column.ty));
         let (schema, name) = match (made_by, registry::get(column.ty)) {
             (Some(ty), _) if column.ty.is_array() => (ty.schema.as_str(), format!("_{}", ty.name)),

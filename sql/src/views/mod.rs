@@ -12,6 +12,7 @@ mod listings;
 mod named;
 mod objects;
 mod observe;
+mod operators;
 mod privileges;
 mod reader;
 mod roles;
@@ -94,6 +95,8 @@ impl SystemViews {
                 self.pg_proc_of_users(output);
             }
             "pg_trigger" => self.pg_trigger(output),
+            "pg_operator" => operators::pg_operator(output),
+            "pg_cast" => operators::pg_cast(output),
             "pg_am" => self.pg_am(output),
             "pg_opclass" => self.pg_opclass(output),
             "pg_collation" => self.pg_collation(output),

@@ -53,6 +53,15 @@ pub(super) fn collation(ty: DataType) -> u32 {
 }
 
 impl SystemViews {
+    /// `relpersistence` of an unlogged table, and of the sequences of its columns.
+    fn persistence(&self, relation: &Relation) -> Option<(&'static str, Value)> {
+        let table = match &relation.kind {
+            RelationKind::Sequence(sequence) => self.catalog.snapshot.get(sequence.owned_by?.0)?,
+            _ => relation,
+        };
+        table.table()?.details.is_unlogged.then_some(("relpersistence", letter('u')))
+    }
+
     pub(super) fn pg_class(&self, output: &mut Output<'_>) {
         self.composite_classes(output);
         for relation in self.catalog.relations() {
@@ -77,6 +86,10 @@ impl SystemViews {
                 has_triggers: referenced || keys || !self.catalog.snapshot.routines.triggers_of(relation.id).is_empty(),
             });
             row.push(("relacl", self.acl(relation.acl.as_ref())));
+            row.extend(self.persistence(&relation));
+            row.extend(
+                table.and_then(|table| table.details.replica_identity).map(|(kind, _)| ("relreplident", letter(kind))),
+            );
             row.extend(row_type(&relation).map(|ty| ("reltype", oid(ty.0))));
             let options = table
                 .map(|table| &table.details.options)
@@ -227,7 +240,7 @@ impl SystemViews {
                     ("indcheckxmin", flag(false)),
                     ("indisready", flag(true)),
                     ("indislive", flag(true)),
-                    ("indisreplident", flag(false)),
+                    ("indisreplident", flag(table.details.replica_identity == Some(('i', Some(index.oid))))),
                     ("indkey", int2vector(columns.iter().map(|id| i64::from(*id)))),
                     ("indcollation", oidvector(types.iter().map(|ty| collation(*ty)))),
                     ("indclass", oidvector(classes_of(&table.index_options(index), &types))),

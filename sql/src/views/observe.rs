@@ -350,6 +350,7 @@ impl SystemViews {
     /// What PostgreSQL's users look for: who waits for a row, and who has it.
     pub(super) fn pg_locks(&self, output: &mut Output<'_>) {
         let sessions = self.database.activities();
+        sessions.iter().for_each(|session| super::session_objects::list_locks(session, output));
         for wait in self.waits() {
             let relation = encode::locate(&wait.key).map(|(table, _)| table.0);
             let snapshot = &self.catalog.snapshot;

@@ -78,9 +78,18 @@ impl SystemViews {
         for role in self.catalog.snapshot.roles.iter().filter(|role| !role.settings.is_empty()) {
             output.row([("setdatabase", oid(0)), ("setrole", oid(role.oid)), ("setconfig", settings(&role.settings))]);
         }
-        for database in self.catalog.snapshot.databases.iter().filter(|database| !database.settings.is_empty()) {
-            let config = settings(&database.settings);
-            output.row([("setdatabase", oid(database.oid)), ("setrole", oid(0)), ("setconfig", config)]);
+        for database in self.catalog.snapshot.databases.iter() {
+            let of_roles =
+                database.role_settings.iter().filter(|(role, _)| self.catalog.snapshot.roles.get(**role).is_some());
+            for (role, list) in
+                [(&0, &database.settings)].into_iter().chain(of_roles).filter(|(_, list)| !list.is_empty())
+            {
+                output.row([
+                    ("setdatabase", oid(database.oid)),
+                    ("setrole", oid(*role)),
+                    ("setconfig", settings(list)),
+                ]);
+            }
         }
     }
 

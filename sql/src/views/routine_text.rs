@@ -1,15 +1,15 @@
 //! Functions and triggers as statements that make them again: `pg_get_functiondef` and its kin.
 
-use super::definition;
+use super::{definition, types::function_oid};
 use crate::{
     bind::Subject,
     catalog::{
         CatalogView, Routine, SessionCatalog, Trigger,
         routine::{Event, Language, Mode, Parameter, declared_type},
     },
-    expr::function::Volatility,
+    expr::function::{self, Volatility},
     names::quote_identifier,
-    types::{DataType, UserTypes, Value, format_type, name::split_qualified},
+    types::{DataType, UserTypes, Value, format_type, name::split_qualified, user::with_names},
 };
 
 /// The functions that give texts, by name.
@@ -19,15 +19,19 @@ pub(crate) fn call(catalog: &SessionCatalog, name: &str, oid: u32, pretty: bool)
         let trigger = catalog.snapshot.routines.triggers().find(|trigger| trigger.oid == oid);
         return text(trigger.and_then(|trigger| trigger_definition(catalog, trigger, pretty)));
     }
-    let Some(routine) = catalog.snapshot.routines.get(oid) else { return Value::Null };
+    let Some(routine) = catalog.snapshot.routines.get(oid) else { return text(of_built_in(catalog, name, oid)) };
     match name {
         "pg_get_functiondef" => Value::text(definition(catalog, routine)),
         "pg_get_function_arguments" => Value::text(arguments(catalog, routine, true)),
         "pg_get_function_identity_arguments" => Value::text(arguments(catalog, routine, false)),
         "pg_get_function_result" => text((!routine.is_procedure).then(|| result(catalog, routine))),
-        "pg_get_function_sqlbody" => text(routine.is_standard_body.then(|| routine.body.clone())),
+        "pg_get_function_sqlbody" => text(routine.is_standard_body.then(|| standard_body(catalog, routine))),
         _ => Value::Null,
     }
+}
+
+fn standard_body(catalog: &SessionCatalog, routine: &Routine) -> String {
+    crate::parse::respelled(&with_names(&routine.body, catalog))
 }
 
 fn type_name(catalog: &SessionCatalog, ty: DataType) -> String {
@@ -107,7 +111,7 @@ fn definition(catalog: &SessionCatalog, routine: &Routine) -> String {
         text.push_str(&format!(" SET {name} TO {}\n", quoted.collect::<Vec<_>>().join(", ")));
     }
     if routine.is_standard_body {
-        text.push_str(&routine.body);
+        text.push_str(&standard_body(catalog, routine));
         text.push('\n');
         return text;
     }
@@ -231,9 +235,29 @@ pub(super) fn by_signature(catalog: &SessionCatalog, signature: &str) -> Option<
     let types = types.split(',').filter(|ty| !ty.trim().is_empty()).map(|ty| Some(declared_type(ty, catalog).ok()?.0));
     let (types, mut parts) = (types.collect::<Option<Vec<_>>>()?, split_qualified(name.trim()));
     let name = parts.pop()?;
+    let built_in = function::candidates(&name, false).iter().find(|id| function::get(**id).args == types);
+    if let Some(id) = built_in
+        && parts.iter().all(|schema| schema == "pg_catalog")
+    {
+        return Some(function_oid(*id));
+    }
     catalog
         .routines(parts.pop().as_deref(), &name)
         .iter()
         .find(|routine| routine.input_types() == types)
         .map(|routine| routine.oid)
+}
+
+/// The answer of the function `name` about the built-in function with this OID.
+fn of_built_in(catalog: &SessionCatalog, name: &str, oid: u32) -> Option<String> {
+    let (_, function) = function::all().find(|(id, _)| function_oid(*id) == oid)?;
+    match name {
+        "pg_get_function_arguments" | "pg_get_function_identity_arguments" => {
+            Some(Vec::from_iter(function.args.iter().map(|ty| type_name(catalog, *ty))).join(", "))
+        }
+        "pg_get_function_result" => {
+            Some(if function.returns_set { "SETOF " } else { "" }.to_owned() + &type_name(catalog, function.returns))
+        }
+        _ => None,
+    }
 }

@@ -2,7 +2,10 @@
 
 use super::{Output, SystemViews, array, flag, int2, int4, letter, oid, routine_text, text, yes_no};
 use crate::{
-    catalog::routine::{Event, Language, Mode, Timing},
+    catalog::{
+        Column, ColumnId, builtin,
+        routine::{Event, Language, Mode, Timing},
+    },
     expr::function::Volatility,
     types::{Array, DataType, Value, format_type},
 };
@@ -12,7 +15,7 @@ pub(super) const PLPGSQL_OID: u32 = 13563;
 
 impl SystemViews {
     pub(super) fn pg_proc_of_users(&self, output: &mut Output<'_>) {
-        for routine in self.catalog.snapshot.routines.all() {
+        for routine in self.catalog.snapshot.routines.all().chain(builtin::all()) {
             let types: Vec<Value> = routine.input_types().into_iter().map(|ty| oid(ty.0)).collect();
             let parameters = &routine.parameters;
             let has_outputs = routine.outputs().next().is_some() || routine.is_variadic();
@@ -127,6 +130,35 @@ impl SystemViews {
                 ("is_null_call", yes_no(routine.strict)),
                 ("security_type", text(if routine.security_definer { "DEFINER" } else { "INVOKER" })),
             ]);
+        }
+    }
+
+    pub(super) fn information_parameters(&self, output: &mut Output<'_>) {
+        for routine in self.catalog.snapshot.routines.all() {
+            for (parameter, position) in routine.parameters.iter().zip(1..) {
+                let mode = match parameter.mode {
+                    Mode::In | Mode::Variadic => "IN",
+                    Mode::InOut => "INOUT",
+                    Mode::Out | Mode::Table => "OUT",
+                };
+                let mut row = vec![
+                    ("specific_catalog", output.catalog()),
+                    ("specific_schema", text(routine.schema.as_str())),
+                    ("specific_name", text(format!("{}_{}", routine.name, routine.oid))),
+                    ("ordinal_position", int4(position)),
+                    ("parameter_mode", text(mode)),
+                    ("is_result", yes_no(false)),
+                    ("as_locator", yes_no(false)),
+                    (
+                        "parameter_name",
+                        if parameter.name.is_empty() { Value::Null } else { text(parameter.name.as_str()) },
+                    ),
+                    ("udt_catalog", output.catalog()),
+                    ("parameter_default", parameter.default.as_deref().map_or(Value::Null, text)),
+                ];
+                row.extend(self.type_columns(&Column::plain(ColumnId(0), String::new(), parameter.ty, -1)));
+                output.row(row);
+            }
         }
     }
 

@@ -1,10 +1,15 @@
-//! A session's prepared statements and cursors, as `pg_prepared_statements` and `pg_cursors` list them.
+//! A session's prepared statements, cursors and locks, as `pg_prepared_statements`, `pg_cursors` and `pg_locks` list them.
 
 use std::{collections::BTreeMap, sync::Arc};
 
 use parking_lot::Mutex;
 
-use crate::types::DataType;
+use super::{Output, flag, int2, int4, oid, text};
+use crate::{
+    catalog::store::Lock,
+    shared::activity::{Activity, Locked},
+    types::DataType,
+};
 
 #[derive(Clone, Debug)]
 pub(crate) struct ListedStatement {
@@ -25,11 +30,39 @@ pub(crate) struct ListedCursor {
     pub scrolls: bool,
 }
 
-pub(crate) type Statements = Arc<Mutex<BTreeMap<String, ListedStatement>>>;
+pub(crate) type ListedStatements = Arc<Mutex<BTreeMap<String, ListedStatement>>>;
 
 /// What one statement sees of them.
 #[derive(Clone, Default)]
 pub(crate) struct Listing {
-    pub statements: Statements,
+    pub statements: ListedStatements,
     pub cursors: Vec<ListedCursor>,
+}
+
+/// Adds the rows of `pg_locks` for a session's advisory locks and those of LOCK TABLE.
+pub(super) fn list_locks(session: &Activity, output: &mut Output<'_>) {
+    let advisory = |class: u32, object: u32, numbers: i64| {
+        vec![
+            ("locktype", text("advisory")),
+            ("classid", oid(class)),
+            ("objid", oid(object)),
+            ("objsubid", int2(numbers)),
+        ]
+    };
+    let locks = session.locks.lock();
+    for (locked, mode) in locks.of_session.union(&locks.of_transaction) {
+        let mut row = match *locked {
+            Locked::Table(table) => vec![("locktype", text("relation")), ("relation", oid(table))],
+            Locked::Advisory(Lock::Number(number)) => advisory((number >> 32) as u32, number as u32, 1),
+            Locked::Advisory(Lock::Pair(class, object)) => advisory(class as u32, object as u32, 2),
+        };
+        row.extend([
+            ("database", oid(session.database.oid)),
+            ("pid", int4(session.pid.into())),
+            ("mode", text(mode.as_str())),
+            ("granted", flag(true)),
+            ("fastpath", flag(false)),
+        ]);
+        output.row(row);
+    }
 }

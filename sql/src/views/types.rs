@@ -30,7 +30,7 @@ fn input_function(ty: DataType) -> u32 {
 }
 
 /// What a domain has from its base type, and what it has of its own.
-fn domain_columns(domain: &Domain) -> [(&'static str, Value); 7] {
+fn domain_columns(domain: &Domain) -> [(&'static str, Value); 8] {
     let len = registry::get(domain.base).map_or(-1, |info| i64::from(info.len));
     [
         ("typlen", int2(len)),
@@ -38,6 +38,7 @@ fn domain_columns(domain: &Domain) -> [(&'static str, Value); 7] {
         ("typcategory", letter(registry::category(domain.base))),
         ("typcollation", oid(collation(domain.base))),
         ("typnotnull", flag(domain.not_null)),
+        ("typstorage", letter(super::objects::storage_letter(domain.base))),
         ("typbasetype", oid(domain.over.unwrap_or(domain.base).0)),
         ("typtypmod", int4(i64::from(if domain.over.is_some() { -1 } else { domain.typmod }))),
     ]
@@ -104,6 +105,7 @@ impl SystemViews {
             if let Some(domain) = ty.domain() {
                 row.extend(domain_columns(domain));
                 let default = domain.default.as_ref();
+                row.extend(default.map(|default| ("typdefaultbin", text(default.as_str()))));
                 row.extend(default.map(|text_| ("typdefault", text(&*with_names(text_, &self.catalog)))));
             }
             output.row(row);
@@ -184,7 +186,7 @@ impl SystemViews {
                 ("prorows", Value::Float4(if function.returns_set { 1000.0 } else { 0.0 })),
                 ("provariadic", oid(0)),
                 ("prosupport", oid(0)),
-                ("prokind", letter('f')),
+                ("prokind", letter(if matches!(function.body, function::Body::Aggregate(_)) { 'a' } else { 'f' })),
                 ("prosecdef", flag(false)),
                 ("proleakproof", flag(false)),
                 ("proisstrict", flag(function.strict)),

@@ -80,6 +80,10 @@ impl exec::Sequences for Sequences {
         Ok(value)
     }
 
+    async fn transaction_number(&self) -> sql::Result<i64> {
+        self.row_ids(1).await
+    }
+
     async fn last_value(&self) -> sql::Result<i64> {
         Ok(0)
     }

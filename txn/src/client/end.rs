@@ -27,6 +27,16 @@ impl Txn {
         Ok(stamp)
     }
 
+    /// Makes the commit or the rollback wait until the locks on keys are released. By default that happens in the background.
+    pub fn release_before_end(&mut self) {
+        self.awaits_release = true;
+    }
+
+    /// Waits until the locks given to [`Txn::let_go`] are released.
+    pub async fn released(&self) {
+        self.open.released_all().await;
+    }
+
     /// Gives everything back, after the outcome is known.
     pub(super) async fn end(&mut self) {
         self.ended = true;
@@ -41,6 +51,9 @@ impl Txn {
             if self.client.cluster.fence(op, self.client.deadline()).await.is_err() {
                 self.client.close_fence_later(op);
             }
+        }
+        if self.awaits_release {
+            self.released().await;
         }
     }
 

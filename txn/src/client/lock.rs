@@ -288,7 +288,12 @@ impl Txn {
     }
 
     /// Something that has changed in these spans within `(from, to]`, and by whom. `None`: from now on they count as read at `to`.
-    async fn find_change(&mut self, spans: &[Span], from: Timestamp, to: Timestamp) -> Result<Option<(Key, TxnId)>> {
+    pub(super) async fn find_change(
+        &mut self,
+        spans: &[Span],
+        from: Timestamp,
+        to: Timestamp,
+    ) -> Result<Option<(Key, TxnId)>> {
         let txn = self.open.id;
         let mut patience = Patience::until(self.client.deadline(), None);
         let mut left = spans.to_vec();

@@ -135,6 +135,8 @@ pub struct Txn {
     lock_timeout: Option<Duration>,
     /// See [`Txn::outlives_statement`].
     lasting: bool,
+    /// See [`Txn::release_before_end`].
+    awaits_release: bool,
     /// A fence of this transaction may be open.
     fence: bool,
     ended: bool,
@@ -214,6 +216,7 @@ impl TxnClient {
             bulk_is_late: false,
             lock_timeout: None,
             lasting: false,
+            awaits_release: false,
             fence: false,
             ended: false,
             stats: TxnStats::default(),
@@ -308,6 +311,10 @@ impl Txn {
     /// Statement-level lock timeout for the following operations; `None`: wait as long as it takes.
     pub fn set_lock_timeout(&mut self, timeout: Option<Duration>) {
         self.lock_timeout = timeout;
+    }
+
+    pub fn lock_timeout(&self) -> Option<Duration> {
+        self.lock_timeout
     }
 
     /// Values at the transaction's timestamp, in the order asked; own writes included.
@@ -412,6 +419,7 @@ impl Txn {
     /// Locks whole spans, until the end or a return to an earlier savepoint. Who has waited for others sees what they have done,
     /// unless the transaction has read before.
     pub fn lock_spans<'a>(&'a mut self, spans: &'a [Span], mode: SpanMode, wait: bool) -> BoxFuture<'a, Result<()>> {
+        self.spans.must_last = true;
         Box::pin(self.lock_whole(spans, mode, wait))
     }
 

@@ -1,10 +1,12 @@
 //! Locks on whole spans. While a transaction has any, it tells the leaders once a second. A leader that has not kept one in
-//! between says so, and then the transaction cannot commit: others may have had the span.
+//! between says so, and then the transaction cannot commit: others may have had the span. The exception are spans that are only
+//! held against writers ([`Txn::hold_spans`]).
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use base::{Span, Timestamp, TxnId};
+use base::{BoxFuture, Span, Timestamp, TxnId};
 use parking_lot::Mutex;
+use storage::Stamp;
 
 use crate::{
     client::{Isolation, Txn, TxnClient, TxnStats, wait::Patience},
@@ -16,7 +18,13 @@ type Locked = (Span, SpanMode);
 
 /// Those of one transaction. They are released when it is dropped, which is after its outcome.
 #[derive(Default)]
-pub(crate) struct SpanLocks(Option<Arc<Shared>>);
+pub(crate) struct SpanLocks {
+    shared: Option<Arc<Shared>>,
+    /// One of them was taken by [`Txn::lock_spans`]: its loss cannot be made up for.
+    pub must_last: bool,
+    /// For each span of [`Txn::hold_spans`], a timestamp drawn once it was held.
+    held_since: BTreeMap<Span, Timestamp>,
+}
 
 /// Shared with the task that keeps them.
 struct Shared {
@@ -43,6 +51,20 @@ struct State {
 }
 
 impl Txn {
+    /// Keeps writers out of `spans`, for a schema change. Unlike those of [`Txn::lock_spans`], these locks may be lost with a leader:
+    /// the transaction still commits if nobody has written there since they were granted. Returns a stamp of that time.
+    pub fn hold_spans<'a>(&'a mut self, spans: &'a [Span], mode: SpanMode) -> BoxFuture<'a, Result<Stamp>> {
+        Box::pin(async move {
+            self.lock_whole(spans, mode, true).await?;
+            // A serializable transaction has just moved to a fresh stamp.
+            let now = if self.times.serial { self.times.firm } else { self.fresh_stamp().await? };
+            for span in spans {
+                self.spans.held_since.entry(span.clone()).or_insert(now.timestamp);
+            }
+            Ok(now)
+        })
+    }
+
     /// See [`Txn::lock_spans`].
     pub(super) async fn lock_whole(&mut self, spans: &[Span], mode: SpanMode, wait: bool) -> Result<()> {
         if self.fixed {
@@ -81,13 +103,13 @@ impl Txn {
     }
 
     async fn span_locks(&mut self) -> Result<Arc<Shared>> {
-        if let Some(shared) = &self.spans.0 {
+        if let Some(shared) = &self.spans.shared {
             return Ok(Arc::clone(shared));
         }
         let begin_ts = self.begin_ts().await?;
         let (client, txn) = (self.client.clone(), self.open.id);
         let shared = Arc::new(Shared { client, txn, begin_ts, state: Mutex::default() });
-        self.spans.0 = Some(Arc::clone(&shared));
+        self.spans.shared = Some(Arc::clone(&shared));
         Ok(shared)
     }
 
@@ -138,14 +160,28 @@ impl Txn {
 
     /// Before the commit: all locks on spans are there, and have been all the time.
     pub(super) async fn check_spans(&mut self) -> Result<()> {
-        let Some(shared) = &self.spans.0 else { return Ok(()) };
+        let Some(shared) = &self.spans.shared else { return Ok(()) };
         let held = shared.state.lock().held.clone();
         if held.is_empty() {
             return Ok(());
         }
         let replies = shared.ask(&held, SpanPurpose::Keep, &mut self.stats).await?;
-        if shared.state.lock().lost || replies.contains(&SpanReply::Lost) {
-            return Err(Error::Retry { reason: RetryReason::LockLost, key: None, other: None });
+        let is_lost = shared.state.lock().lost || replies.contains(&SpanReply::Lost);
+        if is_lost { Box::pin(self.check_unwritten(held)).await } else { Ok(()) }
+    }
+
+    /// Makes up for lost locks: their spans count as read when they were granted, so no write can lie between that and the commit.
+    async fn check_unwritten(&mut self, held: Vec<Locked>) -> Result<()> {
+        let lost = |(key, other)| Error::Retry { reason: RetryReason::LockLost, key, other };
+        self.move_forward(self.times.firm.timestamp).await?;
+        for (span, _) in held {
+            let since = self.spans.held_since.get(&span).copied().filter(|_| !self.spans.must_last);
+            let since = since.ok_or_else(|| lost((None, None)))?;
+            let changed = self.find_change(std::slice::from_ref(&span), since, self.times.firm.timestamp).await?;
+            if changed.is_some() {
+                return Err(lost(changed.unzip()));
+            }
+            self.premises.unanswered.add_span(span);
         }
         Ok(())
     }
@@ -154,23 +190,23 @@ impl Txn {
 impl SpanLocks {
     /// The transaction has committed at this timestamp, or may have done so at the latest.
     pub(crate) fn ended_at(&self, committed: Timestamp) {
-        if let Some(shared) = &self.0 {
+        if let Some(shared) = &self.shared {
             shared.state.lock().committed = committed;
         }
     }
 
     /// How many there are, to go back to.
     pub(crate) fn mark(&self) -> usize {
-        self.0.as_ref().map_or(0, |shared| shared.state.lock().held.len())
+        self.shared.as_ref().map_or(0, |shared| shared.state.lock().held.len())
     }
 
     pub(crate) fn has(&self, span: &Span) -> bool {
-        self.0.as_ref().is_some_and(|shared| shared.state.lock().held.iter().any(|(held, _)| held == span))
+        self.shared.as_ref().is_some_and(|shared| shared.state.lock().held.iter().any(|(held, _)| held == span))
     }
 
     /// Releases all but the first `mark`.
     pub(crate) fn rollback_to(&self, mark: usize) {
-        if let Some(shared) = &self.0 {
+        if let Some(shared) = &self.shared {
             let undone = shared.state.lock().take_from(mark);
             shared.release_later(undone);
         }
@@ -179,7 +215,7 @@ impl SpanLocks {
 
 impl Drop for SpanLocks {
     fn drop(&mut self) {
-        if let Some(shared) = self.0.take() {
+        if let Some(shared) = self.shared.take() {
             let held = {
                 let mut state = shared.state.lock();
                 state.over = true;

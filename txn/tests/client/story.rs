@@ -277,6 +277,8 @@ fn operation(command: &Command, rounds: bool) -> Result<Operation, Box<dyn Error
                     let rows = pairs.into_iter().filter(|(key, _)| key != "unique").collect();
                     txn::testing::load(&mut txn, rows, unique.is_some()).await.map(|()| String::new())
                 }
+                "hold_span" => txn.hold_spans(&[span(&keys)], txn::SpanMode::Share).await.map(|_| String::new()),
+                "lock_span" => txn.lock_spans(&[span(&keys)], txn::SpanMode::Share, true).await.map(|()| String::new()),
                 "fence" => txn.open_fence().await.map(|_| String::new()),
                 "catch_up" => txn.catch_up().await.map(|_| String::new()),
                 "for_good" => {

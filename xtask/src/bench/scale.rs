@@ -143,10 +143,11 @@ fn cores(cluster: &locus::Cluster, directory: &Path, rows: u64) -> Result<()> {
                 &pid.to_string(),
             ]))?;
         }
-        typical_ms(&url, |_| "SELECT mode, sum(price) FROM items WHERE note LIKE '%7%' GROUP BY 1".to_owned())
+        typical_ms(&url, 9, |_| "SELECT mode, sum(price) FROM items WHERE note LIKE '%7%' GROUP BY 1".to_owned())
     };
-    let (one, two) = (scan("0")?, scan("0,1")?);
-    println!("a scan of {rows} rows in 8 ranges: {one:.0} ms on one core, {two:.0} ms on two: {:.2} times", one / two);
+    let pairs = (0..5).map(|_| Ok((scan("0")?, scan("0,1")?))).collect::<Result<Vec<_>>>()?;
+    println!("a scan of {rows} rows in 8 ranges, ms on one core and on two: {pairs:.0?}");
+    println!("median: {:.2} times", median(pairs.iter().map(|(one, two)| one / two)));
     Ok(())
 }
 
@@ -165,9 +166,9 @@ fn tables(cluster: &mut locus::Cluster, count: u64) -> Result<()> {
             made = next;
             eprint!("{made:>7}\r");
         }
-        let creating = typical_ms(url, |n| create(format!("more{n}")))?;
-        let selecting = typical_ms(url, |n| format!("SELECT * FROM t{n} WHERE id = 1"))?;
-        let dropping = typical_ms(url, |n| format!("DROP TABLE more{n}"))?;
+        let creating = typical_ms(url, 9, |n| create(format!("more{n}")))?;
+        let selecting = typical_ms(url, 9, |n| format!("SELECT * FROM t{n} WHERE id = 1"))?;
+        let dropping = typical_ms(url, 9, |n| format!("DROP TABLE more{n}"))?;
         let restart = cluster.restart_gateway("SELECT * FROM t1")?.as_millis();
         println!("{count:>7} {creating:>16.2} {selecting:>10.2} {dropping:>14.2} {restart:>19}");
     }
@@ -190,7 +191,7 @@ fn ddl(cluster: &locus::Cluster, directory: &Path) -> Result<()> {
     println!("{:<54} {:>13} {:>9} {:>6}", cluster.name(), "PostgreSQL ms", "Locus ms", "times");
     for text in MIGRATION {
         let statement = |n: u32| text.replace('#', &n.to_string());
-        let (theirs, ours) = (typical_ms(&postgres.url(), statement)?, typical_ms(&cluster.url(), statement)?);
+        let (theirs, ours) = (typical_ms(&postgres.url(), 49, statement)?, typical_ms(&cluster.url(), 49, statement)?);
         println!("{text:<54} {theirs:>13.2} {ours:>9.2} {:>6.1}", ours / theirs);
     }
     Ok(())
@@ -248,11 +249,11 @@ fn seconds(url: &str, text: &str) -> Result<f64> {
     Ok((now() - begin).as_secs_f64())
 }
 
-/// The median time of nine statements in one session, in milliseconds.
-fn typical_ms(url: &str, statement: impl Fn(u32) -> String) -> Result<f64> {
+/// The median time of `count` statements in one session, in milliseconds.
+fn typical_ms(url: &str, count: u32, statement: impl Fn(u32) -> String) -> Result<f64> {
     let mut psql = Command::new(postgres::program("psql")?);
     psql.args(["--no-psqlrc", "-q", "--set=ON_ERROR_STOP=1", url, "-c", "\\timing on"]);
-    let text = pgbench::output(psql.args((0..9).map(|n| format!("--command={}", statement(n)))))?;
+    let text = pgbench::output(psql.args((0..count).map(|n| format!("--command={}", statement(n)))))?;
     Ok(median(text.lines().filter_map(|line| pgbench::field(line, "Time: ").ok())))
 }
 

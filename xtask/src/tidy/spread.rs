@@ -15,7 +15,6 @@ const OVERSIZED: &[(&str, &str, usize)] = &[
     ("sql", "ExprBinder", 14),
     ("sql", "Frame", 6),
     ("sql", "Run", 6),
-    ("sql", "Session", 30),
     ("sql", "Snapshot", 6),
     ("sql", "SystemViews", 14),
     ("txn", "Evaluator", 9),

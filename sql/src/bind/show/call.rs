@@ -155,7 +155,7 @@ impl ExprPrinter<'_> {
             ) => (self.out.catalog.extension_member("citext", &shown), actual),
             _ => match function::resolve(&name, None, &actual) {
                 Ok(resolved) => {
-                    let extension = super::extension::of(function::get(resolved.id));
+                    let extension = super::extension_of(function::get(resolved.id));
                     (
                         extension
                             .map(|extension| self.out.catalog.extension_member(extension, &shown))

@@ -281,7 +281,7 @@ impl<'p> ExprPrinter<'p> {
     /// Returns an operator as it is shown between operands of these types.
     fn symbol(&self, name: &str, left: DataType, right: DataType) -> String {
         let extension = registry::extension(left).or_else(|| {
-            super::extension::of(function::get(function::resolve_operator(name, Some(left), right).ok()?.id))
+            super::extension_of(function::get(function::resolve_operator(name, Some(left), right).ok()?.id))
         });
         let qualified = extension
             .map(|extension| self.out.catalog.extension_member(extension, name))

@@ -6,7 +6,7 @@ use crate::{
 };
 
 /// Returns the extension that a function or operator belongs to.
-pub(super) fn of(function: &Function) -> Option<&'static str> {
+pub fn extension_of(function: &Function) -> Option<&'static str> {
     let of_type = function.args.iter().chain([&function.returns]).find_map(|ty| registry::extension(*ty));
     of_type.or(match function.name {
         "digest" | "hmac" | "gen_random_bytes" | "crypt" | "gen_salt" => Some("pgcrypto"),

@@ -10,6 +10,8 @@ mod expr;
 mod extension;
 mod query;
 
+pub use extension::extension_of;
+
 use std::sync::Arc;
 
 use self::{expr::ExprPrinter, query::QueryPrinter};

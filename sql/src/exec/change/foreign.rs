@@ -164,12 +164,19 @@ impl Pending {
         }
     }
 
+    fn enforces_keys_of(&self, target: &Target) -> bool {
+        self.enforces_keys && target.relation.table().is_some_and(|table| !table.details.skips_foreign_keys)
+    }
+
     /// A row was inserted (`old` is `None`) or changed.
     pub async fn written(&mut self, target: &Target, old: Option<&Row>, new: &Row) -> Result<()> {
         self.after.row(target, old, Some(new), &self.assigned).await?;
         self.unique.add(target, old, new)?;
+        if !self.enforces_keys_of(target) {
+            return Ok(());
+        }
         let table = target.relation.id;
-        for (number, outgoing) in target.outgoing.iter().enumerate().filter(|_| self.enforces_keys) {
+        for (number, outgoing) in target.outgoing.iter().enumerate() {
             let Some(values) = referring(&target.relation, outgoing, new)? else { continue };
             // SET DEFAULT may leave a row with the very key that has gone.
             let resets = [outgoing.key.on_delete, outgoing.key.on_update].contains(&ForeignKeyAction::SetDefault);
@@ -178,7 +185,7 @@ impl Pending {
             }
         }
         let Some(old) = old else { return Ok(()) };
-        for (number, incoming) in target.incoming.iter().enumerate().filter(|_| self.enforces_keys) {
+        for (number, incoming) in target.incoming.iter().enumerate() {
             let Some(values) = values_at(old, &incoming.referenced_slots) else { continue };
             let replaced: Row = incoming.referenced_slots.iter().map(|&slot| new[slot].clone()).collect();
             let cascades = incoming.key.on_update == ForeignKeyAction::Cascade;
@@ -191,7 +198,10 @@ impl Pending {
 
     pub async fn removed(&mut self, target: &Target, old: &Row) -> Result<()> {
         self.after.row(target, Some(old), None, &self.assigned).await?;
-        for (number, incoming) in target.incoming.iter().enumerate().filter(|_| self.enforces_keys) {
+        if !self.enforces_keys_of(target) {
+            return Ok(());
+        }
+        for (number, incoming) in target.incoming.iter().enumerate() {
             if let Some(values) = values_at(old, &incoming.referenced_slots) {
                 self.gone.push(Gone { which: (target.relation.id, number), values, replaced: None }).await?;
             }

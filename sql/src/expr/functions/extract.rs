@@ -2,7 +2,7 @@
 
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::function::{Registry, define},
+    expr::function::{Registry, Volatility, define},
     types::{
         Interval, Numeric,
         convert::{Date, Time, Timestamp, TimestampTz},
@@ -49,16 +49,17 @@ impl Field {
 pub(super) fn register(registry: &mut Registry) {
     macro_rules! both {
         ($ty:literal, $rust:ty, |$call:pat_param, $unit:ident, $value:ident| $field:expr) => {
+            let volatility = if $ty == "timestamptz" { Volatility::Stable } else { Volatility::Immutable };
             define!(registry, concat!("extract(text, ", $ty, ") numeric"), |$call, $unit: &str, $value: $rust| {
                 let field: Result<Option<Field>> = $field;
                 field.map(|field| field.map(Field::numeric))
             })
-            .stable();
+            .volatility = volatility;
             define!(registry, concat!("date_part(text, ", $ty, ") float8"), |$call, $unit: &str, $value: $rust| {
                 let field: Result<Option<Field>> = $field;
                 field.map(|field| field.map(Field::float))
             })
-            .stable();
+            .volatility = volatility;
         };
     }
     both!("timestamp", Timestamp, |_, unit, at| of_timestamp(unit, at.0, "timestamp without time zone"));

@@ -1,14 +1,17 @@
 //! Text search: making `tsvector` and `tsquery`, comparing and changing them.
 
+use std::sync::Arc;
+
 use super::leak;
 use crate::{
     error::{Result, SqlError, SqlState},
     expr::function::{Body, Call, Registry, define},
     search::{self, Config, Style, headline, matches},
     types::{
-        Array, DataType, Value,
+        Array, DataType, Record, RowType, Value,
         convert::{FromValue, IntoValue, Oid},
         described::{Item, Place, TsQuery, TsVector, parse_query, parse_typed, weight},
+        user::Attribute,
     },
 };
 
@@ -180,6 +183,7 @@ fn vectors(registry: &mut Registry) {
     define!(registry, "ts_delete(tsvector, text) tsvector", |_, a: &TsVector, word: &str| {
         TsVector::new(words_of(a).filter(|(known, _)| known != word))
     });
+    registry.add("unnest(tsvector) setof (lexeme text, positions int2[], weights text[])", Body::Set(lexemes));
     define!(registry, "tsvector_to_array(tsvector) text[]", |_, a: &TsVector| {
         let values = a.words().iter().map(|lexeme| Value::text(&*lexeme.word)).collect();
         Array { element: DataType::TEXT, values }
@@ -300,4 +304,24 @@ fn headlines(registry: &mut Registry) {
             headline(config(FromValue::from_value(oid)?)?, text, query, &style).map(IntoValue::into_value)
         }),
     );
+}
+
+fn lexemes(_: &Call<'_>, args: &[Value]) -> Result<Vec<Value>> {
+    let fields = [("lexeme", DataType::TEXT), ("positions", DataType::INT2_ARRAY), ("weights", DataType::TEXT_ARRAY)];
+    let row_type =
+        Arc::new(RowType(fields.map(|(name, ty)| Attribute { name: name.to_owned(), ty, typmod: -1 }).into()));
+    let rows = <&TsVector>::from_value(&args[0])?.words().iter().map(|lexeme| {
+        let of_places = |element, value: fn(&Place) -> Value| {
+            (!lexeme.places.is_empty())
+                .then(|| Array { element, values: lexeme.places.iter().map(value).collect() })
+                .into_value()
+        };
+        let positions = of_places(DataType::INT2, |place| Value::Int2(place.position() as i16));
+        let weights = of_places(DataType::TEXT, |place| Value::text(["D", "C", "B", "A"][usize::from(place.weight())]));
+        Value::Record(Record {
+            values: vec![Value::text(&*lexeme.word), positions, weights],
+            row_type: Arc::clone(&row_type),
+        })
+    });
+    Ok(rows.collect())
 }

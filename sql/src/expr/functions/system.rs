@@ -67,7 +67,7 @@ fn session(registry: &mut Registry) {
     });
     define!(registry, "getdatabaseencoding() name", |_| "UTF8");
     define!(registry, "inet_server_addr() inet", |_| None::<Inet>).stable();
-    define!(registry, "inet_client_addr() inet", |_| None::<Inet>).stable();
+    define!(registry, "inet_client_addr() inet", |call| call.context.session.client.address.map(Inet::host)).stable();
     define!(registry, "inet_server_port() int4", |_| None::<i32>).stable();
     define!(registry, "inet_client_port() int4", |_| None::<i32>).stable();
 }
@@ -175,7 +175,6 @@ pub const CATALOG_FUNCTIONS: &[&str] = &[
     "pg_database_size(name) int8",
     "pg_database_size(oid) int8",
     "pg_tablespace_location(oid) text",
-    "pg_describe_object(oid, oid, int4) text",
     "obj_description(oid) text",
     "obj_description(oid, name) text",
     "col_description(oid, int4) text",
@@ -185,7 +184,6 @@ pub const CATALOG_FUNCTIONS: &[&str] = &[
     "to_regprocedure(text) regprocedure",
     "to_regrole(text) regrole",
     "to_regnamespace(text) regnamespace",
-    "pg_sequence_last_value(regclass) int8",
 ];
 
 fn catalog(registry: &mut Registry) {
@@ -247,7 +245,10 @@ fn ask_catalog(call: &Call<'_>, args: &[Value]) -> Result<Value> {
 
 /// Functions that wait or write. The binder makes steps of a plan of them; here they are for their signatures.
 fn planned(registry: &mut Registry) {
-    const SIGNATURES: [&str; 7] = [
+    const SIGNATURES: [&str; 10] = [
+        "pg_export_snapshot() text",
+        "txid_current() int8",
+        "pg_current_xact_id() int8",
         "nextval(regclass) int8",
         "currval(regclass) int8",
         "lastval() int8",

@@ -8,6 +8,7 @@ use super::{
     Program, Text,
     frame::{Frame, Typed, record, shape_of},
     function::void,
+    program_of,
 };
 use crate::{
     bind::result_columns,
@@ -18,7 +19,7 @@ use crate::{
         prelude::routine_prelude,
         syntax::{Block, Condition, Statement},
     },
-    session::Session,
+    session::{Session, conflict::explain, modes::mirror_characteristics},
     types::{DataType, RowType, Value},
 };
 
@@ -45,38 +46,36 @@ pub(super) struct Returning {
     pub is_procedure: bool,
 }
 
-impl Session {
-    pub(super) async fn run_function(
-        &mut self,
-        routine: &Arc<Routine>,
-        types: &[DataType],
-        args: Vec<Value>,
-    ) -> Result<Vec<Value>> {
-        let program = self.program(routine, types, |routine| {
-            plpgsql::parse(&routine.body, routine_prelude(routine, types)).map(Text::PlPgSql)
-        })?;
-        let snapshot = self.snapshot().await?;
-        let (_, catalog) = self.view(&snapshot)?;
-        let parameters = routine.parameters.iter().enumerate();
-        let outputs = parameters.filter(|(_, parameter)| parameter.mode.is_output()).map(|(variable, _)| variable);
-        let returning = Returning {
-            ty: routine.returns,
-            set: routine.returns_set,
-            shape: result_columns(routine, routine.returns, &catalog)?.map(|columns| shape_of(&columns)),
-            outputs: outputs.collect(),
-            is_procedure: routine.is_procedure,
-        };
-        let mut frame = Frame::new(self, program).await?;
-        let counts = |mode: Mode| mode.is_input() || routine.is_procedure;
-        let inputs = routine.parameters.iter().enumerate().filter(|(_, parameter)| counts(parameter.mode));
-        for ((variable, parameter), value) in inputs.zip(args) {
-            if parameter.mode != Mode::Out {
-                let ty = frame.slots[variable].ty;
-                frame.set(variable, Typed { value, ty })?;
-            }
+pub(super) async fn run_function(
+    session: &mut Session,
+    routine: &Arc<Routine>,
+    types: &[DataType],
+    args: Vec<Value>,
+) -> Result<Vec<Value>> {
+    let program = program_of(session, routine, types, |routine| {
+        plpgsql::parse(&routine.body, routine_prelude(routine, types)).map(Text::PlPgSql)
+    })?;
+    let snapshot = session.snapshot().await?;
+    let (_, catalog) = session.variables.view(&snapshot)?;
+    let parameters = routine.parameters.iter().enumerate();
+    let outputs = parameters.filter(|(_, parameter)| parameter.mode.is_output()).map(|(variable, _)| variable);
+    let returning = Returning {
+        ty: routine.returns,
+        set: routine.returns_set,
+        shape: result_columns(routine, routine.returns, &catalog)?.map(|columns| shape_of(&columns)),
+        outputs: outputs.collect(),
+        is_procedure: routine.is_procedure,
+    };
+    let mut frame = Frame::new(session, program).await?;
+    let counts = |mode: Mode| mode.is_input() || routine.is_procedure;
+    let inputs = routine.parameters.iter().enumerate().filter(|(_, parameter)| counts(parameter.mode));
+    for ((variable, parameter), value) in inputs.zip(args) {
+        if parameter.mode != Mode::Out {
+            let ty = frame.slots[variable].ty;
+            frame.set(variable, Typed { value, ty })?;
         }
-        frame.call(&returning).await
     }
+    frame.call(&returning).await
 }
 
 impl Frame<'_> {
@@ -166,10 +165,10 @@ impl Frame<'_> {
     /// Runs a block that handles exceptions: what it has done until then is undone.
     async fn guarded(&mut self, block: &Block, returning: &Returning) -> Result<Flow> {
         let returned = self.returned.len();
-        self.session.set_mark(SAVEPOINT)?;
+        set_mark(self.session, SAVEPOINT)?;
         let error = match self.statements(&block.body, returning).await {
             Ok(flow) => {
-                self.session.release_mark(SAVEPOINT);
+                release_mark(self.session, SAVEPOINT);
                 return Ok(flow);
             }
             Err(error) => error,
@@ -183,12 +182,12 @@ impl Frame<'_> {
                 .find(|handler| handler.conditions.iter().any(|condition| condition.fits(error.state()))),
         };
         let Some(handler) = handler else {
-            self.session.release_mark(SAVEPOINT);
+            release_mark(self.session, SAVEPOINT);
             return Err(error);
         };
-        self.session.return_to_mark(SAVEPOINT);
+        return_to_mark(self.session, SAVEPOINT);
         self.returned.truncate(returned);
-        let error = self.session.explain(error);
+        let error = explain(self.session, error);
         let error = if mem::take(&mut self.told) { error } else { error.within(self.place()) };
         if let Some((state, message)) = block.error {
             let text = |text: &str| Typed { value: Value::text(text), ty: DataType::TEXT };
@@ -233,28 +232,26 @@ impl Condition {
     }
 }
 
-impl Session {
-    /// Sets a savepoint of the session's own, in whatever transaction there is.
-    fn set_mark(&mut self, name: &str) -> Result<()> {
-        let settings = self.settings.mark();
-        let transaction = self.transaction().ok_or_else(super::failed_block)?;
-        transaction.set_savepoint(name, settings);
-        Ok(())
-    }
+/// Sets a savepoint of the session's own, in whatever transaction there is.
+fn set_mark(session: &mut Session, name: &str) -> Result<()> {
+    let settings = session.variables.settings.mark();
+    let transaction = session.transaction().ok_or_else(super::failed_block)?;
+    transaction.set_savepoint(name, settings);
+    Ok(())
+}
 
-    fn release_mark(&mut self, name: &str) {
-        if let Some(transaction) = self.transaction() {
-            transaction.release(name);
-        }
+fn release_mark(session: &mut Session, name: &str) {
+    if let Some(transaction) = session.transaction() {
+        transaction.release(name);
     }
+}
 
-    fn return_to_mark(&mut self, name: &str) {
-        let keep_writes = self.database.options.faults.drop_savepoint_undo;
-        let settings = self.transaction().and_then(|transaction| transaction.rollback_to(name, keep_writes));
-        if let Some(settings) = settings {
-            self.settings.return_to(settings);
-            self.mirror_characteristics();
-        }
-        self.release_mark(name);
+fn return_to_mark(session: &mut Session, name: &str) {
+    let keep_writes = session.database.options.faults.drop_savepoint_undo;
+    let settings = session.transaction().and_then(|transaction| transaction.rollback_to(name, keep_writes));
+    if let Some(settings) = settings {
+        session.variables.settings.return_to(settings);
+        mirror_characteristics(session);
     }
+    release_mark(session, name);
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sqlparser::ast;
 
-use super::{Program, Text, block::Returning, frame::Frame, inner::Ran};
+use super::{Program, Text, block::Returning, call_routine, enter, frame::Frame, inner::Ran, leave};
 use crate::{
     bind,
     catalog::Routine,
@@ -13,164 +13,166 @@ use crate::{
     parse::{OwnStatement, RoutineStatement, routine::Quoted},
     plan::OutputColumn,
     plpgsql::{self, Prelude},
-    session::{Portal, Session, portal::Run, run::Advance, state::State, transcript::Request},
+    session::{
+        Portal, Session, portal::Run, run::Advance, state::State, temporary::prepare_commit, transcript::Request,
+    },
     types::{DataType, Value},
 };
 
-impl Session {
-    /// `DO`, as the client sends it.
-    pub(in crate::session) async fn do_statement(
-        &mut self,
-        portal: &mut Portal,
-        own: &OwnStatement,
-    ) -> Result<Advance> {
-        portal.run = Run::Done;
-        let OwnStatement::Routine(statement) = own else { return Err(SqlError::internal("not DO")) };
-        let RoutineStatement::Do { language, body } = &**statement else { return Err(SqlError::internal("not DO")) };
-        self.ask(|| Request::Once("DO"));
-        self.programs.may_commit = matches!(self.state, State::Implicit(_));
-        let done = self.do_block(language.as_deref(), body).await;
-        let done = done.map_err(|error| self.unrepeatable(error));
-        done.map(|()| Advance::Finished(Vec::new(), "DO".to_owned()))
-    }
+/// `DO`, as the client sends it.
+pub(in crate::session) async fn do_statement(
+    session: &mut Session,
+    portal: &mut Portal,
+    own: &OwnStatement,
+) -> Result<Advance> {
+    portal.run = Run::Done;
+    let OwnStatement::Routine(statement) = own else { return Err(SqlError::internal("not DO")) };
+    let RoutineStatement::Do { language, body } = &**statement else { return Err(SqlError::internal("not DO")) };
+    session.ask(|| Request::Once("DO"));
+    session.programs.may_commit = matches!(session.state, State::Implicit(_));
+    let done = do_block(session, language.as_deref(), body).await;
+    let done = done.map_err(|error| unrepeatable(session, error));
+    done.map(|()| Advance::Finished(Vec::new(), "DO".to_owned()))
+}
 
-    pub(super) async fn do_block(&mut self, language: Option<&str>, body: &Quoted) -> Result<()> {
-        match language {
-            None | Some("plpgsql") => {}
-            Some("sql") => {
-                let message = "language \"sql\" does not support inline code execution";
-                return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
-            }
-            Some(other) => {
-                return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, format!("language \"{other}\" does not exist")));
-            }
+pub(super) async fn do_block(session: &mut Session, language: Option<&str>, body: &Quoted) -> Result<()> {
+    match language {
+        None | Some("plpgsql") => {}
+        Some("sql") => {
+            let message = "language \"sql\" does not support inline code execution";
+            return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
         }
-        let function = plpgsql::parse(&body.text, Prelude::default()).map_err(|error| error.in_query(&body.text))?;
-        let program = Program::new(None, "inline_code_block".to_owned(), Text::PlPgSql(function));
-        let returning =
-            Returning { ty: DataType::VOID, set: false, shape: None, outputs: Vec::new(), is_procedure: false };
-        let outside = self.enter(None)?;
-        let result = match Frame::new(self, Arc::new(program)).await {
-            Ok(mut frame) => frame.call(&returning).await,
-            Err(error) => Err(error),
-        };
-        self.leave(outside)?;
-        result.map(|_| ())
+        Some(other) => {
+            return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, format!("language \"{other}\" does not exist")));
+        }
     }
+    let function = plpgsql::parse(&body.text, Prelude::default()).map_err(|error| error.in_query(&body.text))?;
+    let program = Program::new(None, "inline_code_block".to_owned(), Text::PlPgSql(function));
+    let returning = Returning { ty: DataType::VOID, set: false, shape: None, outputs: Vec::new(), is_procedure: false };
+    let outside = enter(session, None)?;
+    let result = match Frame::new(session, Arc::new(program)).await {
+        Ok(mut frame) => frame.call(&returning).await,
+        Err(error) => Err(error),
+    };
+    leave(session, outside)?;
+    result.map(|_| ())
+}
 
-    /// `CALL`, as the client sends it.
-    pub(in crate::session) async fn call_procedure(
-        &mut self,
-        portal: &mut Portal,
-        call: &ast::Function,
-    ) -> Result<Advance> {
-        portal.run = Run::Done;
-        self.ask(|| Request::Once("CALL"));
-        self.programs.may_commit = matches!(self.state, State::Implicit(_));
-        let ran = self.call_within(call).await.map_err(|error| self.unrepeatable(error))?;
-        Ok(Advance::Finished(ran.rows, ran.tag))
+/// `CALL`, as the client sends it.
+pub(in crate::session) async fn call_procedure(
+    session: &mut Session,
+    portal: &mut Portal,
+    call: &ast::Function,
+) -> Result<Advance> {
+    portal.run = Run::Done;
+    session.ask(|| Request::Once("CALL"));
+    session.programs.may_commit = matches!(session.state, State::Implicit(_));
+    let ran = call_within(session, call).await.map_err(|error| unrepeatable(session, error))?;
+    Ok(Advance::Finished(ran.rows, ran.tag))
+}
+
+/// What was committed on the way stays: the statement cannot be repeated as if for the first time.
+fn unrepeatable(session: &Session, error: SqlError) -> SqlError {
+    if session.programs.committed { error.final_answer() } else { error }
+}
+
+/// CALL with arguments that look at nothing.
+pub(super) async fn call_within(session: &mut Session, call: &ast::Function) -> Result<Ran> {
+    let snapshot = session.snapshot().await?;
+    let (_, catalog) = session.variables.view(&snapshot)?;
+    let arguments = arguments(call)?;
+    let bound = arguments.iter().map(|argument| bind::bind_argument(argument, &catalog));
+    let args = bound.collect::<Result<Vec<Expr>>>()?;
+    let (routine, row) = call_with(session, call, args).await?;
+    let mut ran = Ran::without_rows("CALL");
+    if let Some(row) = row {
+        ran.columns = bind::result_columns(&routine, routine.returns, &catalog)?.unwrap_or_default();
+        ran.rows.push(match row {
+            Value::Record(record) => record.values,
+            value => vec![value],
+        });
     }
+    Ok(ran)
+}
 
-    /// What was committed on the way stays: the statement cannot be repeated as if for the first time.
-    fn unrepeatable(&self, error: SqlError) -> SqlError {
-        if self.programs.committed { error.final_answer() } else { error }
+/// Calls the procedure that is meant; what it gives back, if it has results.
+pub(super) async fn call_with(
+    session: &mut Session,
+    call: &ast::Function,
+    args: Vec<Expr>,
+) -> Result<(Arc<Routine>, Option<Value>)> {
+    let snapshot = session.snapshot().await?;
+    let (view, catalog) = session.variables.view(&snapshot)?;
+    let (routine, args) = bind::bind_call(&call.name, &argument_names(call), args, &catalog)?;
+    crate::access::check_routine(&snapshot, view.role, routine.oid)?;
+    let eval = session.environment().await?.eval;
+    let mut values = Vec::with_capacity(args.len());
+    for arg in &args {
+        let value = crate::exec::routine::evaluate(arg, &[], &eval, &mut *session).await?;
+        values.push(value);
     }
+    let call = RoutineCall {
+        oid: routine.oid,
+        name: routine.name.clone(),
+        strict: false,
+        volatility: routine.volatility,
+        returns_set: false,
+        types: args.iter().map(Expr::ty).collect(),
+    };
+    let value = call_routine(session, &call, values).await?.pop();
+    let has_results = routine.outputs().next().is_some();
+    Ok((routine, value.filter(|_| has_results)))
+}
 
-    /// CALL with arguments that look at nothing.
-    pub(super) async fn call_within(&mut self, call: &ast::Function) -> Result<Ran> {
-        let snapshot = self.snapshot().await?;
-        let (_, catalog) = self.view(&snapshot)?;
-        let arguments = arguments(call)?;
-        let bound = arguments.iter().map(|argument| bind::bind_argument(argument, &catalog));
-        let args = bound.collect::<Result<Vec<Expr>>>()?;
-        let (routine, row) = self.call_with(call, args).await?;
-        let mut ran = Ran::without_rows("CALL");
-        if let Some(row) = row {
-            ran.columns = bind::result_columns(&routine, routine.returns, &catalog)?.unwrap_or_default();
-            ran.rows.push(match row {
-                Value::Record(record) => record.values,
-                value => vec![value],
+/// The columns of what CALL returns.
+pub(in crate::session) async fn call_columns(
+    session: &mut Session,
+    call: &ast::Function,
+) -> Result<Option<Vec<OutputColumn>>> {
+    let snapshot = session.snapshot().await?;
+    let (_, catalog) = session.variables.view(&snapshot)?;
+    let bound = arguments(call)?.into_iter().map(|argument| bind::bind_argument(&argument, &catalog));
+    let args = bound.collect::<Result<Vec<Expr>>>()?;
+    let (routine, _) = bind::bind_call(&call.name, &argument_names(call), args, &catalog)?;
+    match routine.outputs().next() {
+        Some(_) => bind::result_columns(&routine, routine.returns, &catalog),
+        None => Ok(None),
+    }
+}
+
+/// COMMIT and ROLLBACK within a procedure: the next transaction begins at once.
+pub(super) async fn end_within(session: &mut Session, commit: bool, chain: bool) -> Result<()> {
+    let refused = || SqlError::new(SqlState("2D000"), "invalid transaction termination");
+    if !session.programs.may_commit {
+        return Err(refused());
+    }
+    if commit && session.transaction().is_some_and(|transaction| transaction.savepoints.is_empty()) {
+        Box::pin(prepare_commit(session)).await?;
+    }
+    let transaction = match std::mem::replace(&mut session.state, State::Idle) {
+        State::Implicit(transaction) if transaction.savepoints.is_empty() => transaction,
+        other => {
+            session.state = other;
+            return Err(match session.transaction() {
+                Some(_) => {
+                    let message = "cannot commit while a subtransaction is active";
+                    SqlError::new(SqlState("2D000"), message)
+                }
+                None => refused(),
             });
         }
-        Ok(ran)
+    };
+    let characteristics = transaction.characteristics;
+    session.programs.committed = true;
+    if commit {
+        session.commit(transaction).await.map_err(|(error, _)| error)?;
+    } else {
+        session.variables.settings.return_to(transaction.settings);
+        transaction.txn.rollback().await;
     }
-
-    /// Calls the procedure that is meant; what it gives back, if it has results.
-    pub(super) async fn call_with(
-        &mut self,
-        call: &ast::Function,
-        args: Vec<Expr>,
-    ) -> Result<(Arc<Routine>, Option<Value>)> {
-        let snapshot = self.snapshot().await?;
-        let (view, catalog) = self.view(&snapshot)?;
-        let (routine, args) = bind::bind_call(&call.name, &argument_names(call), args, &catalog)?;
-        crate::access::check_routine(&snapshot, view.role, routine.oid)?;
-        let eval = self.environment().await?.eval;
-        let mut values = Vec::with_capacity(args.len());
-        for arg in &args {
-            let value = crate::exec::routine::evaluate(arg, &[], &eval, &mut *self).await?;
-            values.push(value);
-        }
-        let call = RoutineCall {
-            oid: routine.oid,
-            name: routine.name.clone(),
-            strict: false,
-            volatility: routine.volatility,
-            returns_set: false,
-            types: args.iter().map(Expr::ty).collect(),
-        };
-        let value = self.call_routine(&call, values).await?.pop();
-        let has_results = routine.outputs().next().is_some();
-        Ok((routine, value.filter(|_| has_results)))
-    }
-
-    /// The columns of what CALL returns.
-    pub(in crate::session) async fn call_columns(&mut self, call: &ast::Function) -> Result<Option<Vec<OutputColumn>>> {
-        let snapshot = self.snapshot().await?;
-        let (_, catalog) = self.view(&snapshot)?;
-        let bound = arguments(call)?.into_iter().map(|argument| bind::bind_argument(&argument, &catalog));
-        let args = bound.collect::<Result<Vec<Expr>>>()?;
-        let (routine, _) = bind::bind_call(&call.name, &argument_names(call), args, &catalog)?;
-        match routine.outputs().next() {
-            Some(_) => bind::result_columns(&routine, routine.returns, &catalog),
-            None => Ok(None),
-        }
-    }
-
-    /// COMMIT and ROLLBACK within a procedure: the next transaction begins at once.
-    pub(super) async fn end_within(&mut self, commit: bool, chain: bool) -> Result<()> {
-        let refused = || SqlError::new(SqlState("2D000"), "invalid transaction termination");
-        if !self.programs.may_commit {
-            return Err(refused());
-        }
-        if commit && self.transaction().is_some_and(|transaction| transaction.savepoints.is_empty()) {
-            Box::pin(self.prepare_commit()).await?;
-        }
-        let transaction = match std::mem::replace(&mut self.state, State::Idle) {
-            State::Implicit(transaction) if transaction.savepoints.is_empty() => transaction,
-            other => {
-                self.state = other;
-                return Err(match self.transaction() {
-                    Some(_) => {
-                        let message = "cannot commit while a subtransaction is active";
-                        SqlError::new(SqlState("2D000"), message)
-                    }
-                    None => refused(),
-                });
-            }
-        };
-        let characteristics = transaction.characteristics;
-        self.programs.committed = true;
-        if commit {
-            self.commit(transaction).await.map_err(|(error, _)| error)?;
-        } else {
-            self.settings.return_to(transaction.settings);
-            transaction.txn.rollback().await;
-        }
-        let next = if chain { self.transaction_like(characteristics) } else { self.new_transaction() };
-        self.state = State::Implicit(next);
-        self.begin_statement(false)
-    }
+    let next = if chain { session.transaction_like(characteristics) } else { session.new_transaction() };
+    session.state = State::Implicit(next);
+    session.begin_statement(false)
 }
 
 /// The arguments as they are written.
@@ -186,7 +188,7 @@ pub(super) fn arguments(call: &ast::Function) -> Result<Vec<ast::Expr>> {
 }
 
 /// Their names; `None` where they go by their places.
-fn argument_names(call: &ast::Function) -> Vec<Option<String>> {
+pub(super) fn argument_names(call: &ast::Function) -> Vec<Option<String>> {
     let ast::FunctionArguments::List(list) = &call.args else { return Vec::new() };
     let name = |argument: &ast::FunctionArg| match argument {
         ast::FunctionArg::Named { name, .. } => Some(crate::names::fold(name)),

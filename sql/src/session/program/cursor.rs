@@ -4,13 +4,17 @@ use std::sync::Arc;
 
 use super::{
     frame::{Frame, Typed, Use, shape_of},
-    inner::Inner,
+    inner::{Inner, begin_within, open_within, plan_dynamic},
 };
 use crate::{
     error::{Result, SqlError, SqlState},
     parse::Motion,
     plpgsql::syntax::{Argument, Destination, Direction, Query, Source, Target, Type},
-    session::{Portal, Prepared, cursor::Fetched, prepare::failed_block},
+    session::{
+        Portal, Prepared,
+        cursor::{Fetched, fetch, open_cursor},
+        state::failed_block,
+    },
     types::{DataType, Value},
 };
 
@@ -20,9 +24,9 @@ impl Frame<'_> {
             Source::Bound(arguments) => self.open_bound(cursor, arguments).await,
             Source::Query(Query::Static(query)) => {
                 let inner = self.plan(query, Use::Cursor).await.map_err(|error| error.in_query(&query.text))?;
-                self.session.begin_within()?;
+                begin_within(self.session)?;
                 let parameters = self.parameters(&inner);
-                let portal = self.session.open_within(&inner, parameters).await?;
+                let portal = open_within(self.session, &inner, parameters).await?;
                 self.keep(cursor, portal, &inner, scrolls).await
             }
             Source::Query(Query::Dynamic { text, using }) => {
@@ -39,9 +43,9 @@ impl Frame<'_> {
                 let Some(statement) = super::inner::statements(&text)?.pop().filter(super::inner::has_plan) else {
                     return Err(SqlError::new(SqlState::INVALID_CURSOR_NAME, "cannot open this statement as cursor"));
                 };
-                let inner = self.session.plan_dynamic(&statement.for_cursor(), &types).await?;
-                self.session.begin_within()?;
-                let portal = self.session.open_within(&inner, values.into()).await?;
+                let inner = plan_dynamic(self.session, &statement.for_cursor(), &types).await?;
+                begin_within(self.session)?;
+                let portal = open_within(self.session, &inner, values.into()).await?;
                 self.keep(cursor, portal, &inner, scrolls).await
             }
         }
@@ -79,9 +83,9 @@ impl Frame<'_> {
             self.slots[cursor].value = Value::text(name.as_str());
         }
         let inner = self.plan(&bound.query, Use::Cursor).await.map_err(|error| error.in_query(&bound.query.text))?;
-        self.session.begin_within()?;
+        begin_within(self.session)?;
         let parameters = self.parameters(&inner);
-        let portal = self.session.open_within(&inner, parameters).await?;
+        let portal = open_within(self.session, &inner, parameters).await?;
         self.keep(cursor, portal, &inner, bound.scrolls).await
     }
 
@@ -102,7 +106,7 @@ impl Frame<'_> {
         if transaction.cursors.contains_key(&name) {
             return Err(SqlError::new(SqlState("42P03"), format!("cursor \"{name}\" already in use")));
         }
-        self.session.open_cursor(name.clone(), portal, text, (false, scrolls)).await?;
+        open_cursor(self.session, name.clone(), portal, text, (false, scrolls)).await?;
         self.slots[cursor].value = Value::text(name);
         Ok(())
     }
@@ -127,7 +131,7 @@ impl Frame<'_> {
         };
         let name = self.name(cursor)?;
         let shape = shape_of(&self.session.named_cursor_columns(&name)?.unwrap_or_default());
-        let Fetched { rows, count, .. } = self.session.fetch(&name, motion, into.is_some()).await?;
+        let Fetched { rows, count, .. } = fetch(self.session, &name, motion, into.is_some()).await?;
         self.row_count = count as i64;
         self.found(count > 0)?;
         match into {
@@ -140,7 +144,7 @@ impl Frame<'_> {
     pub async fn next_row(&mut self, cursor: usize, target: &Target) -> Result<bool> {
         let name = self.name(cursor)?;
         let shape = shape_of(&self.session.named_cursor_columns(&name)?.unwrap_or_default());
-        let Some(row) = self.session.fetch(&name, Motion::Over(1), true).await?.rows.pop() else { return Ok(false) };
+        let Some(row) = fetch(self.session, &name, Motion::Over(1), true).await?.rows.pop() else { return Ok(false) };
         self.assign_row(std::slice::from_ref(target), Some(row), &shape).await.map(|()| true)
     }
 

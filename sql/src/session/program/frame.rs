@@ -6,7 +6,7 @@ use base::Monotonic;
 
 use super::{
     Program,
-    inner::{Inner, Ran, is_query, only_expression, statements},
+    inner::{Inner, Ran, begin_within, is_current, is_query, only_expression, plan_within, run_within, statements},
 };
 use crate::{
     bind::{self, Subscripts, Variables},
@@ -174,12 +174,12 @@ pub(super) fn record(values: Row, ty: DataType, shape: Option<&Arc<RowType>>) ->
 impl<'s> Frame<'s> {
     pub async fn new(session: &'s mut Session, program: Arc<Program>) -> Result<Frame<'s>> {
         let snapshot = session.snapshot().await?;
-        let (_, catalog) = session.view(&snapshot)?;
+        let (_, catalog) = session.variables.view(&snapshot)?;
         let variables = program.function()?.variables.iter();
         let slots = variables.map(|variable| Slot::new(&variable.ty, &catalog)).collect::<Result<_>>()?;
         let eval = session.environment().await?.eval;
         Ok(Frame {
-            generation: session.settings.generation(),
+            generation: session.variables.settings.generation(),
             slots,
             eval,
             at: (0, ""),
@@ -217,9 +217,9 @@ impl<'s> Frame<'s> {
 
     /// What expressions see of the session, after something may have changed it.
     async fn refresh(&mut self) -> Result<()> {
-        if self.session.settings.generation() != self.generation {
+        if self.session.variables.settings.generation() != self.generation {
             self.eval = self.session.environment().await?.eval;
-            self.generation = self.session.settings.generation();
+            self.generation = self.session.variables.settings.generation();
         }
         Ok(())
     }
@@ -233,7 +233,7 @@ impl<'s> Frame<'s> {
                 return Ok(kept);
             }
             let snapshot = self.session.snapshot().await?;
-            if self.session.is_current(&kept.planned, &snapshot)? {
+            if is_current(self.session, &kept.planned, &snapshot)? {
                 return Ok(kept);
             }
         }
@@ -255,7 +255,7 @@ impl<'s> Frame<'s> {
                 sources: RefCell::default(),
                 looked_into: RefCell::default(),
             };
-            let (planned, columns) = self.session.plan_within(&statement, &snapshot, &names)?;
+            let (planned, columns) = plan_within(self.session, &statement, &snapshot, &names)?;
             (planned, columns, names.sources.into_inner(), names.looked_into.into_inner())
         };
         let looked_into = looked_into.into_iter().map(|variable| (variable, self.slots[variable].shape.clone()));
@@ -318,14 +318,14 @@ impl<'s> Frame<'s> {
         self.eval.parameters = self.parameters(&inner);
         let value = match expr.eval(&[], &self.eval) {
             Err(error) if error.is_routine_call() => {
-                self.session.begin_within()?;
+                begin_within(self.session)?;
                 let eval = self.eval.clone();
                 evaluate(expr, &[], &eval, &mut *self.session).await?
             }
             value => value?,
         };
         // `set_config`
-        self.session.apply_pending_settings()?;
+        self.session.variables.apply_pending_settings()?;
         Ok(Typed { value, ty: expr.ty() })
     }
 
@@ -342,9 +342,9 @@ impl<'s> Frame<'s> {
 
     /// Runs a planned statement for at most `limit` rows (0: all).
     pub async fn run(&mut self, inner: &Arc<Inner>, limit: usize) -> Result<Ran> {
-        self.session.begin_within()?;
+        begin_within(self.session)?;
         let parameters = self.parameters(inner);
-        self.session.run_within(inner, parameters, limit).await
+        run_within(self.session, inner, parameters, limit).await
     }
 
     /// A value of another type: as an assignment converts it, else by way of its text.
@@ -367,17 +367,18 @@ impl<'s> Frame<'s> {
         for subscript in &target.subscripts {
             subscripts.push(self.value(subscript).await.map(|Typed { value, ty }| Expr::constant(value, ty))?);
         }
-        let slot = &self.slots[target.variable];
+        let (slot, subfields) = (&self.slots[target.variable], &target.subfields[..]);
         if let Some(field) = &target.field {
             let (position, column) = field_of(slot, &variable.name, field)?;
             let mut values = if let Value::Record(record) = &slot.value { record.values.clone() } else { Vec::new() };
             values.resize(slot.shape.as_ref().map_or(0, |shape| shape.0.len()), Value::Null);
-            values[position] = self.with_part(&values[position], (column.ty, column.typmod), subscripts, typed)?;
+            values[position] =
+                self.with_part(&values[position], (column.ty, column.typmod), subscripts, subfields, typed)?;
             return self.put(target.variable, record(values, slot.ty, slot.shape.as_ref()));
         }
         // Loops fill arrays this way, so it is done in place.
-        if let ([Expr::Const { value: Value::Int4(index), .. }], Some(element), None) =
-            (&subscripts[..], slot.ty.element(), &slot.checks)
+        if let ([Expr::Const { value: Value::Int4(index), .. }], Some(element), None, []) =
+            (&subscripts[..], slot.ty.element(), &slot.checks, subfields)
         {
             let value = self.converted(typed.value, typed.ty, element, slot.typmod)?;
             let bytes = value.size_bytes();
@@ -385,7 +386,10 @@ impl<'s> Frame<'s> {
             return self.account(before, bytes);
         }
         if !subscripts.is_empty() {
-            return self.put(target.variable, self.with_part(&slot.value, (slot.ty, slot.typmod), subscripts, typed)?);
+            return self.put(
+                target.variable,
+                self.with_part(&slot.value, (slot.ty, slot.typmod), subscripts, subfields, typed)?,
+            );
         }
         if variable.not_null && typed.value.is_null() {
             let message = format!("null value cannot be assigned to variable \"{}\" declared NOT NULL", variable.name);
@@ -400,15 +404,32 @@ impl<'s> Frame<'s> {
         whole: &Value,
         (ty, typmod): (DataType, i32),
         subscripts: Vec<Expr>,
+        subfields: &[String],
         part: Typed,
     ) -> Result<Value> {
         if subscripts.is_empty() {
-            return self.converted(part.value, part.ty, ty, typmod);
+            return self.with_field(whole, (ty, typmod), subfields, part);
         }
         let subscripts = Subscripts::new(ty, subscripts)?;
         let wanted = subscripts.result_type(ty);
-        let part = Expr::constant(self.converted(part.value, part.ty, wanted, typmod)?, wanted);
-        subscripts.write(Expr::constant(whole.clone(), ty), part)?.eval(&[], &self.eval)
+        let whole = Expr::constant(whole.clone(), ty);
+        let before =
+            if subfields.is_empty() { Value::Null } else { subscripts.read(whole.clone())?.eval(&[], &self.eval)? };
+        let part = Expr::constant(self.with_field(&before, (wanted, typmod), subfields, part)?, wanted);
+        subscripts.write(whole, part)?.eval(&[], &self.eval)
+    }
+
+    /// Returns `whole` with `part` in the field that `path` leads to.
+    fn with_field(&self, whole: &Value, (ty, typmod): (DataType, i32), path: &[String], part: Typed) -> Result<Value> {
+        let Some((name, path)) = path.split_first() else { return self.converted(part.value, part.ty, ty, typmod) };
+        let fields = self.eval.format().types.as_ref().and_then(|types| types.attributes(ty)).unwrap_or_default();
+        let Some(at) = fields.iter().position(|field| field.name == *name) else {
+            return Err(SqlError::new(SqlState::UNDEFINED_COLUMN, format!("type {ty} has no field \"{name}\"")));
+        };
+        let mut values = if let Value::Record(record) = whole { record.values.clone() } else { Vec::new() };
+        values.resize(fields.len(), Value::Null);
+        values[at] = self.with_field(&values[at], (fields[at].ty, fields[at].typmod), path, part)?;
+        Ok(record(values, ty, None))
     }
 
     pub fn set(&mut self, variable: usize, typed: Typed) -> Result<()> {

@@ -5,7 +5,10 @@ use std::{borrow::Cow, sync::Arc};
 use super::{
     Program, Text,
     frame::{record, shape_of},
-    inner::{self, Inner, Ran, has_plan, only_expression},
+    inner::{
+        self, Inner, Ran, begin_within, has_plan, is_current, only_expression, plan_within, run_utility, run_within,
+    },
+    program_of,
 };
 use crate::{
     bind::{self, Arguments},
@@ -17,63 +20,61 @@ use crate::{
     types::{DataType, Row, Value, convert::CastContext, user::Attribute},
 };
 
-impl Session {
-    pub(super) async fn run_sql_function(
-        &mut self,
-        routine: &Arc<Routine>,
-        types: &[DataType],
-        args: Vec<Value>,
-    ) -> Result<Vec<Value>> {
-        let program = self.program(routine, types, |routine| Ok(Text::Sql(statements(routine)?)))?;
-        let Text::Sql(statements) = &program.text else { return Err(SqlError::internal("no function in SQL")) };
-        let parameters: Arc<[Value]> = args.into();
-        let mut last = None;
-        for (place, statement) in statements.iter().enumerate() {
-            let is_last = place + 1 == statements.len();
-            let limit = usize::from(is_last && !routine.returns_set);
-            let ran = self.run_sql_statement(&program, types, (place, statement), &parameters, limit).await;
-            let context = || format!("SQL function \"{}\" statement {}", routine.name, place + 1);
-            last = Some(ran.map_err(|error| error.in_query(&statement.parsed.source).within(context()))?);
-        }
-        let eval = self.environment().await?.eval;
-        let snapshot = self.snapshot().await?;
-        let (_, catalog) = self.view(&snapshot)?;
-        results(routine, last, &catalog, &eval)
+pub(super) async fn run_sql_function(
+    session: &mut Session,
+    routine: &Arc<Routine>,
+    types: &[DataType],
+    args: Vec<Value>,
+) -> Result<Vec<Value>> {
+    let program = program_of(session, routine, types, |routine| Ok(Text::Sql(statements(routine)?)))?;
+    let Text::Sql(statements) = &program.text else { return Err(SqlError::internal("no function in SQL")) };
+    let parameters: Arc<[Value]> = args.into();
+    let mut last = None;
+    for (place, statement) in statements.iter().enumerate() {
+        let is_last = place + 1 == statements.len();
+        let limit = usize::from(is_last && !routine.returns_set);
+        let ran = run_sql_statement(session, &program, types, (place, statement), &parameters, limit).await;
+        let context = || format!("SQL function \"{}\" statement {}", routine.name, place + 1);
+        last = Some(ran.map_err(|error| error.in_query(&statement.parsed.source).within(context()))?);
     }
+    let eval = session.environment().await?.eval;
+    let snapshot = session.snapshot().await?;
+    let (_, catalog) = session.variables.view(&snapshot)?;
+    results(routine, last, &catalog, &eval)
+}
 
-    async fn run_sql_statement(
-        &mut self,
-        program: &Arc<Program>,
-        types: &[DataType],
-        (place, statement): (usize, &Statement),
-        parameters: &Arc<[Value]>,
-        limit: usize,
-    ) -> Result<Ran> {
-        if !has_plan(statement) {
-            return self.run_utility(statement).await;
-        }
-        self.begin_within()?;
-        let snapshot = self.snapshot().await?;
-        let kept = program.plans.lock()[place].clone();
-        let inner = match kept {
-            Some(kept) if self.is_current(&kept.planned, &snapshot)? => kept,
-            _ => {
-                let routine = program.routine.as_deref().ok_or_else(|| SqlError::internal("DO in SQL"))?;
-                let (planned, columns) = self.plan_within(statement, &snapshot, &Arguments { routine, types })?;
-                let inner = Arc::new(Inner {
-                    prepared: Arc::new(Prepared::bare(statement)),
-                    expression: only_expression(&planned.statement),
-                    planned: Arc::new(planned),
-                    columns,
-                    sources: Vec::new(),
-                    looked_into: Vec::new(),
-                });
-                program.plans.lock()[place] = Some(Arc::clone(&inner));
-                inner
-            }
-        };
-        self.run_within(&inner, Arc::clone(parameters), limit).await
+async fn run_sql_statement(
+    session: &mut Session,
+    program: &Arc<Program>,
+    types: &[DataType],
+    (place, statement): (usize, &Statement),
+    parameters: &Arc<[Value]>,
+    limit: usize,
+) -> Result<Ran> {
+    if !has_plan(statement) {
+        return run_utility(session, statement).await;
     }
+    begin_within(session)?;
+    let snapshot = session.snapshot().await?;
+    let kept = program.plans.lock()[place].clone();
+    let inner = match kept {
+        Some(kept) if is_current(session, &kept.planned, &snapshot)? => kept,
+        _ => {
+            let routine = program.routine.as_deref().ok_or_else(|| SqlError::internal("DO in SQL"))?;
+            let (planned, columns) = plan_within(session, statement, &snapshot, &Arguments { routine, types })?;
+            let inner = Arc::new(Inner {
+                prepared: Arc::new(Prepared::bare(statement)),
+                expression: only_expression(&planned.statement),
+                planned: Arc::new(planned),
+                columns,
+                sources: Vec::new(),
+                looked_into: Vec::new(),
+            });
+            program.plans.lock()[place] = Some(Arc::clone(&inner));
+            inner
+        }
+    };
+    run_within(session, &inner, Arc::clone(parameters), limit).await
 }
 
 /// The statements of a function in SQL.

@@ -5,7 +5,10 @@ use std::{pin::pin, sync::Arc};
 use base::BoxFuture;
 use sqlparser::ast::{self, Statement as Ast};
 
-use super::frame::Source;
+use super::{
+    call::{call_within, do_block},
+    frame::Source,
+};
 use crate::{
     bind::{self, BindOptions, Variables},
     catalog::Snapshot,
@@ -17,9 +20,16 @@ use crate::{
     plpgsql::syntax::Precedence,
     session::{
         Portal, Prepared, Session, Statement, Step,
+        change::change_schema,
+        constraints::set_constraints,
+        cursor::finish_cursors_on,
+        identity::identity_statement,
+        listen::signal_statement,
         portal::{Planned, Run},
-        run::Advance,
-        utility::{self, Class},
+        prepare::check_databases,
+        run::{Advance, advance_plan, begin_running},
+        table_lock::lock_tables,
+        utility::{self, Class, session_statement, utility_columns},
     },
     shared::cache,
     stack,
@@ -74,180 +84,180 @@ impl Variables for Numbered<'_> {
     }
 }
 
-impl Session {
-    /// Binds and plans a statement whose names may be those of variables.
-    pub(super) fn plan_within(
-        &mut self,
-        statement: &Statement,
-        snapshot: &Arc<Snapshot>,
-        variables: &dyn Variables,
-    ) -> Result<(Planned, Option<Vec<OutputColumn>>)> {
-        let Body::Sql(syntax) = &statement.parsed.body else {
-            return Err(SqlError::internal("a plan for a statement without one"));
+/// Binds and plans a statement whose names may be those of variables.
+pub(super) fn plan_within(
+    session: &mut Session,
+    statement: &Statement,
+    snapshot: &Arc<Snapshot>,
+    variables: &dyn Variables,
+) -> Result<(Planned, Option<Vec<OutputColumn>>)> {
+    let Body::Sql(syntax) = &statement.parsed.body else {
+        return Err(SqlError::internal("a plan for a statement without one"));
+    };
+    check_databases(session, &statement.parsed)?;
+    let (view, catalog) = session.variables.view(snapshot)?;
+    let options = BindOptions { source: &statement.parsed.source, parameters: &[] };
+    let variables = &super::trigger::WithTransitions(variables, &session.programs.transition_tables);
+    stack::with_all(|| {
+        let bound = bind::bind_statement_within(syntax, &catalog, &options, variables)?;
+        let (planned, _, columns) = Planned::new(bound, snapshot, view)?;
+        Ok((planned, columns))
+    })
+}
+
+/// Plans a statement that sees no variables but its parameters.
+pub(super) async fn plan_dynamic(session: &mut Session, statement: &Statement, types: &[DataType]) -> Result<Inner> {
+    let snapshot = session.snapshot().await?;
+    let (planned, columns) = plan_within(session, statement, &snapshot, &Numbered(types))?;
+    Ok(Inner {
+        expression: only_expression(&planned.statement),
+        prepared: Arc::new(Prepared::bare(statement)),
+        planned: Arc::new(planned),
+        columns,
+        sources: Vec::new(),
+        looked_into: Vec::new(),
+    })
+}
+
+/// Runs one statement with a plan, as a function would. Returns the number of its rows.
+pub(in crate::session) async fn run_text(session: &mut Session, text: &str) -> Result<i64> {
+    let statement = statements(text)?.pop().ok_or_else(|| SqlError::internal("a text without a statement"))?;
+    begin_within(session)?;
+    let inner = plan_dynamic(session, &statement, &[]).await?;
+    Ok(run_within(session, &inner, Arc::from([]), 0).await?.affected())
+}
+
+/// Whether a plan made earlier is true for whoever runs it now.
+pub(super) fn is_current(session: &mut Session, planned: &Planned, snapshot: &Arc<Snapshot>) -> Result<bool> {
+    let (view, _) = session.variables.view(snapshot)?;
+    let same_names = planned.view.role == view.role && planned.view.search_path == view.search_path;
+    Ok(Arc::ptr_eq(&planned.snapshot, snapshot) && same_names)
+}
+
+/// A statement of a body begins: one that is VOLATILE sees what others have committed meanwhile.
+pub(super) fn begin_within(session: &mut Session) -> Result<()> {
+    if session.programs.fixed { Ok(()) } else { session.begin_statement(false) }
+}
+
+/// Begins to run a planned statement.
+pub(super) async fn open_within(session: &mut Session, inner: &Inner, parameters: Arc<[Value]>) -> Result<Portal> {
+    if session.programs.fixed
+        && let plan::Statement::Change(change) = &*inner.planned.statement
+    {
+        let message = format!("{} is not allowed in a non-volatile function", change.command());
+        return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
+    }
+    if inner.planned.statement.writes().is_some() {
+        session.programs.changed.extend(&inner.planned.relations);
+        finish_cursors_on(session, &inner.planned.relations).await?;
+    }
+    if let Some(transaction) = session.transaction() {
+        cache::depend_on(&mut transaction.txn, inner.planned.relations.iter().copied());
+    }
+    let mut portal = Portal::new(Arc::clone(&inner.prepared), Arc::clone(&parameters));
+    let limits = session.limits();
+    let running = begin_running(session, Arc::clone(&inner.planned), parameters, &[], None);
+    portal.run = Run::Rows(Box::new(limits.guard(pin!(running)).await?));
+    Ok(portal)
+}
+
+/// Runs a planned statement for at most `limit` rows (0: all).
+pub(super) async fn run_within(
+    session: &mut Session,
+    inner: &Inner,
+    parameters: Arc<[Value]>,
+    limit: usize,
+) -> Result<Ran> {
+    let mut portal = open_within(session, inner, parameters).await?;
+    let mut memory = session.database.reserve(0)?;
+    let mut rows: Vec<Row> = Vec::new();
+    let tag = loop {
+        let left = if limit == 0 { 0 } else { limit - rows.len() };
+        let (more, tag) = match advance_plan(session, &mut portal, left).await? {
+            Advance::Finished(more, tag) => (more, Some(tag)),
+            Advance::Step(Step::Rows(more)) => (more, None),
+            Advance::Step(Step::Suspended(more)) => {
+                let count = rows.len() + more.len();
+                (more, Some(format!("SELECT {count}")))
+            }
+            Advance::Step(_) => return Err(SqlError::internal("a statement gave something else than rows")),
         };
-        self.check_databases(&statement.parsed)?;
-        let (view, catalog) = self.view(snapshot)?;
-        let options = BindOptions { source: &statement.parsed.source, parameters: &[] };
-        let variables = &super::trigger::WithTransitions(variables, &self.programs.transition_tables);
-        stack::with_all(|| {
-            let bound = bind::bind_statement_within(syntax, &catalog, &options, variables)?;
-            let (planned, _, columns) = Planned::new(bound, snapshot, view)?;
-            Ok((planned, columns))
-        })
-    }
+        memory.add(&more)?;
+        rows.extend(more);
+        if let Some(tag) = tag {
+            break tag;
+        }
+    };
+    Ok(Ran { rows, columns: inner.columns.clone().unwrap_or_default(), tag, _memory: Some(memory) })
+}
 
-    /// Plans a statement that sees no variables but its parameters.
-    pub(super) async fn plan_dynamic(&mut self, statement: &Statement, types: &[DataType]) -> Result<Inner> {
-        let snapshot = self.snapshot().await?;
-        let (planned, columns) = self.plan_within(statement, &snapshot, &Numbered(types))?;
-        Ok(Inner {
-            expression: only_expression(&planned.statement),
-            prepared: Arc::new(Prepared::bare(statement)),
-            planned: Arc::new(planned),
-            columns,
-            sources: Vec::new(),
-            looked_into: Vec::new(),
-        })
-    }
-
-    /// Runs one statement with a plan, as a function would. Returns the number of its rows.
-    pub(in crate::session) async fn run_text(&mut self, text: &str) -> Result<i64> {
-        let statement = statements(text)?.pop().ok_or_else(|| SqlError::internal("a text without a statement"))?;
-        self.begin_within()?;
-        let inner = self.plan_dynamic(&statement, &[]).await?;
-        Ok(self.run_within(&inner, Arc::from([]), 0).await?.affected())
-    }
-
-    /// Whether a plan made earlier is true for whoever runs it now.
-    pub(super) fn is_current(&mut self, planned: &Planned, snapshot: &Arc<Snapshot>) -> Result<bool> {
-        let (view, _) = self.view(snapshot)?;
-        let same_names = planned.view.role == view.role && planned.view.search_path == view.search_path;
-        Ok(Arc::ptr_eq(&planned.snapshot, snapshot) && same_names)
-    }
-
-    /// A statement of a body begins: one that is VOLATILE sees what others have committed meanwhile.
-    pub(super) fn begin_within(&mut self) -> Result<()> {
-        if self.programs.fixed { Ok(()) } else { self.begin_statement(false) }
-    }
-
-    /// Begins to run a planned statement.
-    pub(super) async fn open_within(&mut self, inner: &Inner, parameters: Arc<[Value]>) -> Result<Portal> {
-        if self.programs.fixed
-            && let plan::Statement::Change(change) = &*inner.planned.statement
+/// Runs what has no plan: schema changes, settings, CALL and DO.
+pub(super) fn run_utility<'a>(session: &'a mut Session, statement: &'a Statement) -> BoxFuture<'a, Result<Ran>> {
+    Box::pin(async move {
+        let parsed = Arc::clone(&statement.parsed);
+        check_databases(session, &parsed)?;
+        if let Body::Own(own) = &parsed.body
+            && let OwnStatement::Transaction(TransactionStatement::Constraints { names, deferred }) = &**own
         {
-            let message = format!("{} is not allowed in a non-volatile function", change.command());
-            return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
+            return set_constraints(session, names.as_deref(), *deferred)
+                .await
+                .map(|()| Ran::without_rows("SET CONSTRAINTS"));
         }
-        if inner.planned.statement.writes().is_some() {
-            self.programs.changed.extend(&inner.planned.relations);
-            self.finish_cursors_on(&inner.planned.relations).await?;
-        }
-        if let Some(transaction) = self.transaction() {
-            cache::depend_on(&mut transaction.txn, inner.planned.relations.iter().copied());
-        }
-        let mut portal = Portal::new(Arc::clone(&inner.prepared), Arc::clone(&parameters));
-        let canceller = self.activity.canceller.clone();
-        let runtime = Arc::clone(&self.database.client.runtime);
-        let timeout = self.statement_timeout();
-        let running = self.running(Arc::clone(&inner.planned), parameters, &[], None);
-        portal.run = Run::Rows(Box::new(canceller.guard(&runtime, timeout, pin!(running)).await?));
-        Ok(portal)
-    }
-
-    /// Runs a planned statement for at most `limit` rows (0: all).
-    pub(super) async fn run_within(&mut self, inner: &Inner, parameters: Arc<[Value]>, limit: usize) -> Result<Ran> {
-        let mut portal = self.open_within(inner, parameters).await?;
-        let mut memory = self.database.reserve(0)?;
-        let mut rows: Vec<Row> = Vec::new();
-        let tag = loop {
-            let left = if limit == 0 { 0 } else { limit - rows.len() };
-            let (more, tag) = match self.advance(&mut portal, left).await? {
-                Advance::Finished(more, tag) => (more, Some(tag)),
-                Advance::Step(Step::Rows(more)) => (more, None),
-                Advance::Step(Step::Suspended(more)) => {
-                    let count = rows.len() + more.len();
-                    (more, Some(format!("SELECT {count}")))
-                }
-                Advance::Step(_) => return Err(SqlError::internal("a statement gave something else than rows")),
-            };
-            memory.add(&more)?;
-            rows.extend(more);
-            if let Some(tag) = tag {
-                break tag;
-            }
-        };
-        Ok(Ran { rows, columns: inner.columns.clone().unwrap_or_default(), tag, _memory: Some(memory) })
-    }
-
-    /// Runs what has no plan: schema changes, settings, CALL and DO.
-    pub(super) fn run_utility<'a>(&'a mut self, statement: &'a Statement) -> BoxFuture<'a, Result<Ran>> {
-        Box::pin(async move {
-            let parsed = Arc::clone(&statement.parsed);
-            self.check_databases(&parsed)?;
-            if let Body::Own(own) = &parsed.body
-                && let OwnStatement::Transaction(TransactionStatement::Constraints { names, deferred }) = &**own
-            {
-                return self
-                    .set_constraints(names.as_deref(), *deferred)
-                    .await
-                    .map(|()| Ran::without_rows("SET CONSTRAINTS"));
-            }
-            let syntax = match (&parsed.body, utility::classify(&parsed.body)) {
-                (_, Class::Control) => {
-                    let message = "EXECUTE of transaction commands is not implemented";
-                    return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
-                }
-                (Body::Empty, _) => return Ok(Ran::without_rows("")),
-                (Body::Sql(syntax), Class::Session) => {
-                    if let Some(tag) = self.identity_statement(syntax).await? {
-                        return Ok(Ran::without_rows(tag));
-                    }
-                    let columns = self.utility_columns(syntax)?.unwrap_or_default();
-                    let (rows, tag) = self.session_statement(syntax)?;
-                    return Ok(Ran { rows, columns, tag, _memory: None });
-                }
-                (Body::Own(own), _) => {
-                    if own.stands_alone() {
-                        let message = format!("{} cannot be executed from a function", own.tag());
-                        return Err(SqlError::new(SqlState::ACTIVE_SQL_TRANSACTION, message));
-                    }
-                    if let OwnStatement::Routine(routine) = &**own
-                        && let RoutineStatement::Do { language, body } = &**routine
-                    {
-                        return self.do_block(language.as_deref(), body).await.map(|()| Ran::without_rows("DO"));
-                    }
-                    None
-                }
-                (Body::Sql(syntax), _) => Some(&**syntax),
-                (Body::SplitAt { .. }, _) => None,
-            };
-            if self.programs.fixed {
-                let command = crate::ddl::tag(&parsed.body);
-                let message = format!("{command} is not allowed in a non-volatile function");
+        let syntax = match (&parsed.body, utility::classify(&parsed.body)) {
+            (_, Class::Control) => {
+                let message = "EXECUTE of transaction commands is not implemented";
                 return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
             }
-            let advance = match syntax {
-                Some(Ast::Call(call)) => return self.call_within(call).await,
-                Some(Ast::Lock(lock)) => self.lock_tables(lock).await?,
-                Some(signal @ (Ast::LISTEN { .. } | Ast::UNLISTEN { .. } | Ast::NOTIFY { .. })) => {
-                    self.signal_statement(signal).await?
+            (Body::Empty, _) => return Ok(Ran::without_rows("")),
+            (Body::Sql(syntax), Class::Session) => {
+                if let Some(tag) = identity_statement(session, syntax).await? {
+                    return Ok(Ran::without_rows(tag));
                 }
-                Some(Ast::Copy { .. }) => return Err(SqlError::unsupported("COPY within a function")),
-                Some(Ast::Prepare { .. } | Ast::Execute { .. } | Ast::Declare { .. } | Ast::Fetch { .. }) => {
-                    return Err(SqlError::unsupported("this statement within a function"));
-                }
-                _ => {
-                    self.begin_statement(false)?;
-                    let mut portal = Portal::new(Arc::new(Prepared::bare(statement)), Arc::from([]));
-                    self.change_schema(&mut portal).await?
-                }
-            };
-            match advance {
-                Advance::Finished(rows, tag) => Ok(Ran { rows, columns: Vec::new(), tag, _memory: None }),
-                Advance::Step(_) => Err(SqlError::internal("a schema change gave something else than rows")),
+                let columns = utility_columns(session, syntax)?.unwrap_or_default();
+                let (rows, tag) = session_statement(session, syntax)?;
+                return Ok(Ran { rows, columns, tag, _memory: None });
             }
-        })
-    }
+            (Body::Own(own), _) => {
+                if own.stands_alone() {
+                    let message = format!("{} cannot be executed from a function", own.tag());
+                    return Err(SqlError::new(SqlState::ACTIVE_SQL_TRANSACTION, message));
+                }
+                if let OwnStatement::Routine(routine) = &**own
+                    && let RoutineStatement::Do { language, body } = &**routine
+                {
+                    return do_block(session, language.as_deref(), body).await.map(|()| Ran::without_rows("DO"));
+                }
+                None
+            }
+            (Body::Sql(syntax), _) => Some(&**syntax),
+            (Body::SplitAt { .. }, _) => None,
+        };
+        if session.programs.fixed {
+            let command = crate::ddl::tag(&parsed.body);
+            let message = format!("{command} is not allowed in a non-volatile function");
+            return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
+        }
+        let advance = match syntax {
+            Some(Ast::Call(call)) => return call_within(session, call).await,
+            Some(Ast::Lock(lock)) => lock_tables(session, lock).await?,
+            Some(signal @ (Ast::LISTEN { .. } | Ast::UNLISTEN { .. } | Ast::NOTIFY { .. })) => {
+                signal_statement(session, signal).await?
+            }
+            Some(Ast::Copy { .. }) => return Err(SqlError::unsupported("COPY within a function")),
+            Some(Ast::Prepare { .. } | Ast::Execute { .. } | Ast::Declare { .. } | Ast::Fetch { .. }) => {
+                return Err(SqlError::unsupported("this statement within a function"));
+            }
+            _ => {
+                session.begin_statement(false)?;
+                let mut portal = Portal::new(Arc::new(Prepared::bare(statement)), Arc::from([]));
+                change_schema(session, &mut portal).await?
+            }
+        };
+        match advance {
+            Advance::Finished(rows, tag) => Ok(Ran { rows, columns: Vec::new(), tag, _memory: None }),
+            Advance::Step(_) => Err(SqlError::internal("a schema change gave something else than rows")),
+        }
+    })
 }
 
 /// What a plan computes, where that is all it does.

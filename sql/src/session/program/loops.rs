@@ -52,7 +52,7 @@ impl Frame<'_> {
             LoopKind::Cursor { variable, cursor, arguments } => {
                 self.open_bound(*cursor, arguments).await?;
 
-                let target = Target { variable: *variable, field: None, subscripts: Vec::new() };
+                let target = Target { variable: *variable, field: None, subscripts: Vec::new(), subfields: Vec::new() };
                 let (mut flow, mut found) = (None, false);
                 while flow.is_none() && self.next_row(*cursor, &target).await? {
                     (flow, found) = (self.once(repeated, returning).await?, true);

@@ -33,8 +33,8 @@ use base::{BoxFuture, TableId};
 use parking_lot::Mutex;
 use txn::{Isolation, Stamp, Txn};
 
-use self::inner::Inner;
-use super::{Session, Statement, identity, prepare::failed_block};
+use self::{block::run_function, function::run_sql_function, inner::Inner};
+use super::{Session, Statement, state::failed_block};
 use crate::{
     bind,
     catalog::{Routine, routine::Language},
@@ -46,6 +46,12 @@ use crate::{
     stack,
     types::{DataType, Row, Value},
     views::TransitionTable,
+};
+
+pub(super) use self::{
+    call::{call_columns, call_procedure, do_statement},
+    inner::run_text,
+    trigger::fire_trigger,
 };
 
 /// Calls within each other.
@@ -72,8 +78,7 @@ pub(super) struct Programs {
     pub in_use: Vec<u32>,
     /// OIDs of the relations that statements of functions may have written to.
     changed: BTreeSet<u32>,
-    /// Bytes that RAISE has queued for the client.
-    notice_bytes: usize,
+
     /// Of the trigger function that runs.
     pub transition_tables: Vec<TransitionTable>,
     kept: HashMap<(u32, Vec<DataType>), Arc<Program>>,
@@ -135,120 +140,119 @@ struct Outside {
     settings: Vec<(String, Option<String>)>,
 }
 
-impl Session {
-    /// Calls a function; its value, or those of its set.
-    pub(super) fn call_routine<'a>(
-        &'a mut self,
-        call: &'a RoutineCall,
-        args: Vec<Value>,
-    ) -> BoxFuture<'a, Result<Vec<Value>>> {
-        stack::with_more(Box::pin(async move {
-            let snapshot = self.snapshot().await?;
-            let routine = snapshot.routines.get(call.oid).cloned().ok_or_else(|| {
-                SqlError::new(SqlState::UNDEFINED_FUNCTION, format!("function {} does not exist any more", call.name))
-            })?;
-            let (_, catalog) = self.view(&snapshot)?;
-            let checks = bind::result_checks(&routine, &catalog)?;
-            let routine = bind::instantiate(&routine, &call.types, &catalog);
-            let outside = self.enter(Some(&routine))?;
-            let result = match routine.language {
-                Language::Sql => self.run_sql_function(&routine, &call.types, args).await,
-                Language::PlPgSql => self.run_function(&routine, &call.types, args).await,
-            };
-            self.leave(outside)?;
-            let values = result?;
-            if let Some(checks) = checks {
-                let eval = self.environment().await?.eval;
-                values.iter().try_for_each(|value| checks.check(value, &eval))?;
-            }
-            Ok(values)
-        }))
-    }
-
-    /// A body begins: with the rights and the settings that it was made with.
-    fn enter(&mut self, routine: Option<&Arc<Routine>>) -> Result<Outside> {
-        if self.programs.depth >= DEPTH_MAX {
-            return Err(SqlError::new(SqlState::STATEMENT_TOO_COMPLEX, "stack depth limit exceeded")
-                .hint(format!("Functions may call each other up to {DEPTH_MAX} levels deep.")));
-        }
-        let programs = &mut self.programs;
-        let mut outside = Outside {
-            trigger_depth: programs.trigger_depth,
-            fixed: programs.fixed,
-            may_commit: programs.may_commit,
-            is_restricted: programs.is_restricted,
-            identity: None,
-            transition_tables: std::mem::take(&mut programs.transition_tables),
-            settings: Vec::new(),
+/// Calls a function; its value, or those of its set.
+pub(super) fn call_routine<'a>(
+    session: &'a mut Session,
+    call: &'a RoutineCall,
+    args: Vec<Value>,
+) -> BoxFuture<'a, Result<Vec<Value>>> {
+    stack::with_more(Box::pin(async move {
+        let snapshot = session.snapshot().await?;
+        let routine = snapshot.routines.get(call.oid).cloned().ok_or_else(|| {
+            SqlError::new(SqlState::UNDEFINED_FUNCTION, format!("function {} does not exist any more", call.name))
+        })?;
+        let (_, catalog) = session.variables.view(&snapshot)?;
+        let checks = bind::result_checks(&routine, &catalog)?;
+        let routine = bind::instantiate(&routine, &call.types, &catalog);
+        let outside = enter(session, Some(&routine))?;
+        let result = match routine.language {
+            Language::Sql => run_sql_function(session, &routine, &call.types, args).await,
+            Language::PlPgSql => run_function(session, &routine, &call.types, args).await,
         };
-        self.programs.depth += 1;
-        self.programs.trigger_depth += i32::from(routine.is_some_and(|routine| routine.is_trigger()));
-        match routine.map_or(Ok(()), |routine| self.adopt(routine, &mut outside)) {
-            Ok(()) => Ok(outside),
-            Err(error) => self.leave(outside).and(Err(error)),
+        leave(session, outside)?;
+        let values = result?;
+        if let Some(checks) = checks {
+            let eval = session.environment().await?.eval;
+            values.iter().try_for_each(|value| checks.check(value, &eval))?;
         }
-    }
+        Ok(values)
+    }))
+}
 
-    fn adopt(&mut self, routine: &Routine, outside: &mut Outside) -> Result<()> {
-        self.programs.fixed = routine.volatility != Volatility::Volatile;
-        self.programs.may_commit &= routine.is_procedure && !routine.security_definer && routine.settings.is_empty();
-        if routine.security_definer {
-            self.act_as(&routine.owner, outside)?;
-        }
-        for (name, value) in &routine.settings {
-            let before = self.settings.show(name);
-            self.settings.set(name, Some(value.as_str()), true)?;
-            outside.settings.push((name.clone(), before));
-        }
-        Ok(())
+/// A body begins: with the rights and the settings that it was made with.
+fn enter(session: &mut Session, routine: Option<&Arc<Routine>>) -> Result<Outside> {
+    if session.programs.depth >= DEPTH_MAX {
+        return Err(SqlError::new(SqlState::STATEMENT_TOO_COMPLEX, "stack depth limit exceeded")
+            .hint(format!("Functions may call each other up to {DEPTH_MAX} levels deep.")));
     }
+    let programs = &mut session.programs;
+    let mut outside = Outside {
+        trigger_depth: programs.trigger_depth,
+        fixed: programs.fixed,
+        may_commit: programs.may_commit,
+        is_restricted: programs.is_restricted,
+        identity: None,
+        transition_tables: std::mem::take(&mut programs.transition_tables),
+        settings: Vec::new(),
+    };
+    session.programs.depth += 1;
+    session.programs.trigger_depth += i32::from(routine.is_some_and(|routine| routine.is_trigger()));
+    match routine.map_or(Ok(()), |routine| adopt(session, routine, &mut outside)) {
+        Ok(()) => Ok(outside),
+        Err(error) => leave(session, outside).and(Err(error)),
+    }
+}
 
-    fn leave(&mut self, outside: Outside) -> Result<()> {
-        self.programs.depth = self.programs.depth.saturating_sub(1);
-        (self.programs.fixed, self.programs.may_commit) = (outside.fixed, outside.may_commit);
-        self.programs.is_restricted = outside.is_restricted;
-        self.programs.trigger_depth = outside.trigger_depth;
-        self.programs.transition_tables = outside.transition_tables;
-        for (name, value) in outside.settings.into_iter().rev() {
-            self.settings.set(&name, value.as_deref(), true)?;
-        }
-        if let (Some(identity), Some(view)) = (outside.identity, &self.view) {
-            let roles = &view.snapshot.roles;
-            self.settings.set_identity(identity, true, &|role| identity::shown(roles, role));
-        }
-        Ok(())
+fn adopt(session: &mut Session, routine: &Routine, outside: &mut Outside) -> Result<()> {
+    session.programs.fixed = routine.volatility != Volatility::Volatile;
+    session.programs.may_commit &= routine.is_procedure && !routine.security_definer && routine.settings.is_empty();
+    if routine.security_definer {
+        act_as(session, &routine.owner, outside)?;
     }
+    for (name, value) in &routine.settings {
+        let before = session.variables.settings.show(name);
+        session.variables.settings.set(name, Some(value.as_str()), true)?;
+        outside.settings.push((name.clone(), before));
+    }
+    Ok(())
+}
 
-    fn act_as(&mut self, owner: &str, outside: &mut Outside) -> Result<()> {
-        let before = *outside.identity.insert(self.settings.identity());
-        self.programs.is_restricted = true;
-        let view = self.view.as_ref().ok_or_else(|| SqlError::internal("a function runs before any statement"))?;
-        let roles = &view.snapshot.roles;
-        let identity = Identity { role: Some(roles.oid(owner)), ..before };
-        self.settings.set_identity(identity, true, &|role| identity::shown(roles, role));
-        Ok(())
+fn leave(session: &mut Session, outside: Outside) -> Result<()> {
+    session.programs.depth = session.programs.depth.saturating_sub(1);
+    (session.programs.fixed, session.programs.may_commit) = (outside.fixed, outside.may_commit);
+    session.programs.is_restricted = outside.is_restricted;
+    session.programs.trigger_depth = outside.trigger_depth;
+    session.programs.transition_tables = outside.transition_tables;
+    for (name, value) in outside.settings.into_iter().rev() {
+        session.variables.settings.set(&name, value.as_deref(), true)?;
     }
+    if let (Some(identity), Some(catalog)) = (outside.identity, session.variables.last_catalog().cloned()) {
+        session.variables.set_identity(identity, true, &catalog.roles);
+    }
+    Ok(())
+}
 
-    /// The program of a routine for arguments of these types, parsed if need be.
-    fn program(
-        &mut self,
-        routine: &Arc<Routine>,
-        types: &[DataType],
-        parse: impl FnOnce(&Routine) -> Result<Text>,
-    ) -> Result<Arc<Program>> {
-        let key = (routine.oid, types.to_vec());
-        let is_same = |kept: &&Arc<Program>| kept.routine.as_ref().is_some_and(|kept| kept.version == routine.version);
-        if let Some(kept) = self.programs.kept.get(&key).filter(is_same) {
-            return Ok(Arc::clone(kept));
-        }
-        let text = parse(routine)?;
-        let program = Arc::new(Program::new(Some(Arc::clone(routine)), routine.signature(), text));
-        if self.programs.kept.len() >= KEPT_MAX {
-            self.programs.kept.clear();
-        }
-        self.programs.kept.insert(key, Arc::clone(&program));
-        Ok(program)
+fn act_as(session: &mut Session, owner: &str, outside: &mut Outside) -> Result<()> {
+    let before = *outside.identity.insert(session.variables.settings.identity());
+    session.programs.is_restricted = true;
+    let catalog = session
+        .variables
+        .last_catalog()
+        .cloned()
+        .ok_or_else(|| SqlError::internal("a function runs before any statement"))?;
+    session.variables.set_identity(Identity { role: Some(catalog.roles.oid(owner)), ..before }, true, &catalog.roles);
+    Ok(())
+}
+
+/// The program of a routine for arguments of these types, parsed if need be.
+fn program_of(
+    session: &mut Session,
+    routine: &Arc<Routine>,
+    types: &[DataType],
+    parse: impl FnOnce(&Routine) -> Result<Text>,
+) -> Result<Arc<Program>> {
+    let key = (routine.oid, types.to_vec());
+    let is_same = |kept: &&Arc<Program>| kept.routine.as_ref().is_some_and(|kept| kept.version == routine.version);
+    if let Some(kept) = session.programs.kept.get(&key).filter(is_same) {
+        return Ok(Arc::clone(kept));
     }
+    let text = parse(routine)?;
+    let program = Arc::new(Program::new(Some(Arc::clone(routine)), routine.signature(), text));
+    if session.programs.kept.len() >= KEPT_MAX {
+        session.programs.kept.clear();
+    }
+    session.programs.kept.insert(key, Arc::clone(&program));
+    Ok(program)
 }
 
 /// The transaction of a session while a plan works with it: the session gets it back when this goes.
@@ -308,11 +312,11 @@ impl<'c> Whole<'c> {
         Whole { session, txn }
     }
 
-    /// Takes the privileges of `owner`, if there is one, until [`Session::leave`].
+    /// Takes the privileges of `owner`, if there is one, until [`leave`].
     fn act_for(&mut self, owner: Option<&str>) -> Result<Option<Outside>> {
         let Some(owner) = owner else { return Ok(None) };
-        let mut outside = self.session.enter(None)?;
-        self.session.act_as(owner, &mut outside)?;
+        let mut outside = enter(self.session, None)?;
+        act_as(self.session, owner, &mut outside)?;
         Ok(Some(outside))
     }
 
@@ -361,8 +365,8 @@ impl Routines for Host<'_> {
             let mut whole = Whole::new(&mut *self.session, txn);
             let time = whole.time().await?;
             let outside = whole.act_for(self.owner.as_deref())?;
-            let values = whole.session.call_routine(call, args).await;
-            let values = outside.map_or(Ok(()), |outside| whole.session.leave(outside)).and(values)?;
+            let values = call_routine(whole.session, call, args).await;
+            let values = outside.map_or(Ok(()), |outside| leave(whole.session, outside)).and(values)?;
             whole.return_to(time).await?;
             Ok(values)
         })
@@ -373,8 +377,8 @@ impl Routines for Host<'_> {
             let mut whole = Whole::new(&mut *self.session, txn);
             let time = whole.time().await?;
             let outside = whole.act_for(self.owner.as_deref())?;
-            let row = whole.session.fire_trigger(firing).await;
-            let row = outside.map_or(Ok(()), |outside| whole.session.leave(outside)).and(row)?;
+            let row = fire_trigger(whole.session, firing).await;
+            let row = outside.map_or(Ok(()), |outside| leave(whole.session, outside)).and(row)?;
             whole.return_to(time).await?;
             Ok(row)
         })
@@ -384,6 +388,6 @@ impl Routines for Host<'_> {
 /// Calls that an expression of a body makes.
 impl Caller for Session {
     fn call<'a>(&'a mut self, call: &'a RoutineCall, args: Vec<Value>) -> BoxFuture<'a, Result<Vec<Value>>> {
-        self.call_routine(call, args)
+        call_routine(self, call, args)
     }
 }

@@ -7,12 +7,8 @@ use crate::{
         Sql, conditions,
         syntax::{Raise, Target},
     },
-    session::Session,
     types::{DataType, Value, to_text},
 };
-
-/// Bytes of notices that one statement may queue for its client.
-const NOTICE_BYTES_MAX: usize = 32 << 20;
 
 impl Frame<'_> {
     pub async fn raise(&mut self, raise: &Raise) -> Result<()> {
@@ -73,7 +69,7 @@ impl Frame<'_> {
             return Err(error);
         }
         let error = error.within(self.place());
-        self.session.queue_notice(Notice { severity: raise.level, error });
+        self.session.notices.raise(Notice { severity: raise.level, error });
         Ok(())
     }
 
@@ -154,18 +150,4 @@ impl Frame<'_> {
 
 fn given_twice(option: &str) -> SqlError {
     SqlError::new(SqlState::SYNTAX_ERROR, format!("RAISE option already specified: {option}"))
-}
-
-impl Session {
-    /// Queues a notice, unless those of this statement already fill their buffer.
-    fn queue_notice(&mut self, notice: Notice) {
-        if self.programs.notice_bytes > NOTICE_BYTES_MAX {
-            return;
-        }
-        self.programs.notice_bytes += notice.size_bytes();
-        self.notices.push(notice);
-        if self.programs.notice_bytes > NOTICE_BYTES_MAX {
-            self.notice("WARNING", SqlState::PROGRAM_LIMIT_EXCEEDED, "further notices of this statement are dropped");
-        }
-    }
 }

@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use super::{
     block::{Flow, Returning},
+    call::{call_with, end_within},
     frame::{Frame, Typed, Use, asks_for_rows, record, shape_of},
-    inner::{Ran, has_plan, statements},
+    inner::{Ran, begin_within, has_plan, plan_dynamic, run_utility, run_within, statements},
 };
 use crate::{
     error::{Result, SqlError, SqlState},
@@ -79,8 +80,8 @@ impl Frame<'_> {
             Action::Open { cursor, source, scrolls } => self.open(*cursor, source, *scrolls).await?,
             Action::Fetch { cursor, direction, into } => self.fetch(*cursor, direction, into.as_ref()).await?,
             Action::Close(cursor) => self.close(*cursor)?,
-            Action::Commit { chain } => self.session.end_within(true, *chain).await?,
-            Action::Rollback { chain } => self.session.end_within(false, *chain).await?,
+            Action::Commit { chain } => end_within(self.session, true, *chain).await?,
+            Action::Rollback { chain } => end_within(self.session, false, *chain).await?,
             Action::Null => {}
         }
         Ok(Flow::Next)
@@ -126,7 +127,7 @@ impl Frame<'_> {
         {
             return self.call_statement(sql, call).await;
         }
-        let ran = self.session.run_utility(&statement).await;
+        let ran = run_utility(self.session, &statement).await;
         let ran = ran.map_err(|error| error.in_statement("statement", &sql.text))?;
         self.row_count = ran.affected();
         Ok(())
@@ -148,12 +149,12 @@ impl Frame<'_> {
         let mut last = Ran::without_rows("");
         for statement in statements(&text)? {
             let ran = match has_plan(&statement) {
-                false => self.session.run_utility(&statement).await,
-                true => match self.session.plan_dynamic(&statement, &types).await {
+                false => run_utility(self.session, &statement).await,
+                true => match plan_dynamic(self.session, &statement, &types).await {
                     Ok(inner) => {
-                        self.session.begin_within()?;
+                        begin_within(self.session)?;
                         let limit = if asks_for_rows(&inner) { limit } else { 0 };
-                        self.session.run_within(&inner, Arc::clone(&values), limit).await
+                        run_within(self.session, &inner, Arc::clone(&values), limit).await
                     }
                     Err(error) => Err(error),
                 },
@@ -315,15 +316,18 @@ impl Frame<'_> {
             args.push(Expr::constant(typed.value, typed.ty));
         }
         program.plans.lock()[sql.place] = None;
-        let (routine, row) = self.session.call_with(call, args).await?;
+        let (routine, row) = call_with(self.session, call, args).await?;
         let places = routine.inputs().enumerate().filter(|(_, parameter)| parameter.mode.is_output());
         let outputs: Row = match row {
             Some(Value::Record(record)) => record.values,
             Some(value) => vec![value],
             None => return Ok(()),
         };
+        let given = super::call::argument_names(call);
         for ((place, parameter), value) in places.zip(outputs) {
-            let Some(sqlparser::ast::Expr::Identifier(name)) = arguments.get(place) else {
+            let is_its = |at: &usize| given[*at].as_ref().map_or(*at == place, |name| *name == parameter.name);
+            let Some(sqlparser::ast::Expr::Identifier(name)) = (0..given.len()).find(is_its).map(|at| &arguments[at])
+            else {
                 let message = format!(
                     "procedure parameter \"{}\" is an output parameter but corresponding argument is not writable",
                     parameter.name

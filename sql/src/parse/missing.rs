@@ -1,0 +1,59 @@
+//! PostgreSQL's statements and clauses that Locus has no parser for. They are refused as unsupported, not as wrong.
+
+use sqlparser::tokenizer::TokenWithSpan;
+
+use super::rescue::starts;
+use crate::error::{SqlError, SqlState};
+
+/// Kinds of objects, as they follow CREATE, ALTER and DROP.
+const OBJECTS: &[&[&str]] = &[
+    &["ACCESS", "METHOD"],
+    &["AGGREGATE"],
+    &["CAST"],
+    &["COLLATION"],
+    &["CONVERSION"],
+    &["EVENT", "TRIGGER"],
+    &["FOREIGN"],
+    &["LANGUAGE"],
+    &["MATERIALIZED", "VIEW"],
+    &["OPERATOR"],
+    &["POLICY"],
+    &["PUBLICATION"],
+    &["RECURSIVE", "VIEW"],
+    &["RULE"],
+    &["SERVER"],
+    &["STATISTICS"],
+    &["SUBSCRIPTION"],
+    &["TABLESPACE"],
+    &["TEXT", "SEARCH"],
+    &["USER", "MAPPING"],
+];
+
+const CLAUSES: &[&[&str]] = &[
+    &["ATTACH", "PARTITION"],
+    &["DETACH", "PARTITION"],
+    &["BETWEEN", "SYMMETRIC"],
+    &["GROUP", "BY", "DISTINCT"],
+    &["REFRESH", "MATERIALIZED", "VIEW"],
+    &["SEARCH", "BREADTH", "FIRST"],
+    &["SEARCH", "DEPTH", "FIRST"],
+    &["SECURITY", "LABEL"],
+    &["SET", "COMPRESSION"],
+    &["SET", "TABLESPACE"],
+    &["PREPARE", "TRANSACTION"],
+];
+
+/// Replaces the syntax error of a statement that has one of these in it.
+pub(super) fn refuse(statement: &[TokenWithSpan], error: SqlError) -> SqlError {
+    if error.state() != SqlState::SYNTAX_ERROR {
+        return error;
+    }
+    let verb = ["CREATE", "ALTER", "DROP"].into_iter().find(|verb| starts(statement, &[verb]));
+    if let Some(verb) = verb
+        && let Some(kind) = OBJECTS.iter().find(|kind| starts(&statement[1..], kind))
+    {
+        return SqlError::unsupported(format!("{verb} {}", kind.join(" ")));
+    }
+    let clause = CLAUSES.iter().find(|clause| statement.windows(clause.len()).any(|tokens| starts(tokens, clause)));
+    clause.map_or(error, |clause| SqlError::unsupported(clause.join(" ")))
+}

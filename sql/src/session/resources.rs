@@ -1,0 +1,35 @@
+//! The resources that a session holds across transactions.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use parking_lot::Mutex;
+
+use super::{cursor::NamedCursor, temporary::Temporary};
+use crate::{
+    exec::DiskQuota,
+    shared::{Database, activity::Activity, advisory::AdvisoryLocks, sequence::SequenceMemory},
+};
+
+pub(super) struct Resources {
+    /// The values of `currval` and `lastval`.
+    pub sequences: Arc<Mutex<SequenceMemory>>,
+    pub locks: Arc<AdvisoryLocks>,
+    /// The temporary schema, once something was made there.
+    pub temporary: Option<Temporary>,
+    /// Cursors WITH HOLD whose transaction has committed.
+    pub held: BTreeMap<String, NamedCursor>,
+    /// Temporary files.
+    pub disk: DiskQuota,
+}
+
+impl Resources {
+    pub(super) fn new(database: &Database, activity: &Arc<Activity>) -> Resources {
+        Resources {
+            sequences: Arc::default(),
+            locks: Arc::new(AdvisoryLocks::new(database.client.clone(), Arc::clone(activity))),
+            temporary: None,
+            held: BTreeMap::new(),
+            disk: DiskQuota::default(),
+        }
+    }
+}

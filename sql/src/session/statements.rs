@@ -1,0 +1,177 @@
+//! The statements that a session keeps: parsed texts, plans, and those that have a name.
+
+use std::{
+    collections::{BTreeMap, HashMap},
+    hash::Hash,
+    sync::Arc,
+};
+
+use parking_lot::Mutex;
+use sqlparser::ast;
+
+use super::{Prepared, Statement};
+use crate::{
+    error::{Result, SqlError, SqlState},
+    names::fold,
+    parse::weight,
+    shared::Database,
+    types::DataType,
+    views::session_objects::{ListedStatement, ListedStatements},
+};
+
+/// Texts kept with their syntax trees, and statements kept with their plans.
+const CACHED_TEXTS: usize = 256;
+/// Longer texts are not kept.
+const CACHED_TEXT_BYTES: usize = 8 << 10;
+
+type PlanKey = (Arc<str>, Vec<DataType>);
+
+pub(super) struct Statements {
+    texts: Mutex<TextCache<Arc<str>, Arc<[Statement]>>>,
+    plans: TextCache<PlanKey, Arc<Prepared>>,
+    /// Statements made by SQL's PREPARE.
+    named: BTreeMap<String, Arc<Prepared>>,
+    /// These, and the ones that the protocol has named.
+    listed: ListedStatements,
+}
+
+impl Statements {
+    pub(super) fn new() -> Statements {
+        Statements {
+            texts: Mutex::new(TextCache::new(CACHED_TEXTS)),
+            plans: TextCache::new(CACHED_TEXTS),
+            named: BTreeMap::new(),
+            listed: Arc::default(),
+        }
+    }
+
+    /// Splits a text into statements. A syntax error carries its position.
+    pub(super) fn parse(&self, text: &str, database: &Database) -> Result<Vec<Statement>> {
+        if let Some(statements) = self.texts.lock().get(text) {
+            return Ok(statements.to_vec());
+        }
+        let memory = match text.len() > CACHED_TEXT_BYTES {
+            true => Some(Arc::new(database.reserve(weight(text))?)),
+            false => None,
+        };
+        let statements: Arc<[Statement]> = crate::parse::parse(text)?
+            .into_iter()
+            .map(|parsed| Statement { text: parsed.text.clone(), parsed: Arc::new(parsed), _memory: memory.clone() })
+            .collect();
+        let secret = statements.iter().any(|statement| statement.parsed.body.is_secret());
+        if text.len() <= CACHED_TEXT_BYTES && !secret {
+            self.texts.lock().insert(text.into(), Arc::clone(&statements));
+        }
+        Ok(statements.to_vec())
+    }
+
+    /// Returns the statement as it was prepared before for parameters of these `types`. Its plan may be out of date.
+    pub(super) fn cached(&mut self, statement: &Statement, types: &[DataType]) -> Option<Arc<Prepared>> {
+        self.plans.get(&plan_key(statement, types)?)
+    }
+
+    pub(super) fn cache(&mut self, prepared: &Arc<Prepared>, types: &[DataType]) {
+        if let Some(key) = plan_key(&prepared.statement, types) {
+            self.plans.insert(key, Arc::clone(prepared));
+        }
+    }
+
+    pub(super) fn forget_plans(&mut self) {
+        self.plans.clear();
+    }
+
+    /// Keeps the statement that the PREPARE of `text` has made, `now` microseconds after 2000.
+    pub(super) fn name(&mut self, name: String, text: &Arc<str>, prepared: Arc<Prepared>, now: i64) {
+        let statement = ListedStatement { text: Arc::clone(text), from_sql: true, ..listed(&prepared, now) };
+        self.listed.lock().insert(name.clone(), statement);
+        self.named.insert(name, prepared);
+    }
+
+    pub(super) fn named(&self, name: &str) -> Result<Arc<Prepared>> {
+        self.named.get(name).cloned().ok_or_else(|| no_statement(name))
+    }
+
+    /// Runs DEALLOCATE and returns its tag.
+    pub(super) fn deallocate(&mut self, name: &ast::Ident) -> Result<&'static str> {
+        let folded = fold(name);
+        if name.quote_style.is_none() && folded == "all" {
+            self.deallocate_all();
+            return Ok("DEALLOCATE ALL");
+        }
+        self.named.remove(&folded).ok_or_else(|| no_statement(&folded))?;
+        self.listed.lock().remove(&folded);
+        Ok("DEALLOCATE")
+    }
+
+    pub(super) fn deallocate_all(&mut self) {
+        self.named.clear();
+        self.listed.lock().clear();
+    }
+
+    /// Lists a statement of the protocol under `name`; `None` removes the name.
+    pub(super) fn list(&self, name: &str, prepared: Option<&Prepared>, now: i64) {
+        match prepared {
+            Some(prepared) => self.listed.lock().insert(name.to_owned(), listed(prepared, now)),
+            None => self.listed.lock().remove(name),
+        };
+    }
+
+    /// The rows of `pg_prepared_statements`.
+    pub(super) fn listed(&self) -> ListedStatements {
+        Arc::clone(&self.listed)
+    }
+}
+
+/// The key of a statement's plan. A long text has none, nor has one of several statements.
+fn plan_key(statement: &Statement, types: &[DataType]) -> Option<PlanKey> {
+    let source = &statement.parsed.source;
+    let has_key =
+        source.len() <= CACHED_TEXT_BYTES && source.trim_end_matches([';', ' ', '\n']).trim_start() == &*statement.text;
+    has_key.then(|| (Arc::clone(source), types.to_vec()))
+}
+
+fn listed(prepared: &Prepared, prepared_at: i64) -> ListedStatement {
+    let (text, parameters) = (Arc::clone(&prepared.statement.text), prepared.parameters.clone());
+    ListedStatement { text, prepared_at, parameters, from_sql: false }
+}
+
+fn no_statement(name: &str) -> SqlError {
+    SqlError::new(SqlState::INVALID_SQL_STATEMENT_NAME, format!("prepared statement \"{name}\" does not exist"))
+}
+
+/// A bounded cache that forgets, at the latest, what was not used while as many others were.
+struct TextCache<K, V> {
+    young: HashMap<K, V>,
+    old: HashMap<K, V>,
+    capacity: usize,
+}
+
+impl<K: Hash + Eq + Clone, V: Clone> TextCache<K, V> {
+    fn new(capacity: usize) -> TextCache<K, V> {
+        TextCache { young: HashMap::new(), old: HashMap::new(), capacity }
+    }
+
+    fn get<Q: Hash + Eq + ?Sized>(&mut self, key: &Q) -> Option<V>
+    where
+        K: std::borrow::Borrow<Q>,
+    {
+        if let Some(value) = self.young.get(key) {
+            return Some(value.clone());
+        }
+        let (key, value) = self.old.remove_entry(key)?;
+        self.insert(key, value.clone());
+        Some(value)
+    }
+
+    fn insert(&mut self, key: K, value: V) {
+        if self.young.len() >= self.capacity {
+            self.old = std::mem::take(&mut self.young);
+        }
+        self.young.insert(key, value);
+    }
+
+    fn clear(&mut self) {
+        self.young.clear();
+        self.old.clear();
+    }
+}
