@@ -3,8 +3,6 @@
 
 use std::sync::Arc;
 
-use futures::FutureExt;
-
 use super::{
     Prepared, Session, Statement,
     state::State,

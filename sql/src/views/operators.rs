@@ -32,7 +32,7 @@ pub(super) fn pg_operator(output: &mut Output<'_>) {
 }
 
 pub(super) fn pg_cast(output: &mut Output<'_>) {
-    let types = || registry::all().iter().map(|info| info.oid).filter(|ty| !ty.is_array());
+    let types = || registry::all().map(|info| info.oid).filter(|ty| !ty.is_array());
     let pairs = types().flat_map(|from| types().filter(move |to| *to != from).map(move |to| (from, to)));
     let casts = pairs.filter_map(|(from, to)| Some((from, to, cast::listed(from, to)?)));
     for ((from, to, context), id) in casts.zip(FIRST_CAST_OID..) {
