@@ -13,7 +13,7 @@ use anyhow::{Context, Result, bail};
 use base::NodeId;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use storage::shell::monotonic_now;
+use storage::shell::{listen_on_lasting_port, monotonic_now};
 use tokio::process::{Child, Command};
 use tokio_postgres::{NoTls, SimpleQueryMessage};
 
@@ -181,7 +181,9 @@ impl Plan {
                 _ => (None, None),
             };
             let wanted = wanted_addr(process, chosen, usual)?;
-            let listener = match TcpListener::bind(wanted) {
+            let bound =
+                if wanted.port() == 0 { listen_on_lasting_port(wanted.ip()) } else { TcpListener::bind(wanted) };
+            let listener = match bound {
                 Ok(listener) => listener,
                 Err(error) if process.role == "node" && node_runs => {
                     return Err(error).with_context(|| format!("the port of {} ({wanted}) is taken", process.name()));
@@ -189,7 +191,7 @@ impl Plan {
                 Err(error) if chosen.is_some_and(|addr| addr.port() != 0) => {
                     return Err(error).with_context(|| format!("cannot listen on {wanted}"));
                 }
-                Err(_) => TcpListener::bind(SocketAddr::new(wanted.ip(), 0)).context("no free port")?,
+                Err(_) => listen_on_lasting_port(wanted.ip()).context("no free port")?,
             };
             process.addr = listener.local_addr()?;
             held.push(listener);

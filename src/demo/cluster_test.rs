@@ -22,7 +22,8 @@ fn every_process_has_a_port_of_its_own_and_keeps_it() {
     distinct.sort_unstable();
     distinct.dedup();
     assert_eq!(distinct.len(), 6);
-    assert!(!distinct.contains(&0));
+    // The system gives higher ones to outgoing connections, also while a process is down.
+    assert!(distinct.iter().all(|port| (1024..32_768).contains(port)), "{distinct:?}");
     plan.shape(Path::new("/data"), None, None).unwrap();
     plan.choose_ports(Path::new("/data"), None, None).unwrap();
     assert_eq!(ports, plan.processes.iter().map(|process| process.addr.port()).collect::<Vec<_>>());

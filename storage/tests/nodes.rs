@@ -45,8 +45,9 @@ struct Client {
 
 impl Nodes {
     fn start(count: u64) -> Nodes {
-        let listeners: BTreeMap<NodeId, TcpListener> =
-            (1..=count).map(|id| (NodeId(id), TcpListener::bind("127.0.0.1:0").expect("bind"))).collect();
+        let listeners: BTreeMap<NodeId, TcpListener> = (1..=count)
+            .map(|id| (NodeId(id), storage::shell::listen_on_lasting_port([127, 0, 0, 1].into()).expect("bind")))
+            .collect();
         let addresses: BTreeMap<NodeId, String> =
             listeners.iter().map(|(id, listener)| (*id, listener.local_addr().expect("address").to_string())).collect();
         let tokio = tokio::runtime::Handle::current();

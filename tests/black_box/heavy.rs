@@ -14,7 +14,7 @@ const BOUND: Duration = Duration::from_secs(3);
 const HEAVY: &[(&str, &str)] = &[
     ("cross join", "SELECT sum(a.a + b.b) FROM k a, k b, k c"),
     ("join that puts out much", "SELECT count(*) FROM k a JOIN k b ON a.b % 2 = b.b % 2 JOIN k c ON c.a % 2 = b.a % 2"),
-    ("lateral", "SELECT count(*) FROM k a, k b JOIN LATERAL (VALUES (a.a)) s (x) ON b.b = s.x"),
+    ("lateral", "SELECT count(*) FROM k a, k b JOIN LATERAL (SELECT a.a + b.a OFFSET 0) s (x) ON b.b = s.x"),
     ("correlated subquery", "SELECT max((SELECT i.b FROM k i WHERE i.b = o.b)) FROM k o, k p"),
     ("recursion", "WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT 1 FROM n) SELECT count(*) FROM n"),
     ("series", "SELECT count(*) FROM generate_series(1, 1000000000000) i WHERE i % 2 = 3"),

@@ -6,6 +6,7 @@ use std::{
 };
 
 use anyhow::{Context, Result};
+use storage::shell::listen_on_lasting_port;
 
 use super::namespaces::{GATEWAY_PORT, NODE_PORT, Namespaces};
 
@@ -80,13 +81,15 @@ impl Places {
         Ok(places)
     }
 
-    /// All on 127.0.0.1, at ports that the system chooses.
+    /// All on 127.0.0.1, at free ports.
     pub fn on_loopback(nodes: u8, gateways: u8) -> Result<Places> {
         let mut places = Places::new(nodes, gateways);
         let members = places.members();
         // Held until all are chosen, so that no two get the same one.
-        let listeners: Vec<TcpListener> =
-            members.iter().map(|_| TcpListener::bind("127.0.0.1:0")).collect::<std::io::Result<_>>()?;
+        let listeners: Vec<TcpListener> = members
+            .iter()
+            .map(|_| listen_on_lasting_port(Ipv4Addr::LOCALHOST.into()))
+            .collect::<std::io::Result<_>>()?;
         for (member, listener) in members.iter().zip(&listeners) {
             places.ports.push((*member, listener.local_addr()?.port()));
         }
