@@ -66,7 +66,7 @@ pub async fn run(arguments: NodeArgs, file: &File, mut stop: StopSignal) -> Resu
     }
     let mut options = NodeOptions::new(id, arguments.listen, peers);
     options.transport = secrets::transport(secrets.as_deref(), insecure, Holder::Node(id))?;
-    let node = start(options, data, cluster, &settings)?;
+    let node = start(options, data, cluster, &settings, settings.leaders())?;
     println!("node {} listens on {}", id.0, node.local_addr());
     stop.raised().await;
     shut_down(node).await
@@ -78,13 +78,14 @@ pub fn start(
     data: PathBuf,
     cluster: Option<String>,
     settings: &NodeSettings,
+    leaders: txn::server::Options,
 ) -> Result<Node> {
     let id = options.id;
     options.cluster = cluster.unwrap_or_else(|| DEFAULT_CLUSTER.to_owned());
     options.data_dir = Some(data.clone());
     settings.apply(&mut options);
     let pushdown = Arc::new(sql::pushdown::Compiler);
-    let factory = txn::server::evaluate_factory(pushdown, settings.leaders());
+    let factory = txn::server::evaluate_factory(pushdown, leaders);
     Node::start(options, factory).with_context(|| format!("cannot start node {} on {}", id.0, data.display()))
 }
 

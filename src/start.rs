@@ -49,7 +49,10 @@ pub async fn run(arguments: StartArgs, file: &File, stop: StopSignal) -> Result<
     settings.temp_dir.get_or_insert_with(|| data.join("temp"));
     let mut options = NodeOptions::new(id, listen, BTreeMap::new());
     options.transport = secrets::transport(settings.secrets.as_deref(), settings.is_insecure(), Holder::Node(id))?;
-    let node = node::start(options, data, cluster, &arguments.node.over(&file.node))?;
+    let node_settings = arguments.node.over(&file.node);
+    // No session outlives this process, so none comes back for its locks.
+    let leaders = txn::server::Options { grace: std::time::Duration::ZERO, ..node_settings.leaders() };
+    let node = node::start(options, data, cluster, &node_settings, leaders)?;
     let nodes = BTreeMap::from([(id, node.local_addr().to_string())]);
     let listener = gateway::listen(gateway::sql_addr(arguments.sql_addr, file)).await?;
     let page = web::listener(arguments.web_addr.or(file.web_addr)).await?;

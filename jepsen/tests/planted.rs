@@ -135,6 +135,11 @@ fn skipping_the_comparison_of_answers_is_found() {
 }
 
 #[test]
+fn skipping_the_grace_period_is_found() {
+    Bug::new(Planted::SkipGrace, "advisory", &[Fault::Crash]).must_be_found();
+}
+
+#[test]
 fn skipping_the_refresh_is_found() {
     Bug::new(Planted::SkipRefresh, "list-append", &[Fault::TransferLeader]).must_be_found();
 }

@@ -18,6 +18,7 @@
 //!   `Decide` or `Abort`, whichever comes first.
 
 mod bulk;
+mod pushdown;
 mod span;
 
 use std::time::Duration;
@@ -29,6 +30,7 @@ use storage::Duplicate;
 
 pub use self::{
     bulk::{BulkReply, BulkWrite, EarlyRun, Expected, IntentList},
+    pushdown::{Pushdown, RowSink, Verdict},
     span::{LockSpans, SpanMode, SpanPurpose, SpanReply},
 };
 
@@ -144,6 +146,8 @@ pub enum Command {
     },
     /// As `WriteEarly`, for a sorted run that meets nobody. Answers [`BulkReply`]: `Done`, or `Declined` whatever is in the way.
     WriteRun(EarlyRun),
+    /// Takes locks again that a crash may have lost. Answers false if somebody else may have had one of them in between.
+    Reclaim(Reclaim),
 }
 
 /// What a reader knows of a transaction with early intents: then they are not in its way.
@@ -288,6 +292,8 @@ pub enum WaitPolicy {
     ClaimOrLock,
     /// As `Claim`, but locks nothing: waits only for those who are about to remove one of the keys.
     Look,
+    /// As `Wait` or `SkipLocked`, once the holders under an earlier leader have had the time to [`Command::Reclaim`] their locks.
+    AfterGrace { skip_locked: bool },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -313,6 +319,15 @@ pub struct Unlock {
     pub weaken: Vec<(Key, LockMode)>,
     /// How often the transaction had given locks back before. No later request of it is sent until this one is answered; so a
     /// copy that arrives after a later one is known by its number, and nothing happens.
+    pub releases: u32,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Reclaim {
+    pub txn: TxnId,
+    pub begin_ts: Timestamp,
+    pub locks: Vec<(Key, LockMode)>,
+    /// See [`Lock::releases`].
     pub releases: u32,
 }
 
@@ -529,6 +544,7 @@ impl Reply for LockReply {
 }
 
 impl Reply for () {}
+impl Reply for bool {}
 impl Reply for PrewriteReply {}
 impl Reply for RefreshReply {}
 impl Reply for PreventReply {}
@@ -558,29 +574,4 @@ pub fn encode<T: Serialize>(value: &T) -> Bytes {
 /// Decodes a reply (or any value of this module).
 pub fn decode<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, postcard::Error> {
     postcard::from_bytes(bytes)
-}
-
-/// Work on rows that is done where they lie, injected into the server half by whoever starts a node: `sql` implements it.
-/// A program is compiled once per request.
-pub trait Pushdown: Send + Sync {
-    /// An error refuses the command.
-    fn compile(&self, program: &[u8]) -> Result<Box<dyn RowSink>, String>;
-}
-
-/// Receives the visible rows of a scan in key order.
-pub trait RowSink {
-    fn row(&mut self, key: &[u8], value: &[u8]) -> Result<Verdict, String>;
-    /// What was swallowed, if anything (partial aggregates of this page).
-    fn finish(&mut self) -> Result<Option<Bytes>, String>;
-}
-
-/// What becomes of a row.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Verdict {
-    /// Goes into the page as it is.
-    Keep,
-    /// Goes into the page with another value (projection).
-    Replace(Bytes),
-    /// Filtered out, or swallowed by an aggregate.
-    Drop,
 }

@@ -93,8 +93,8 @@ pub trait Workload: Send + Sync {
     fn edn(&self) -> String;
 }
 
-/// The workloads of [`ABOUT`], and four for the simulator: `bulk`, `advisory` and `mutex`; the latter two hold only while no process dies, as locks are in the
-/// leaders' memory. And `collected`, which is about a retention of seconds.
+/// The workloads of [`ABOUT`], and four for the simulator: `bulk`; `advisory`, which holds while no gateway is cut off, and `mutex`, while no
+/// process dies either; and `collected`, which is about a retention of seconds.
 pub fn by_name(name: &str, parameters: &Parameters) -> Option<Arc<dyn Workload>> {
     fn record(scenario: impl Scenario, parameters: &Parameters) -> Option<Arc<dyn Workload>> {
         Some(Arc::new(Recorded::new(scenario, parameters.isolation)))

@@ -1,6 +1,7 @@
 //! Mutual exclusion by row locks: while one client holds a row `FOR UPDATE` in a transaction that commits, no other one
 //! does. Nothing else in the database rests on locks (a transaction whose lock was lost cannot commit a wrong write), so
 //! this is where it shows when they get lost. A crash may lose them; a leader that moves, or a split, may not.
+//! Advisory locks must outlast crashes too.
 
 use std::{fmt::Write, time::Duration};
 
@@ -22,6 +23,8 @@ use crate::{
 const KEYS: u64 = 3;
 /// How often a client asks for a lock before it queues for it.
 const TRIES: u32 = 4;
+/// Longer than an election.
+const LONG_HOLD_MICROS: u64 = 4_000_000;
 const LOCK_NOT_AVAILABLE: &str = "55P03";
 
 /// Holding a lock for a while.
@@ -75,7 +78,8 @@ impl Scenario for Mutex {
                 block.query(&lock).await?;
             }
             let granted = block.now();
-            let micros = block.rng().between(0, 30_000);
+            let is_long = self.is_advisory && block.rng().chance(1, 20);
+            let micros = block.rng().between(0, if is_long { LONG_HOLD_MICROS } else { 30_000 });
             block.sleep(Duration::from_micros(micros)).await;
             let held = Some((granted, block.now()));
             if self.is_advisory {
@@ -100,6 +104,7 @@ impl Scenario for Mutex {
 
     fn bears(&self, fault: Fault) -> bool {
         matches!(fault, Fault::Split | Fault::TransferLeader | Fault::SlowDisk | Fault::ClockJump)
+            || self.is_advisory && matches!(fault, Fault::Crash | Fault::CrashAll)
     }
 }
 

@@ -186,7 +186,10 @@ fn node(id: NodeId, ids: &[NodeId], planted: Option<Planted>, close_after: Durat
     options.faults = Planted::in_storage(planted);
     let pushdown: Arc<dyn txn::Pushdown> = Arc::new(sql::pushdown::Compiler);
     let faults = Planted::on_leaders(planted);
-    let server = txn::server::Options { faults, ..txn::server::Options::default() };
+    let mut server = txn::server::Options { faults, ..txn::server::Options::default() };
+    if planted == Some(Planted::SkipGrace) {
+        server.grace = Duration::ZERO;
+    }
     let factory = txn::server::evaluate_factory(pushdown, server);
     let clock = ClockError {
         offset: Duration::from_secs(rng.below(1000)),

@@ -39,6 +39,8 @@ pub enum Planted {
     ServeAfterLease,
     /// SQL: a block is run again, and nobody compares the answers with those that its client has.
     SkipComparison,
+    /// Transactions: a new leader grants advisory locks before their holders have come back.
+    SkipGrace,
     /// Transactions: moving forward in time, nobody checks that what was read still holds.
     SkipRefresh,
     /// Storage: followers answer reads of the past from whatever they have applied.
@@ -48,7 +50,7 @@ pub enum Planted {
 }
 
 impl Planted {
-    pub const ALL: [Planted; 21] = [
+    pub const ALL: [Planted; 22] = [
         Planted::AckBeforeFsync,
         Planted::AckBeforeQuorum,
         Planted::ApplyTwice,
@@ -67,6 +69,7 @@ impl Planted {
         Planted::ReuseTimestamps,
         Planted::ServeAfterLease,
         Planted::SkipComparison,
+        Planted::SkipGrace,
         Planted::SkipRefresh,
         Planted::StaleFollower,
         Planted::TrustOwnMemory,
@@ -93,6 +96,7 @@ impl Planted {
             Planted::ReuseTimestamps => "reuse-timestamps-after-failover",
             Planted::ServeAfterLease => "serve-after-lease",
             Planted::SkipComparison => "skip-comparison",
+            Planted::SkipGrace => "skip-grace",
             Planted::SkipRefresh => "skip-refresh",
             Planted::StaleFollower => "stale-follower",
             Planted::TrustOwnMemory => "trust-own-memory",

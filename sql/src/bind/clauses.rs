@@ -281,7 +281,7 @@ fn patience(wait: WaitPolicy) -> u8 {
     match wait {
         WaitPolicy::NoWait => 0,
         WaitPolicy::SkipLocked => 1,
-        WaitPolicy::Wait | WaitPolicy::Claim | WaitPolicy::ClaimOrLock | WaitPolicy::Look => 2,
+        _ => 2,
     }
 }
 

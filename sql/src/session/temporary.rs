@@ -42,9 +42,11 @@ pub(super) async fn have_temporary_schema(session: &mut Session) -> Result<()> {
         return Ok(());
     }
     let number = session.database.sequences.oid().await?;
-    let Some(lock) = lock(&session.database.client, number).await? else {
+    let Some(mut lock) = lock(&session.database.client, number, WaitPolicy::SkipLocked).await? else {
         return Err(SqlError::internal("somebody has this session's temporary schema"));
     };
+    // Where it has expired, and the schema is still there, it is as good as before.
+    lock.reclaim_after_crashes(store::temporary_key(number), Arc::new(|| ()));
     let schema = format!("{TEMPORARY_PREFIX}{number}");
     session.variables.set_temporary_schema(Some(schema.clone()));
     session.resources.temporary = Some(Temporary { schema, lock, on_commit: BTreeMap::new() });
@@ -140,7 +142,7 @@ pub(crate) async fn drop_orphans(database: &Arc<Database>) -> Result<()> {
         let view = database.catalog.seen_from(&snapshot, info)?;
         for schema in view.schemas() {
             let Some(number) = temporary_number(&schema.name) else { continue };
-            if let Some(lock) = lock(&database.client, number).await? {
+            if let Some(lock) = lock(&database.client, number, WaitPolicy::AfterGrace { skip_locked: true }).await? {
                 let outcome = drop_schema(database, info, &schema.name).await;
                 lock.rollback().await;
                 outcome?;
@@ -151,10 +153,10 @@ pub(crate) async fn drop_orphans(database: &Arc<Database>) -> Result<()> {
 }
 
 /// `None`: somebody else has it.
-async fn lock(client: &TxnClient, number: u32) -> Result<Option<Txn>> {
+async fn lock(client: &TxnClient, number: u32, wait: WaitPolicy) -> Result<Option<Txn>> {
     let mut txn = client.begin_with(Isolation::ReadCommitted);
     let key = store::temporary_key(number);
-    let locked = txn.lock_latest(&[key], LockMode::Update, WaitPolicy::SkipLocked).await?;
+    let locked = txn.lock_latest(&[key], LockMode::Update, wait).await?;
     if locked.iter().all(|locked| locked.granted) {
         return Ok(Some(txn));
     }

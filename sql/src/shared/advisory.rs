@@ -2,8 +2,8 @@
 //! value. Those of a transaction are its own; those of a session belong to a second transaction, which lasts as long as there are
 //! any.
 //!
-//! A session whose gateway cannot reach the cluster for longer than the leaders' patience loses its locks, as it would with its
-//! connection to PostgreSQL.
+//! They outlast the crash of a leader (`Txn::reclaim_after_crashes`). A session whose gateway cannot reach the cluster for longer than the
+//! leaders' patience loses its locks and is ended, as it would be with its connection to PostgreSQL.
 
 use std::{
     collections::BTreeMap,
@@ -87,7 +87,7 @@ impl AdvisoryLocks {
             }
             let own = own.get_or_insert_with(|| self.client.begin_with(Isolation::ReadCommitted));
             own.set_lock_timeout(txn.lock_timeout());
-            if !grant(own, &key, shared, wait).await? {
+            if !grant(own, &key, shared, wait, &self.session).await? {
                 return Ok(false);
             }
         }
@@ -106,7 +106,7 @@ impl AdvisoryLocks {
             // The session's own lock does not stand in its way.
             Some(_) => Ok(true),
             None => {
-                let granted = grant(txn, &self.key(lock), shared, wait).await?;
+                let granted = grant(txn, &self.key(lock), shared, wait, &self.session).await?;
                 self.session.locks.lock().of_transaction.extend(granted.then(|| listed(lock, shared)));
                 Ok(granted)
             }
@@ -150,14 +150,23 @@ fn listed(lock: Lock, shared: bool) -> (Locked, String) {
     (Locked::Advisory(lock), if shared { "ShareLock" } else { "ExclusiveLock" }.to_owned())
 }
 
-async fn grant(txn: &mut Txn, key: &Bytes, shared: bool, wait: bool) -> Result<bool> {
+async fn grant(txn: &mut Txn, key: &Bytes, shared: bool, wait: bool, session: &Arc<Activity>) -> Result<bool> {
     // Whoever is told that the lock is free may try it at once.
     txn.release_before_end();
     let mode = if shared { LockMode::Share } else { LockMode::Update };
-    let wait = if wait { WaitPolicy::Wait } else { WaitPolicy::SkipLocked };
+    let wait = WaitPolicy::AfterGrace { skip_locked: !wait };
     let locked = txn.lock_latest(std::slice::from_ref(key), mode, wait).await.map_err(|error| match error {
         txn::Error::LockTimeout { .. } => SqlError::new(SqlState("55P03"), "canceling statement due to lock timeout"),
         error => error.into(),
     })?;
-    Ok(locked.iter().all(|locked| locked.granted))
+    let is_granted = locked.iter().all(|locked| locked.granted);
+    if is_granted {
+        let session = Arc::clone(session);
+        let end_session = move || {
+            tracing::warn!(pid = session.pid, "a session is ended: its advisory locks have expired");
+            session.canceller.terminate();
+        };
+        txn.reclaim_after_crashes(key.clone(), Arc::new(end_session));
+    }
+    Ok(is_granted)
 }

@@ -5,7 +5,8 @@
 //! with `g2` belong to a second gateway, which builds indexes beside writers, a few rows at a time. After COPY FROM STDIN, `a: data "…"` feeds (backslash escapes are the script's) and
 //! `a: done` or `a: fail` ends it. `b: connect shop` begins a session in another database. Tags: `[types]` prints the columns' types first, `[status]` the transaction status after,
 //! `[fetch=2]` runs with a row limit. `a: close` ends a session, `wait 60` lets seconds pass, `settings` prints what was
-//! reported, `heard` what it was told by NOTIFY, `garbage` runs the background job of gateway 1 once. A text that waits for another session prints `waits`; its own
+//! reported, `heard` what it was told by NOTIFY, `garbage` runs the background job of gateway 1 once, `crash` replaces the leader of the catalog by one that
+//! inherits nothing. A text that waits for another session prints `waits`; its own
 //! output comes below the command that sets it free.
 
 mod guessing;
@@ -40,6 +41,7 @@ impl Runner for Script {
             "connect" => self.world.connect(&session, argument()),
             "close" => self.world.close(&session),
             "wait" => self.world.wait(argument().parse()?),
+            "crash" => self.world.crash(),
             "heard" => self.world.heard(&session),
             "settings" => self.world.settings(&session),
             "garbage" => self.world.garbage(),

@@ -35,8 +35,10 @@ const PATIENCE: Duration = Duration::from_secs(3);
 
 impl World {
     pub fn new() -> World {
-        let factory = txn::server::evaluate_factory(Arc::new(Compiler), txn::server::Options::default());
+        let leaders = txn::server::Options::default();
+        let factory = txn::server::evaluate_factory(Arc::new(Compiler), leaders.clone());
         let mut inner = txn::testing::World::new(1, factory);
+        inner.run_for(leaders.grace);
         let options = Options { retention: Duration::from_secs(1000), garbage_interval: None, ..Options::default() };
         let gateways: Vec<Arc<Database>> = (0..2)
             .map(|number| {
@@ -219,6 +221,11 @@ impl World {
     pub fn wait(&mut self, seconds: u64) -> String {
         self.inner.run_for(Duration::from_secs(seconds));
         self.others()
+    }
+
+    pub fn crash(&mut self) -> String {
+        self.inner.cell.change_leader(&sql::catalog::store::epoch_key());
+        String::new()
     }
 
     pub fn settings(&mut self, name: &str) -> String {

@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use storage::Route;
 
 use crate::{
-    client::{TxnClient, open::Open},
+    client::{TxnClient, open::Open, reclaim},
     command::{Command, Key},
 };
 
@@ -60,6 +60,7 @@ impl TxnClient {
                 }
                 registry.open.values().filter(|open| now.since(open.began) >= interval).cloned().collect()
             };
+            due.iter().for_each(|open| reclaim::start(&self, open));
             self.beat_for(&due).await;
         }
     }

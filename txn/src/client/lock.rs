@@ -10,6 +10,7 @@ use crate::{
         Isolation, LockedRow, Txn, TxnClient,
         open::{Held, Open},
         read::unexpected_reply,
+        reclaim::{OnLoss, Reclaimed},
         times::{At, catalog_may_differ},
         wait::Patience,
     },
@@ -18,6 +19,14 @@ use crate::{
 };
 
 impl Txn {
+    /// Makes a lock that the transaction holds outlast the crash of its leader, against those who ask with
+    /// [`WaitPolicy::AfterGrace`]. `on_loss` is called if the gateway was cut off for so long that the lock has expired.
+    pub fn reclaim_after_crashes(&mut self, key: Key, on_loss: OnLoss) {
+        let begin_ts = self.times.begin.unwrap_or_default();
+        let mut state = self.open.state.lock();
+        state.reclaimed.get_or_insert_with(|| Reclaimed { begin_ts, keys: [].into(), on_loss }).keys.insert(key);
+    }
+
     pub(super) async fn lock_keys(
         &mut self,
         keys: &[Key],

@@ -10,7 +10,7 @@
 //! | `stream` | the many writes of one statement, as sorted runs |
 //! | `schema_change` | what only schema changes need: fences, the newest state |
 //! | `recovery`, `wait` | somebody is in the way: settle it or wait for it |
-//! | `open`, `heartbeat`, `background`, `end` | what it holds; what happens beside and after |
+//! | `open`, `heartbeat`, `reclaim`, `background`, `end` | what it holds; what happens beside and after |
 //! | `sender`, `trace` | one request per range, whatever splits; what was asked of which |
 
 use std::{
@@ -60,6 +60,7 @@ mod overlay;
 mod premise;
 mod read;
 mod read_set;
+mod reclaim;
 mod recovery;
 mod savepoint;
 mod schema_change;
@@ -508,6 +509,7 @@ impl Txn {
     /// an error the transaction is over, rolled back unless the error is `Ambiguous`.
     pub fn commit(mut self) -> BoxFuture<'static, Result<CommitInfo>> {
         Box::pin(async move {
+            reclaim::stop(&self.open).await;
             let result = self.commit_writes().await;
             self.spans.ended_at(*result.as_ref().unwrap_or(&self.client.newest_known()));
             if matches!(result, Err(Error::Ambiguous(_))) {

@@ -7,7 +7,7 @@ use futures::{FutureExt, channel::oneshot};
 use parking_lot::Mutex;
 
 use crate::{
-    client::{TxnClient, TxnStats},
+    client::{TxnClient, TxnStats, reclaim::Reclaimed},
     command::{Check, Command, Key, LockMode, Locked, Unlock},
     error::{Error, Result, RetryReason},
 };
@@ -21,6 +21,8 @@ pub(crate) struct Open {
     pub id: TxnId,
     pub began: Monotonic,
     pub state: Mutex<OpenState>,
+    /// Held while a reclaim is under way, which no release may overtake.
+    pub reclaiming: Arc<futures::lock::Mutex<()>>,
 }
 
 #[derive(Debug, Default)]
@@ -42,6 +44,7 @@ pub(crate) struct OpenState {
     pub decider: Option<Key>,
     /// The same, once there may be an intent to keep alive.
     pub primary: Option<Key>,
+    pub reclaimed: Option<Reclaimed>,
     watched: bool,
 }
 
@@ -88,7 +91,7 @@ impl Undone {
 
 impl Open {
     pub(crate) fn new(id: TxnId, began: Monotonic) -> Arc<Open> {
-        Arc::new(Open { id, began, state: Mutex::default() })
+        Arc::new(Open { id, began, state: Mutex::default(), reclaiming: Arc::default() })
     }
 
     /// What was seen of a key under its lock, if the whole of it counts.
@@ -330,11 +333,13 @@ impl TxnClient {
         }
         let (done, released) = oneshot::channel();
         let earlier = open.state.lock().releasing.replace(released);
+        let reclaiming = Arc::clone(&open.reclaiming);
         let (client, txn, releases) = (self.clone(), open.id, open.next_release());
         self.background(Box::pin(async move {
             if let Some(earlier) = earlier {
                 let _dropped = earlier.await;
             }
+            drop(reclaiming.lock().await);
             if client.options.faults.overtake_releases {
                 // As on a gateway that has much to do in the background.
                 client.runtime.sleep(OVERTAKEN_FOR).await;

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     lock::{LockTable, Owner, Standing},
-    lock_queue::Waiter,
+    lock_queue::{Queue, Waiter},
 };
 use crate::command::{Key, LockMode};
 
@@ -63,13 +63,19 @@ impl LockTable {
                 Some(Queued { txn: waiter.txn, begin_ts, mode: waiter.mode })
             });
             let row = Row { key: key.clone(), holders: holders.collect(), waiters: waiters.collect() };
-            size_bytes += row.key.len() + ENTRY_BYTES * (1 + row.holders.len() + row.waiters.len());
+            size_bytes += row_bytes(key, queue);
             if size_bytes > BYTES_MAX {
                 break;
             }
             rows.push(row);
         }
         if rows.is_empty() { Vec::new() } else { postcard::to_stdvec(&rows).unwrap_or_default() }
+    }
+
+    /// Returns true if [`LockTable::export`] leaves nothing out for its size.
+    pub fn fits_handover(&self) -> bool {
+        let add = |sum: usize, (key, queue)| Some(sum + row_bytes(key, queue)).filter(|sum| *sum <= BYTES_MAX);
+        self.queues.iter().try_fold(0, add).is_some()
     }
 
     /// Takes over what another table exported, where nothing stands against it. Waiters keep their places for as long as a
@@ -106,6 +112,10 @@ impl LockTable {
             self.promote(&key);
         }
     }
+}
+
+fn row_bytes(key: &Key, queue: &Queue) -> usize {
+    key.len() + ENTRY_BYTES * (1 + queue.holders().len() + queue.waiters().count())
 }
 
 #[cfg(test)]

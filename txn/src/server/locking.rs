@@ -11,7 +11,10 @@ use base::{Span, Timestamp, TxnId};
 use bytes::Bytes;
 use storage::{Outcome, Reader, Result, Token};
 
-use super::{Evaluator, answer, lock::Acquired};
+use super::{
+    Evaluator, answer,
+    lock::{Acquired, blocker},
+};
 use crate::{
     command::{Blocker, Key, Lock, LockMode, LockReply, Locked, SpanMode, Unlock, WaitPolicy},
     mvcc::{
@@ -45,9 +48,12 @@ impl Evaluator {
             return Ok(answer(&LockReply::Waiting(opponents)));
         }
         let outcome = match lock.wait {
-            WaitPolicy::Wait => self.lock_waiting(token, lock, reader),
+            WaitPolicy::AfterGrace { .. } if !self.grace.left(self.now).is_zero() => Ok(self.await_grace(token, lock)),
+            WaitPolicy::Wait | WaitPolicy::AfterGrace { skip_locked: false } => self.lock_waiting(token, lock, reader),
             WaitPolicy::NoWait => self.lock_at_once(token, lock, reader),
-            WaitPolicy::SkipLocked => self.lock_skipping(token, lock, reader),
+            WaitPolicy::SkipLocked | WaitPolicy::AfterGrace { skip_locked: true } => {
+                self.lock_skipping(token, lock, reader)
+            }
             WaitPolicy::Claim | WaitPolicy::ClaimOrLock | WaitPolicy::Look => self.claim(token, lock, reader),
         };
         self.locks.outdate(lock.txn, lock.releases);
@@ -96,6 +102,11 @@ impl Evaluator {
         }
         self.locks.detach(token, lock.txn, self.now);
         answer(&LockReply::Waiting(blockers))
+    }
+
+    /// Parks a request while holders may still come back. Who they are is not known.
+    fn await_grace(&mut self, token: Token, lock: &Lock) -> Outcome {
+        self.lock_blocked(token, lock, lock.keys.iter().map(|key| blocker(key, TxnId(0))).collect())
     }
 
     pub(super) fn lock_queued(&mut self, token: Token, lock: &Lock) -> Outcome {

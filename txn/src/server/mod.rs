@@ -21,6 +21,7 @@ mod claiming;
 pub mod committing;
 pub mod deadlock;
 mod early;
+mod grace;
 mod handover;
 mod jobs;
 pub mod lock;
@@ -46,8 +47,8 @@ use storage::{
 };
 
 use self::{
-    cache::TimestampCache, deadlock::Detector, early::Told, jobs::Computing, lock::LockTable, record::Liveness,
-    runs::Prefetched, span_lock::SpanLocks, wait::Waits, written::Written,
+    cache::TimestampCache, deadlock::Detector, early::Told, grace::Grace, jobs::Computing, lock::LockTable,
+    record::Liveness, runs::Prefetched, span_lock::SpanLocks, wait::Waits, written::Written,
 };
 use crate::{
     command::{self, Command, Key, Pushdown},
@@ -72,6 +73,8 @@ pub struct Options {
     pub place_ttl: Duration,
     /// How long locks are kept for a transaction that is not heard of.
     pub owner_ttl: Duration,
+    /// How long a leader that has inherited no locks waits for their holders (`grace`). Zero where gateways die with the node.
+    pub grace: Duration,
     /// After how long a silent transaction counts as gone: others may decide it.
     pub silence_max: Duration,
     /// How long a reported wait counts for the detection of deadlocks over ranges.
@@ -96,6 +99,7 @@ impl Default for Options {
             queue_patience_max: Duration::from_millis(300),
             place_ttl: Duration::from_secs(3),
             owner_ttl: Duration::from_secs(5),
+            grace: Duration::from_secs(5),
             silence_max: Duration::from_secs(3),
             edge_ttl: Duration::from_millis(1500),
             page_bytes_max: 1 << 20,
@@ -141,6 +145,7 @@ pub struct Evaluator {
     told: Told,
     written: Written,
     locks: LockTable,
+    grace: Grace,
     spans: SpanLocks,
     waits: Waits,
     liveness: Liveness,
@@ -174,6 +179,7 @@ impl Evaluator {
             written: Written::new(Timestamp::MAX),
             told: Told::new(Timestamp::ZERO, start),
             locks: LockTable::new(options.place_ttl, options.owner_ttl),
+            grace: Grace::new(options.grace),
             spans: SpanLocks::default(),
             waits: Waits::default(),
             liveness: Liveness::new(start, options.silence_max),
@@ -230,6 +236,10 @@ impl Evaluator {
             Command::ListIntents { txn, span } => self.list_intents(txn, &span, &context.descriptor.span),
             Command::ResolveSpan { txn, span, commit_ts } => Ok(self.resolve_span(token, txn, span, commit_ts)),
             Command::WriteRun(run) => self.write_run(token, run, reader),
+            Command::Reclaim(reclaim) => {
+                let is_grace = !self.grace.left(self.now).is_zero();
+                Ok(answer(&self.locks.reclaim(&reclaim, is_grace, self.now)))
+            }
         }
     }
 
@@ -344,6 +354,7 @@ impl Evaluate for Evaluator {
     fn lead(&mut self, low_water: Timestamp, now: Monotonic) {
         *self = Evaluator::new(self.pushdown.clone(), self.options.clone());
         self.now = now;
+        self.grace.end_after(self.options.grace, now);
         self.newest_ts = low_water;
         self.cache = new_cache(&self.options, low_water, now);
         self.written = Written::new(low_water);
@@ -365,6 +376,7 @@ impl Evaluate for Evaluator {
             written: self.written.clone(),
             told: self.told.split(&at),
             locks: self.locks.split(&at, self.now),
+            grace: self.grace,
             spans: self.spans.split(),
             waits: Waits::default(),
             liveness: self.liveness.clone(),
@@ -383,13 +395,14 @@ impl Evaluate for Evaluator {
         }
         let unlocks = self.proposed.values().filter_map(|proposed| proposed.unlock.as_ref());
         let releasing = unlocks.flat_map(|(txn, keys)| keys.iter().map(|key| (*txn, key))).collect();
-        let exported = (self.locks.export(&releasing), self.spans.export());
-        if exported == Default::default() { Bytes::new() } else { command::encode(&exported) }
+        let grace = if self.locks.fits_handover() { self.grace.left(self.now) } else { self.options.grace };
+        command::encode(&(self.locks.export(&releasing), self.spans.export(), grace))
     }
 
     fn adopt(&mut self, exported: &[u8]) {
         // Whatever cannot be read is as good as lost.
-        let (locks, spans): (Vec<u8>, Vec<u8>) = postcard::from_bytes(exported).unwrap_or_default();
+        let Ok((locks, spans, grace)) = postcard::from_bytes::<(Vec<u8>, Vec<u8>, Duration)>(exported) else { return };
+        self.grace.end_after(grace, self.now);
         self.locks.adopt(&locks, self.now);
         self.spans.adopt(&spans, self.now);
     }
