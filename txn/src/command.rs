@@ -185,6 +185,8 @@ pub struct Scan {
     pub limit_rows: u64,
     /// Stop after about so many bytes of answer (0: the leader's own bound, 1 MiB).
     pub limit_bytes: u64,
+    /// The page before was full, so this one is hardly short enough for the leader's core.
+    pub is_long: bool,
     /// Opaque program for the injected [`Pushdown`]: filter, projection, partial aggregates.
     pub pushdown: Option<Bytes>,
 }

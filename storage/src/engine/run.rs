@@ -3,6 +3,8 @@
 //!
 //! An entry is the length of its key, the length of its value (both LEB128), the key and the value.
 
+use std::mem;
+
 use base::Span;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -129,46 +131,122 @@ impl RunBuilder {
 
     /// Sorts the entries, unless they came in order. Fails with the later of two entries that have the same key.
     pub fn finish(self) -> Result<SortedRun, Duplicate> {
-        if self.is_sorted() {
-            return Ok(SortedRun { entries: self.entries.into(), last: self.last });
-        }
-        let mut sorted = RunBuilder { entries: Vec::with_capacity(self.entries.len()), ..RunBuilder::default() };
-        let mut batch = Vec::new();
-        for next in self.order().chunks(64) {
-            // In a loop of their own, so that the cache misses overlap.
-            batch.extend(next.iter().map(|(_, offset)| entry_at(&self.entries, *offset)));
-            for (key, value) in batch.drain(..) {
-                sorted.push(key, value);
-                if sorted.is_shuffled {
-                    return Err(Duplicate::new(key, value));
-                }
-            }
-        }
-        sorted.finish()
+        self.into_runs(usize::MAX).next().unwrap_or(Ok(SortedRun::default()))
     }
 
-    /// Returns the offsets of the entries in key order. Most comparisons are decided by an abbreviated key, as in PostgreSQL's sorts:
-    /// the 16 bytes after the prefix that all keys share.
-    fn order(&self) -> Vec<((u64, u64), usize)> {
-        let shared = Entries(&self.entries).fold(entry_at(&self.entries, 0).0, |shared, (key, _)| {
+    /// As [`RunBuilder::finish`], in ascending runs of just over `size_bytes`. Each is sorted when it is asked for, so the first can be
+    /// on its way meanwhile.
+    pub fn into_runs(self, size_bytes: usize) -> Runs {
+        let rest = match self.is_sorted() {
+            true => Rest::Sorted(SortedRun { entries: self.entries.into(), last: self.last }),
+            false => Rest::Shuffled(Sorter::new(self.entries, self.len)),
+        };
+        Runs { rest, size_bytes }
+    }
+}
+
+/// See [`RunBuilder::into_runs`]. Ends after a duplicate.
+pub struct Runs {
+    rest: Rest,
+    size_bytes: usize,
+}
+
+enum Rest {
+    Sorted(SortedRun),
+    Shuffled(Sorter),
+}
+
+impl Iterator for Runs {
+    type Item = Result<SortedRun, Duplicate>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        let run = match &mut self.rest {
+            Rest::Sorted(rest) if rest.size_bytes() <= self.size_bytes => Ok(mem::take(rest)),
+            Rest::Sorted(rest) => Ok(rest.take_front(&[], self.size_bytes)),
+            Rest::Shuffled(sorter) => sorter.take(self.size_bytes),
+        };
+        if run.is_err() {
+            self.rest = Rest::Sorted(SortedRun::default());
+        }
+        Some(run).filter(|run| !run.as_ref().is_ok_and(SortedRun::is_empty))
+    }
+}
+
+/// Incremental quicksort (Paredes and Navarro, 2006): what is not wanted yet is only partitioned.
+struct Sorter {
+    entries: Vec<u8>,
+    /// The offset of each entry, behind an abbreviated key as in PostgreSQL's sorts: the 16 bytes after the prefix that all keys
+    /// share. That decides most comparisons.
+    order: Vec<((u64, u64), usize)>,
+    /// Positions in `order`: so many were handed out, and so many are in their final place.
+    taken: usize,
+    sorted: usize,
+    /// The ends of the partitions after `sorted`, the nearest last.
+    ends: Vec<usize>,
+}
+
+/// A partition of no more entries is sorted in one go.
+const PARTITION_MAX: usize = if cfg!(test) { 3 } else { 16 << 10 };
+
+impl Sorter {
+    fn new(entries: Vec<u8>, len: usize) -> Sorter {
+        let shared = Entries(&entries).fold(entry_at(&entries, 0).0, |shared, (key, _)| {
             if key.starts_with(shared) {
                 return shared;
             }
             &shared[..shared.iter().zip(key).take_while(|(a, b)| a == b).count()]
         });
-        let (mut order, mut entries, mut offset) = (Vec::with_capacity(self.len), Entries(&self.entries), 0);
-        while let Some((key, _)) = entries.next() {
+        let (mut order, mut rest, mut offset) = (Vec::with_capacity(len), Entries(&entries), 0);
+        while let Some((key, _)) = rest.next() {
             let mut abbreviated = [0; 16];
             abbreviated.iter_mut().zip(&key[shared.len()..]).for_each(|(to, from)| *to = *from);
             let abbreviated = u128::from_be_bytes(abbreviated);
             order.push((((abbreviated >> 64) as u64, abbreviated as u64), offset));
-            offset = self.entries.len() - entries.0.len();
+            offset = entries.len() - rest.0.len();
         }
-        order.sort_unstable_by_key(|(abbreviated, _)| *abbreviated);
-        for tied in order.chunk_by_mut(|a, b| a.0 == b.0) {
-            tied.sort_unstable_by_key(|(_, offset)| (entry_at(&self.entries, *offset).0, *offset));
+        Sorter { entries, ends: vec![order.len()], order, taken: 0, sorted: 0 }
+    }
+
+    /// Removes and returns the least entries, until they fill `size_bytes`.
+    fn take(&mut self, size_bytes: usize) -> Result<SortedRun, Duplicate> {
+        let capacity = size_bytes.saturating_add(size_bytes / 16).min(self.entries.len());
+        let mut run = RunBuilder { entries: Vec::with_capacity(capacity), ..RunBuilder::default() };
+        while run.size_bytes() <= size_bytes && (self.taken < self.sorted || self.sort_further()) {
+            let entry = |position: usize| entry_at(&self.entries, self.order[position].1);
+            let mut before = self.taken.checked_sub(1).map(|position| entry(position).0);
+            // In a loop of their own, so that the cache misses overlap.
+            let next: Vec<_> = (self.taken..self.sorted).take(64).map(entry).collect();
+            for (key, value) in next {
+                if before.replace(key) == Some(key) {
+                    return Err(Duplicate::new(key, value));
+                }
+                run.push(key, value);
+                self.taken += 1;
+                if run.size_bytes() > size_bytes {
+                    break;
+                }
+            }
         }
-        order
+        Ok(SortedRun { entries: run.entries.into(), last: run.last })
+    }
+
+    /// Sorts the next partition. Returns false if there is none.
+    fn sort_further(&mut self) -> bool {
+        let Some(mut end) = self.ends.pop() else { return false };
+        let whole = |offset: usize| (entry_at(&self.entries, offset).0, offset);
+        while end - self.sorted > PARTITION_MAX {
+            let partition = &mut self.order[self.sorted..end];
+            let half = partition.len() / 2;
+            partition.select_nth_unstable_by(half, |a, b| a.0.cmp(&b.0).then_with(|| whole(a.1).cmp(&whole(b.1))));
+            self.ends.push(mem::replace(&mut end, self.sorted + half));
+        }
+        let partition = &mut self.order[self.sorted..end];
+        partition.sort_unstable_by_key(|(abbreviated, _)| *abbreviated);
+        for tied in partition.chunk_by_mut(|a, b| a.0 == b.0) {
+            tied.sort_unstable_by_key(|(_, offset)| whole(*offset));
+        }
+        self.sorted = end;
+        true
     }
 }
 
@@ -218,13 +296,16 @@ mod tests {
             let mut builder = RunBuilder::default();
             entries.iter().for_each(|(key, value)| builder.push(key, value));
             let expected: BTreeMap<Vec<u8>, Vec<u8>> = entries.iter().cloned().collect();
-            let run = builder.finish();
-            prop_assert_eq!(run.is_ok(), expected.len() == entries.len());
-            let (Ok(mut run), mut found) = (run, Vec::new()) else { return Ok(()) };
-            while !run.is_empty() {
-                let piece = run.take_front(&[], size_bytes);
-                prop_assert!(piece.is_valid() && run.is_valid());
-                found.extend(piece.iter().map(|(key, value)| (key.to_vec(), value.to_vec())));
+            let runs: Result<Vec<SortedRun>, Duplicate> = builder.into_runs(size_bytes).collect();
+            prop_assert_eq!(runs.is_ok(), expected.len() == entries.len());
+            let (Ok(runs), mut found) = (runs, Vec::new()) else { return Ok(()) };
+            for mut run in runs {
+                prop_assert!(run.is_valid() && run.last <= size_bytes);
+                while !run.is_empty() {
+                    let piece = run.take_front(&[], size_bytes / 2);
+                    prop_assert!(piece.is_valid() && run.is_valid());
+                    found.extend(piece.iter().map(|(key, value)| (key.to_vec(), value.to_vec())));
+                }
             }
             prop_assert_eq!(found, Vec::from_iter(expected));
         }

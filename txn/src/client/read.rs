@@ -214,6 +214,7 @@ impl Txn {
                     reverse: request.reverse,
                     limit_rows: wanted,
                     limit_bytes: 0,
+                    is_long: is_dense,
                     pushdown: request.pushdown.clone(),
                 },
             });
@@ -289,7 +290,8 @@ impl Txn {
             // a closed timestamp that costs nothing.
             let anywhere = self.is_answered_anywhere(read_ts);
             let request = |span: &Span| {
-                let body = ReadBody::Scan(Scan { span: span.clone(), ..scan.scan.clone() });
+                let is_long = scan.scan.is_long || *span != scan.scan.span;
+                let body = ReadBody::Scan(Scan { span: span.clone(), is_long, ..scan.scan.clone() });
                 let known = self.fates.known_at(read_ts);
                 Command::Read(Read { txn: self.open.id, read_ts, protect: true, anywhere, known, body })
             };

@@ -136,17 +136,9 @@ impl Stream {
             let (lane, is_long) = (*lane, !writes.is_sorted() && writes.size_bytes() > run_bytes / 8);
             // Runs of equal size: no small one is left over.
             let piece_bytes = writes.size_bytes() / (writes.weight() / run_bytes).max(1);
-            let mut sorted = Ok(SortedRun::default());
-            let mut sort = || sorted = mem::take(writes).finish();
-            if is_long {
-                txn.client.runtime.run_long(&mut sort)
-            } else {
-                sort()
-            }
-            let mut rest = sorted.map_err(Error::Duplicate)?;
-            while !rest.is_empty() {
-                let is_last = rest.size_bytes() <= piece_bytes;
-                let run = if is_last { mem::take(&mut rest) } else { rest.take_front(&[], piece_bytes) };
+            let mut runs = computing(txn, is_long, || mem::take(writes).into_runs(piece_bytes));
+            while let Some(run) = computing(txn, is_long, || runs.next()) {
+                let run = run.map_err(Error::Duplicate)?;
                 self.land(txn, FLIGHTS_MAX - 1).await?;
                 self.flights.push_back(take_off(txn, lane, run).await?);
             }
@@ -167,6 +159,15 @@ impl Stream {
         }
         Ok(())
     }
+}
+
+/// Does `work`; if it `is_long`, other tasks move to another thread meanwhile.
+fn computing<T>(txn: &Txn, is_long: bool, mut work: impl FnMut() -> T) -> T {
+    let mut done = None;
+    if is_long {
+        txn.client.runtime.run_long(&mut || done = Some(work()));
+    }
+    done.unwrap_or_else(work)
 }
 
 /// Sends a run in the background. It has one number however it is cut or repeated, so it never takes its own keys for duplicates.

@@ -1,4 +1,4 @@
-//! Scans, with the programs that run on their rows. The leader's core tries each for a moment. A scan that turns out to be long, and
+//! Scans, with the programs that run on their rows. The leader's core tries each first page for a moment. A scan that turns out to be long, and
 //! that reads all of its span anyway, leaves the core: the whole span counts as read from then on, and the work goes on over a view
 //! of the engine, on another thread. Everything else answers with a page of bounded work.
 
@@ -46,8 +46,12 @@ impl Evaluator {
         let scanner = self.scanner();
         // Who wants a few rows only would find the rest protected for nothing.
         let may_leave = scan.limit_rows == 0;
-        let scanned = scanner.run(read, scan, if may_leave { Place::Trial } else { Place::Core }, reader)?;
-        if scanned.is_spent {
+        let tried = match may_leave {
+            true if scan.is_long => None,
+            true => Some(scanner.run(read, scan, Place::Trial, reader)?),
+            false => Some(scanner.run(read, scan, Place::Core, reader)?),
+        };
+        let Some(scanned) = tried.filter(|scanned| !scanned.is_spent) else {
             if read.protect {
                 self.cache.record(&scan.span, read.read_ts, read.txn);
             }
@@ -55,7 +59,7 @@ impl Evaluator {
             return Ok(Outcome::Read(Box::new(move |reader| {
                 Ok(command::encode(&reply(scanner.run(&read, &scan, Place::Outside, reader)?)))
             })));
-        }
+        };
         match scanned.covered.clone() {
             None => Ok(self.read_blocked(token, read.txn, scanned.blockers)),
             Some(covered) => {

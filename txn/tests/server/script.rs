@@ -201,6 +201,7 @@ impl Runner {
                         reverse: args.has("reverse"),
                         span: args.span()?,
                         limit_rows: args.number("limit")?.unwrap_or(0),
+                        is_long: false,
                         limit_bytes: args.number("bytes")?.unwrap_or(0),
                         pushdown: args.named.get("program").map(|program| Bytes::from(program.clone())),
                     }),

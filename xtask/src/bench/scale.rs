@@ -70,11 +70,12 @@ pub fn run(arguments: &Arguments) -> Result<()> {
 }
 
 fn bulk(cluster: &locus::Cluster, directory: &Path, rows: u64) -> Result<()> {
+    const PASSES: usize = 3;
     let postgres = postgres::Cluster::start(directory, false)?;
     let systems: [&dyn System; 2] = [&postgres, cluster];
     let copy = write_rows(directory, rows)?;
     let (update, delete) = ("UPDATE items SET total = total + 1", "DELETE FROM items");
-    println!("{rows} rows, {}", cluster.name());
+    println!("{rows} rows, {}; medians of {PASSES} passes", cluster.name());
     println!("{:<22} {:>12} {:>8} {:>6} {:>18}", "", "PostgreSQL s", "Locus s", "ratio", "then busy for, s");
     // PostgreSQL leaves the entries of deleted rows to VACUUM; Locus removes them with the rows.
     let rounds = [
@@ -82,16 +83,24 @@ fn bulk(cluster: &locus::Cluster, directory: &Path, rows: u64) -> Result<()> {
         [("COPY", &*copy), ("CREATE INDEX", INDEX), ("DELETE with the index", delete)],
     ];
     for round in rounds {
-        systems
-            .iter()
-            .try_for_each(|system| psql(&system.url(), &format!("DROP TABLE IF EXISTS items; {TABLE}")).map(drop))?;
-        for (name, text) in round {
-            let theirs = seconds(&postgres.url(), text)?;
-            quiet(&postgres);
-            let ours = seconds(&cluster.url(), text)?;
-            println!("{name:<22} {theirs:>12.2} {ours:>8.2} {:>6.2} {:>18.1}", theirs / ours, quiet(cluster));
-            let [expected, found] = systems.map(|system| psql(&system.url(), "SELECT count(*), sum(total) FROM items"));
-            ensure!(expected? == found?, "the tables differ after {name}");
+        let mut figures = [const { Vec::new() }; 3];
+        for _ in 0..PASSES {
+            let renew = |system: &&dyn System| psql(&system.url(), &format!("DROP TABLE IF EXISTS items; {TABLE}"));
+            systems.iter().try_for_each(|system| renew(system).map(drop))?;
+            for ((name, text), figures) in round.iter().zip(&mut figures) {
+                eprint!("{name:<22}\r");
+                let theirs = seconds(&postgres.url(), text)?;
+                quiet(&postgres);
+                let ours = seconds(&cluster.url(), text)?;
+                figures.push([theirs, ours, theirs / ours, quiet(cluster)]);
+                let [expected, found] =
+                    systems.map(|system| psql(&system.url(), "SELECT count(*), sum(total) FROM items"));
+                ensure!(expected? == found?, "the tables differ after {name}");
+            }
+        }
+        for ((name, _), figures) in round.iter().zip(figures) {
+            let [theirs, ours, ratio, busy] = [0, 1, 2, 3].map(|at| median(figures.iter().map(|pass| pass[at])));
+            println!("{name:<22} {theirs:>12.2} {ours:>8.2} {ratio:>6.2} {busy:>18.1}");
         }
     }
     Ok(())
@@ -189,11 +198,16 @@ fn ddl(cluster: &locus::Cluster, directory: &Path) -> Result<()> {
     ];
     let postgres = postgres::Cluster::start(directory, false)?;
     println!("{:<54} {:>13} {:>9} {:>6}", cluster.name(), "PostgreSQL ms", "Locus ms", "times");
+    let line =
+        |text: &str, theirs: f64, ours: f64| println!("{text:<54} {theirs:>13.2} {ours:>9.2} {:>6.1}", ours / theirs);
+    let mut sums = (0.0, 0.0);
     for text in MIGRATION {
         let statement = |n: u32| text.replace('#', &n.to_string());
         let (theirs, ours) = (typical_ms(&postgres.url(), 49, statement)?, typical_ms(&cluster.url(), 49, statement)?);
-        println!("{text:<54} {theirs:>13.2} {ours:>9.2} {:>6.1}", ours / theirs);
+        line(text, theirs, ours);
+        sums = (sums.0 + theirs, sums.1 + ours);
     }
+    line("the whole migration", sums.0, sums.1);
     Ok(())
 }
 
