@@ -270,7 +270,11 @@ impl Session {
     /// The end of a pipeline (`Sync`) or of a multi-statement text: commits the implicit transaction if one is open.
     pub async fn sync(&mut self) -> Result<()> {
         match &mut self.state {
-            State::Implicit(_) => self.commit_implicit().await.map_err(|error| conflict::explain(self, error)),
+            State::Implicit(_) => {
+                let committed = self.commit_implicit().await.map_err(|error| conflict::explain(self, error));
+                self.resources.locks.end_transaction();
+                committed
+            }
             State::Open(transaction) => {
                 // What was prepared may be executed much later.
                 transaction.phase = Phase::Between;
@@ -392,6 +396,7 @@ impl Session {
     pub async fn close(mut self) {
         self.end_silently().await;
         temporary::drop_temporary(&mut self).await;
+        self.resources.locks.end_transaction();
         self.resources.locks.release_all().await;
     }
 }

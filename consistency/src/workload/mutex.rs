@@ -78,14 +78,16 @@ impl Scenario for Mutex {
                 block.query(&lock).await?;
             }
             let granted = block.now();
-            let is_long = self.is_advisory && block.rng().chance(1, 20);
-            let micros = block.rng().between(0, if is_long { LONG_HOLD_MICROS } else { 30_000 });
+            let is_long = self.is_advisory && block.rng().chance(1, 10);
+            let micros = if is_long { LONG_HOLD_MICROS } else { block.rng().between(0, 30_000) };
             block.sleep(Duration::from_micros(micros)).await;
             let held = Some((granted, block.now()));
-            if self.is_advisory {
-                block.query("SELECT pg_advisory_unlock_all()").await?;
+            if !self.is_advisory {
+                block.commit().await?;
+            } else if block.query("SELECT pg_advisory_unlock_all()").await.is_err() || block.commit().await.is_err() {
+                // What an advisory lock protects is not undone by a failure afterwards: the time counts nevertheless.
+                client.disconnect();
             }
-            block.commit().await?;
             Ok(Step { key: step.key, held })
         })
     }

@@ -47,7 +47,7 @@ impl Session {
     pub(super) fn transaction_like(&mut self, characteristics: Characteristics) -> Box<Transaction> {
         self.serial += 1;
         self.resources.sequences.lock().transaction_number = None;
-        self.activity.locks.lock().of_transaction.clear();
+        self.resources.locks.end_transaction();
         let txn = self.database.client.begin_with(characteristics.level.isolation());
         self.activity.now.lock().transaction = Some(txn.id());
         self.variables.settings.mirror(characteristics);

@@ -4,7 +4,10 @@ use std::sync::Arc;
 
 use base::Monotonic;
 
-use super::{Portal, Session, Step, state::State};
+use super::{
+    Portal, Session, Step,
+    state::{Failed, State},
+};
 use crate::{
     error::{Result, SqlError},
     shared::statistics::{Call, Caller, rows_of_tag},
@@ -78,8 +81,8 @@ pub(super) fn report_idle(session: &Session) {
         }
         State::Idle | State::Failed(_) => None,
     };
-    if activity.transaction_start.is_none() {
-        session.activity.locks.lock().of_transaction.clear();
+    if matches!(session.state, State::Idle | State::Failed(Failed { transaction: None, .. })) {
+        session.resources.locks.end_transaction();
     }
     let name = session.variables.settings.get("application_name");
     if activity.application_name != name {

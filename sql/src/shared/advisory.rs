@@ -37,8 +37,18 @@ pub struct AdvisoryLocks {
 struct Held {
     /// Holds the locks.
     txn: Option<Txn>,
-    /// How often each was asked for: alone, and shared.
+    /// How often the session has asked for each: alone, and shared.
     counts: BTreeMap<Lock, [u32; 2]>,
+    /// The modes in which the open transaction has asked for locks that the session had. It would wait for the session, so they stay here.
+    lent: BTreeMap<Lock, LockMode>,
+}
+
+impl Held {
+    /// The mode in which a lock must be held.
+    fn mode(&self, lock: Lock) -> Option<LockMode> {
+        let of_session = self.counts.get(&lock).map(|[alone, _]| mode_of(*alone == 0));
+        of_session.max(self.lent.get(&lock).copied())
+    }
 }
 
 impl AdvisoryLocks {
@@ -76,48 +86,57 @@ impl AdvisoryLocks {
     }
 
     async fn lock(&self, lock: Lock, shared: bool, wait: bool, txn: &Txn) -> Result<bool> {
-        let mut held = self.held.lock().await;
-        let Held { txn: own, counts } = &mut *held;
-        let (key, counted) = (self.key(lock), counts.get(&lock).copied().unwrap_or_default());
-        // The stronger of the two is enough for both.
-        if counted[0] == 0 && (!shared || counted[1] == 0) {
-            if txn.holds(&key) {
-                let message = "a session's advisory lock on what its transaction has locked already";
-                return Err(SqlError::unsupported(message));
-            }
-            let own = own.get_or_insert_with(|| self.client.begin_with(Isolation::ReadCommitted));
-            own.set_lock_timeout(txn.lock_timeout());
-            if !grant(own, &key, shared, wait, &self.session).await? {
-                return Ok(false);
-            }
+        if txn.holds(&self.key(lock)) {
+            return Err(SqlError::unsupported("a session's advisory lock on what its transaction has locked already"));
         }
-        counts.entry(lock).or_default()[usize::from(shared)] += 1;
+        let mut held = self.held.lock().await;
+        if !self.raise(&mut held, lock, (shared, wait), txn).await? {
+            return Ok(false);
+        }
+        held.counts.entry(lock).or_default()[usize::from(shared)] += 1;
         self.changes.fetch_add(1, Ordering::Relaxed);
         self.session.locks.lock().of_session.insert(listed(lock, shared));
         Ok(true)
     }
 
     async fn lock_in_transaction(&self, lock: Lock, shared: bool, wait: bool, txn: &mut Txn) -> Result<bool> {
-        let of_session = self.held.lock().await.counts.get(&lock).copied();
-        match of_session {
-            Some([0, _]) if !shared => {
-                Err(SqlError::unsupported("an exclusive advisory lock of a transaction whose session shares it"))
-            }
-            // The session's own lock does not stand in its way.
-            Some(_) => Ok(true),
-            None => {
-                let granted = grant(txn, &self.key(lock), shared, wait, &self.session).await?;
-                self.session.locks.lock().of_transaction.extend(granted.then(|| listed(lock, shared)));
-                Ok(granted)
-            }
+        let mut held = self.held.lock().await;
+        let is_granted = if held.mode(lock).is_none() {
+            grant(txn, &self.key(lock), shared, wait, &self.session).await?
+        } else if self.raise(&mut held, lock, (shared, wait), txn).await? {
+            let lent = held.lent.entry(lock).or_insert(LockMode::Share);
+            *lent = mode_of(shared).max(*lent);
+            true
+        } else {
+            false
+        };
+        self.session.locks.lock().of_transaction.extend(is_granted.then(|| listed(lock, shared)));
+        Ok(is_granted)
+    }
+
+    /// Takes a lock for the session, unless it has it in this mode or a stronger one. The timeout is that of `statement`.
+    async fn raise(&self, held: &mut Held, lock: Lock, (shared, wait): (bool, bool), statement: &Txn) -> Result<bool> {
+        if held.mode(lock) >= Some(mode_of(shared)) {
+            return Ok(true);
+        }
+        let own = held.txn.get_or_insert_with(|| self.client.begin_with(Isolation::ReadCommitted));
+        own.set_lock_timeout(statement.lock_timeout());
+        grant(own, &self.key(lock), shared, wait, &self.session).await
+    }
+
+    /// Weakens or releases a lock as far as it is not needed any more, in the background.
+    fn lower(&self, held: &mut Held, lock: Lock) {
+        match (held.mode(lock), &mut held.txn) {
+            (Some(mode), Some(own)) => own.weaken(self.key(lock), mode),
+            (None, Some(own)) => own.let_go(vec![self.key(lock)]),
+            (_, None) => {}
         }
     }
 
     /// False, with a warning in PostgreSQL, where it is not held so.
     async fn unlock(&self, lock: Lock, shared: bool) -> bool {
         let mut held = self.held.lock().await;
-        let Held { txn, counts } = &mut *held;
-        let Some(counted) = counts.get_mut(&lock).filter(|counted| counted[usize::from(shared)] > 0) else {
+        let Some(counted) = held.counts.get_mut(&lock).filter(|counted| counted[usize::from(shared)] > 0) else {
             return false;
         };
         counted[usize::from(shared)] -= 1;
@@ -125,25 +144,42 @@ impl AdvisoryLocks {
         if counted[usize::from(shared)] == 0 {
             self.session.locks.lock().of_session.remove(&listed(lock, shared));
         }
-        if *counted == [0, 0]
-            && let Some(txn) = txn
-        {
-            counts.remove(&lock);
-            txn.let_go(vec![self.key(lock)]);
-            txn.released().await;
+        if *counted == [0, 0] {
+            held.counts.remove(&lock);
+        }
+        self.lower(&mut held, lock);
+        if let Some(own) = &held.txn {
+            own.released().await;
         }
         true
     }
 
-    /// Gives everything back: the session ends, or goes to somebody else.
+    /// Gives back all locks of the session: it ends, or goes to somebody else. Those of its transaction stay.
     pub async fn release_all(&self) {
-        let Held { txn, .. } = std::mem::take(&mut *self.held.lock().await);
-        if let Some(txn) = txn {
-            self.changes.fetch_add(1, Ordering::Relaxed);
-            self.session.locks.lock().of_session.clear();
-            txn.rollback().await;
+        let mut held = self.held.lock().await;
+        let released = std::mem::take(&mut held.counts);
+        self.changes.fetch_add(released.len() as u64, Ordering::Relaxed);
+        self.session.locks.lock().of_session.clear();
+        if held.lent.is_empty() {
+            if let Some(own) = held.txn.take() {
+                own.rollback().await;
+            }
+            return;
+        }
+        released.into_keys().for_each(|lock| self.lower(&mut held, lock));
+    }
+
+    /// Notes that the session's transaction is over. No function runs at that time.
+    pub fn end_transaction(&self) {
+        self.session.locks.lock().of_transaction.clear();
+        if let Some(mut held) = self.held.try_lock() {
+            std::mem::take(&mut held.lent).into_keys().for_each(|lock| self.lower(&mut held, lock));
         }
     }
+}
+
+fn mode_of(shared: bool) -> LockMode {
+    if shared { LockMode::Share } else { LockMode::Update }
 }
 
 fn listed(lock: Lock, shared: bool) -> (Locked, String) {
@@ -153,8 +189,7 @@ fn listed(lock: Lock, shared: bool) -> (Locked, String) {
 async fn grant(txn: &mut Txn, key: &Bytes, shared: bool, wait: bool, session: &Arc<Activity>) -> Result<bool> {
     // Whoever is told that the lock is free may try it at once.
     txn.release_before_end();
-    let mode = if shared { LockMode::Share } else { LockMode::Update };
-    let wait = WaitPolicy::AfterGrace { skip_locked: !wait };
+    let (mode, wait) = (mode_of(shared), WaitPolicy::AfterGrace { skip_locked: !wait });
     let locked = txn.lock_latest(std::slice::from_ref(key), mode, wait).await.map_err(|error| match error {
         txn::Error::LockTimeout { .. } => SqlError::new(SqlState("55P03"), "canceling statement due to lock timeout"),
         error => error.into(),

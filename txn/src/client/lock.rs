@@ -8,7 +8,7 @@ use storage::Stamp;
 use crate::{
     client::{
         Isolation, LockedRow, Txn, TxnClient,
-        open::{Held, Open},
+        open::{Held, Open, Undone},
         read::unexpected_reply,
         reclaim::{OnLoss, Reclaimed},
         times::{At, catalog_may_differ},
@@ -25,6 +25,15 @@ impl Txn {
         let begin_ts = self.times.begin.unwrap_or_default();
         let mut state = self.open.state.lock();
         state.reclaimed.get_or_insert_with(|| Reclaimed { begin_ts, keys: [].into(), on_loss }).keys.insert(key);
+    }
+
+    /// Brings a lock under which nothing was written or decided back to a weaker mode, in the background.
+    pub fn weaken(&mut self, key: Key, mode: LockMode) {
+        match self.open.state.lock().locks.get_mut(&key) {
+            Some(Held::Granted(grant)) if grant.mode > mode => grant.mode = mode,
+            _ => return,
+        }
+        self.client.release(&self.open, Undone { released: Vec::new(), weakened: vec![(key, mode)] });
     }
 
     pub(super) async fn lock_keys(

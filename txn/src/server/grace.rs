@@ -8,10 +8,7 @@
 
 use std::time::Duration;
 
-use base::{Monotonic, Timestamp, TxnId};
-
-use super::lock::{LockTable, Owner};
-use crate::command::{Key, LockMode, Reclaim};
+use base::Monotonic;
 
 /// The time in which a leader may not know of all locks.
 #[derive(Clone, Copy, Debug)]
@@ -32,34 +29,5 @@ impl Grace {
 
     pub fn end_after(&mut self, left: Duration, now: Monotonic) {
         self.end = Some(now + left.min(self.length));
-    }
-}
-
-impl LockTable {
-    /// Gives a transaction the locks that it names, where nobody else has them. Returns false if another may have had one in between.
-    pub(super) fn reclaim(&mut self, reclaim: &Reclaim, is_grace: bool, now: Monotonic) -> bool {
-        let Reclaim { txn, begin_ts, locks, releases } = reclaim;
-        if self.is_outdated(*txn, *releases) {
-            return true;
-        }
-        let mut are_unbroken = true;
-        for (key, mode) in locks {
-            if !self.queues.get(key).is_some_and(|queue| queue.holds(*txn, *mode)) {
-                are_unbroken &= self.restore((*txn, *begin_ts), key, *mode, now) && is_grace;
-            }
-        }
-        self.hear(*txn, now);
-        are_unbroken
-    }
-
-    /// Takes a lock past its queue. Returns false if a holder is in the way.
-    fn restore(&mut self, (txn, begin_ts): (TxnId, Timestamp), key: &Key, mode: LockMode, now: Monotonic) -> bool {
-        let queue = self.queues.entry(key.clone()).or_default();
-        if !queue.suits(txn, mode) {
-            return false;
-        }
-        queue.hold(txn, mode);
-        self.owners.entry(txn).or_insert_with(|| Owner::new(begin_ts, now)).held.insert(key.clone(), mode);
-        true
     }
 }

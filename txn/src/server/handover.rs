@@ -3,6 +3,8 @@
 //!
 //! All of it is advice. A lock that is lost costs its owner a conflict at worst; one that is held in error goes when its
 //! owner is not heard of. Everybody counts as just heard of, as after any change of leader.
+//!
+//! After a crash there is nothing to take over, and some holders say what they had (`grace`).
 
 use std::collections::BTreeSet;
 
@@ -13,7 +15,7 @@ use super::{
     lock::{LockTable, Owner, Standing},
     lock_queue::{Queue, Waiter},
 };
-use crate::command::{Key, LockMode};
+use crate::command::{Key, LockMode, Reclaim};
 
 /// About so many bytes are handed over at most; the locks on keys behind are lost.
 const BYTES_MAX: usize = 1 << 20;
@@ -111,6 +113,33 @@ impl LockTable {
             // Who waited for a lock that is being released, or for one that was not taken over.
             self.promote(&key);
         }
+    }
+
+    /// Gives a transaction the locks that it names, where nobody else has them. Returns false if another may have had one in between.
+    pub(super) fn reclaim(&mut self, reclaim: &Reclaim, is_grace: bool, now: Monotonic) -> bool {
+        let Reclaim { txn, begin_ts, locks, releases } = reclaim;
+        if self.is_outdated(*txn, *releases) {
+            return true;
+        }
+        let mut are_unbroken = true;
+        for (key, mode) in locks {
+            if !self.queues.get(key).is_some_and(|queue| queue.holds(*txn, *mode)) {
+                are_unbroken &= self.restore((*txn, *begin_ts), key, *mode, now) && is_grace;
+            }
+        }
+        self.hear(*txn, now);
+        are_unbroken
+    }
+
+    /// Takes a lock past its queue. Returns false if a holder is in the way.
+    fn restore(&mut self, (txn, begin_ts): (TxnId, Timestamp), key: &Key, mode: LockMode, now: Monotonic) -> bool {
+        let queue = self.queues.entry(key.clone()).or_default();
+        if !queue.suits(txn, mode) {
+            return false;
+        }
+        queue.hold(txn, mode);
+        self.owners.entry(txn).or_insert_with(|| Owner::new(begin_ts, now)).held.insert(key.clone(), mode);
+        true
     }
 }
 
