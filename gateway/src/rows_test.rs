@@ -1,7 +1,7 @@
 use super::*;
 
 fn column(ty: DataType) -> OutputColumn {
-    OutputColumn { name: "c".into(), ty, typmod: -1, origin: None }
+    OutputColumn { name: "c".into(), ty, typmod: -1, origin: None, domain: None }
 }
 
 fn bind(formats: &[i16], parameters: &[Option<&'static [u8]>]) -> Bind {

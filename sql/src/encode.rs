@@ -25,7 +25,7 @@ use crate::{
         records::{TABLES, index_prefix, table_prefix},
     },
     error::{Result, SqlError},
-    types::{DataType, Value},
+    types::{DataType, Value, convert::IntoValue, described::Padded},
 };
 
 pub mod inverted;
@@ -119,7 +119,13 @@ impl IndexLayout {
         };
         let options = table.index_options(index);
         let mut parts = Vec::new();
-        if options.method.is_inverted() {
+        if table.exclusion(index).is_some() {
+            // Conflicts are told from the keys, and that of a record does not give its fields back.
+            if let Some(part) = columns.iter().find(|part| part.ty.element().unwrap_or(part.ty).is_composite()) {
+                return Err(SqlError::unsupported(format!("an exclusion constraint on type {}", part.ty)));
+            }
+            columns = table.key_order(index).into_iter().map(|at| columns[at].clone()).collect();
+        } else if options.method.is_inverted() {
             for (position, KeyColumn { slot, ty, .. }) in columns.drain(..).enumerate() {
                 let by_trigrams = options.classes.get(&position).is_some_and(|class| class.ends_with("_trgm_ops"));
                 parts.push(inverted::Part { position: position as u8, slot, ty, by_trigrams });
@@ -168,12 +174,7 @@ impl IndexLayout {
                     || (index.include.contains(&column.id) && !in_key(slot))
             };
             if wanted {
-                stored.push(StoredColumn {
-                    id: column.id.0,
-                    slot,
-                    ty: column.ty,
-                    missing: column.missing.clone().unwrap_or_default(),
-                });
+                stored.push(StoredColumn { id: column.id.0, slot, ty: column.ty, missing: missing_value(column) });
             }
         }
         if !self.primary && self.unique && self.hidden {
@@ -217,6 +218,12 @@ impl IndexLayout {
     /// Whether something about an entry is computed from the row, so that the storage row alone does not tell it.
     pub fn is_computed(&self) -> bool {
         self.predicate.is_some() || self.columns.iter().any(|part| part.slot >= self.width)
+    }
+
+    /// The same layout for rows that are so wide that what was computed for the key is read back, too.
+    pub fn with_computed_keys(&self) -> IndexLayout {
+        let width = self.columns.iter().map(|part| part.slot + 1).fold(self.width, usize::max);
+        IndexLayout { width, hidden: false, ..self.clone() }
     }
 
     /// The slot of a partial index's predicate.
@@ -455,6 +462,14 @@ impl IndexLayout {
 
 fn corrupt(what: &str) -> SqlError {
     SqlError::internal(format!("corrupt data: {what}"))
+}
+
+fn missing_value(column: &Column) -> Value {
+    match &column.missing {
+        // As descriptors of earlier versions have it.
+        Some(Value::Text(text)) if column.ty == DataType::BPCHAR => Padded(text.clone()).into_value(),
+        other => other.clone().unwrap_or_default(),
+    }
 }
 
 fn hidden_column(width: usize) -> KeyColumn {

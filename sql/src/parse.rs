@@ -18,6 +18,7 @@ mod rescue;
 mod reserved;
 pub mod roles;
 pub mod routine;
+mod signs;
 mod spellings;
 mod strings;
 mod subscripts;
@@ -220,7 +221,7 @@ fn tokenize(text: &str) -> Result<Vec<TokenWithSpan>> {
         let message = format!("trailing junk after numeric literal at or near \"{word}\"");
         return Err(SqlError::new(SqlState::SYNTAX_ERROR, message).at(position(text, start)));
     }
-    strings::joined(text, tokens)
+    strings::joined(text, tokens).map(signs::separated)
 }
 
 /// `123abc` is no number with a name; nor are `1_000`, `123L` and `0x1F` numbers.

@@ -34,3 +34,49 @@ SELECT matches('float4', '-0', 'float8', '0');
 SELECT matches('interval', '1 day', 'interval', '24 hours');
 SELECT matches('cidr', '10.0.0.0/8', 'inet', '10.0.0.0/8');
 SELECT matches('jsonb', '[1]', 'jsonb', '[1.0]');
+
+-- The blanks at the end of a char(n) count nowhere but in its text and in patterns.
+CREATE TABLE padded (id int PRIMARY KEY, loose bpchar, fixed char(4));
+INSERT INTO padded VALUES (1, 'a', 'a'), (2, 'a  ', 'a '), (3, 'a ', E'a\t'), (4, E'a\t', '');
+SELECT count(*) FROM padded GROUP BY loose ORDER BY 1;
+SELECT count(DISTINCT loose), count(DISTINCT ARRAY[loose]), count(DISTINCT ROW(loose)), max(fixed) FROM padded;
+SELECT id, rank() OVER (ORDER BY loose), count(*) OVER (PARTITION BY loose) FROM padded ORDER BY fixed, id;
+SELECT ARRAY[loose] @> ARRAY[fixed], fixed ~ 'a$', fixed ILIKE 'A', fixed || '|', to_json(fixed) FROM padded ORDER BY id;
+SELECT 12::char(3) = '12', true::char(5) = 'true', '10.0.0.1'::inet::char(12), ' 7'::char(4)::int;
+CREATE INDEX ON padded (loose);
+SELECT id, loose FROM padded WHERE loose = 'a' ORDER BY id;
+-- Whatever a citext was made of, it is one.
+CREATE EXTENSION citext;
+SELECT 12::citext = '12', true::citext = 'TRUE', 'A'::char(2)::citext = 'a', '12'::citext::int;
+
+-- Composite values as keys, before and after their type has got another attribute.
+CREATE TYPE pair AS (n numeric, t text);
+CREATE TABLE paired (p pair PRIMARY KEY, list pair[] UNIQUE, n int);
+CREATE INDEX ON paired (n);
+INSERT INTO paired VALUES ('(1.0,a)', '{"(1,a)"}', 1), ('(1,)', '{"(1,)"}', 2), ('(,a)', '{}', 3), ('(,)', NULL, 4), ('(0,z)', NULL, 5);
+INSERT INTO paired VALUES ('(1,a)');
+ALTER TYPE pair ADD ATTRIBUTE more int;
+INSERT INTO paired VALUES ('(1,,)');
+INSERT INTO paired VALUES ('(1,,7)', '{"(1,a,)"}');
+INSERT INTO paired VALUES ('(1,,7)');
+SELECT p FROM paired WHERE p >= '(1,a,)'::pair ORDER BY p LIMIT 9;
+SELECT p FROM paired WHERE n = 1 OR p = ROW(1, NULL, NULL)::pair ORDER BY p;
+UPDATE paired SET p.more = 2 WHERE n = 3 RETURNING p;
+SELECT count(*) FROM (SELECT p FROM paired UNION SELECT '(1,a,)') both_ages;
+
+-- Arrays of several dimensions as keys.
+CREATE TABLE grid (cells int[] PRIMARY KEY, id int UNIQUE);
+INSERT INTO grid VALUES ('{1,2,3,4}', 1), ('{{1,2},{3,4}}', 2), ('{{1,2,3,4}}', 3), ('{1,2,3,4,0}', 4), ('{{{1},{2}},{{3},{NULL}}}', 5), ('{}', 6);
+INSERT INTO grid VALUES ('{{1,2},{3,4}}', 7);
+SELECT * FROM grid WHERE cells > '{1}' ORDER BY cells LIMIT 9;
+SELECT cells FROM grid WHERE id = ANY ('{{2,3},{5,9}}') ORDER BY id;
+
+-- Against an empty array NULL has an answer, so the rows that an outer join has not found stay.
+SELECT count(*) FROM padded LEFT JOIN grid ON false WHERE grid.id <> ALL ('{}');
+SELECT count(*) FROM padded LEFT JOIN grid ON false WHERE NOT grid.id = ANY ('{}');
+
+-- A cast that rounds or cuts is not looked through to the index.
+CREATE TABLE fine (ratio float8 PRIMARY KEY, long text UNIQUE);
+INSERT INTO fine VALUES (0.1, repeat('a', 70)), (0.10000000001, NULL);
+SELECT count(*) FROM fine WHERE ratio::float4 = 0.1::float4;
+SELECT count(*) FROM fine WHERE long::name = repeat('a', 70)::name;

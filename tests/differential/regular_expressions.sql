@@ -6,3 +6,7 @@ SELECT 'bbbbb' ~ '^([bc])\1*$', 'bbc' ~ '^([bc])\1*$', 'aA' ~* '(a)\1', 'b' ~ '(
 SELECT regexp_matches('<b>x</i></b><i>y</i>', '<(\w)>(.*?)</\1>', 'g');
 SELECT 'a' ~ '(a)\2';
 SELECT 'a' ~ '(a)(?=\1)';
+-- One attempt at one place heeds the timeout, too.
+SET statement_timeout = '20ms';
+SELECT repeat('a', 200000) ~ '^(a*)(a*)(a*)\1\2\3\1b|^(a*)(a*)\4\5\4a\5$';
+RESET statement_timeout;

@@ -14,7 +14,7 @@ use crate::{
     error::{Result, SqlError, SqlState},
     expr::{Expr, aggregate, cast, function, functions::internal},
     plan::{SequenceCall, SequenceFunction, SetFunction, SortKey, WindowFunction},
-    types::{DataType, convert::CastContext},
+    types::{DataType, Value, convert::CastContext},
 };
 
 /// Functions that SQL writes without parentheses and the parser takes for columns.
@@ -112,7 +112,17 @@ impl ExprBinder<'_> {
                 let (args, _) = self.exprs_of(args).and_then(|args| unify(&name.to_uppercase(), args))?;
                 function::call(name, None, args)?
             }
-
+            "normalize" => {
+                let [value, ast::Expr::Identifier(form)] = args else { return Ok(None) };
+                function::call(name, None, vec![self.expr(value)?, super::build::text(&form.value)])?
+            }
+            "pg_typeof" if args.len() == 1 && matches!(schema, None | Some("pg_catalog")) => {
+                let value = self.expr(args[0])?;
+                match self.domain_of(args[0], &value) {
+                    Some(domain) => Expr::constant(Value::Oid(domain.0), DataType::REGTYPE),
+                    None => function::call(name, None, vec![value])?,
+                }
+            }
             _ => return Ok(None),
         }))
     }

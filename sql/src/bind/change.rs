@@ -10,7 +10,7 @@ use sqlparser::{
 use super::{
     Binder, Output, assignment,
     columns::{coerce_column, values_plan},
-    computed::no_arbiter,
+    computed::{check_excluding_arbiter, no_arbiter},
     expr::{Clause, ExprBinder},
     from::{Ctes, Item, Surroundings},
     place::Place,
@@ -262,6 +262,7 @@ impl Binder<'_> {
                 Some(self.named_arbiter(relation, &name_parts(name)?.pop().unwrap_or_default(), scope)?)
             }
         };
+        check_excluding_arbiter(table, index, conflict.action != ast::OnConflictAction::DoNothing)?;
         if let Some(index) = index {
             // Whoever learns what conflicts has read it.
             table.indexes[index].columns.iter().for_each(|key| written.reads(self, table.slot(key.column)));

@@ -146,7 +146,7 @@ impl Binder<'_> {
         if let Some(slot) = items.iter().position(|item| item.expr == expr) {
             return Ok(slot);
         }
-        let column = OutputColumn { name: String::new(), ty: expr.ty(), typmod: -1, origin: None };
+        let column = OutputColumn { name: String::new(), ty: expr.ty(), typmod: -1, origin: None, domain: None };
         items.push(SelectItem { expr, column, written: None });
         Ok(items.len() - 1)
     }
@@ -261,7 +261,8 @@ impl Binder<'_> {
                 continue;
             };
             let expr = Expr::Column { slot, ty: DataType::BYTEA };
-            let column = OutputColumn { name: String::new(), ty: DataType::BYTEA, typmod: -1, origin: None };
+            let column =
+                OutputColumn { name: String::new(), ty: DataType::BYTEA, typmod: -1, origin: None, domain: None };
             rows.push(RowLock { slot: items.len(), mark, layouts: layouts(relation)?, mode, wait });
             items.push(SelectItem { expr, column, written: None });
         }

@@ -61,6 +61,7 @@ pub(super) fn set_operation(op: SetOp, all: bool, left: Bound, right: Bound) -> 
         column.typmod = if column.typmod == other.typmod && column.ty == ty { column.typmod } else { -1 };
         column.ty = ty;
         column.origin = None;
+        column.domain = column.domain.filter(|_| column.domain == other.domain);
     }
     Ok((Plan::SetOperation { op, all, left: Box::new(left), right: Box::new(right) }, columns))
 }

@@ -78,7 +78,9 @@ impl Binder<'_> {
         }
         let indexes = &table_of(relation).indexes;
         match indexes.iter().position(|index| index.constraint && index.is_whole() && index.name == name) {
-            Some(found) if indexes[found].is_deferrable_key() => Err(deferrable_arbiter()),
+            Some(found) if table_of(relation).details.deferrable.contains_key(&indexes[found].oid) => {
+                Err(deferrable_arbiter())
+            }
             Some(found) => Ok(found),
             None => {
                 let message = format!("constraint \"{name}\" for table \"{}\" does not exist", relation.name);
@@ -115,6 +117,19 @@ impl Binder<'_> {
     }
 }
 
+/// Fails where an `EXCLUDE` constraint is an arbiter (`None`: all are) and cannot be.
+pub(super) fn check_excluding_arbiter(table: &Table, arbiter: Option<usize>, updates: bool) -> Result<()> {
+    let is_deferrable = |oid| table.details.deferrable.contains_key(oid);
+    match arbiter {
+        None if !updates && table.details.exclusions.keys().any(is_deferrable) => Err(deferrable_arbiter()),
+        Some(index) if updates && table.exclusion(&table.indexes[index]).is_some() => {
+            let message = "ON CONFLICT DO UPDATE not supported with exclusion constraints";
+            Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message))
+        }
+        _ => Ok(()),
+    }
+}
+
 fn deferrable_arbiter() -> SqlError {
     let message = "ON CONFLICT does not support deferrable unique constraints/exclusion constraints as arbiters";
     SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message)
@@ -122,7 +137,8 @@ fn deferrable_arbiter() -> SqlError {
 
 /// No unique index has exactly these columns.
 pub(super) fn no_arbiter(relation: &Relation, columns: &[ColumnId]) -> SqlError {
-    let mut deferrable = table_of(relation).indexes.iter().filter(|index| index.is_deferrable_key());
+    let table = table_of(relation);
+    let mut deferrable = table.indexes.iter().filter(|index| index.is_deferrable_key() && table.is_key(index));
     if deferrable.any(|index| {
         index.columns.len() == columns.len() && index.columns.iter().all(|key| columns.contains(&key.column))
     }) {

@@ -1,10 +1,13 @@
 //! Domains: values of their base types that were checked. Arrays and composite values are checked for the domains within them.
 
-use super::{Binder, expr::ExprBinder, scope::Scope};
+use sqlparser::ast::{self, Expr as Syntax};
+
+use super::{Binder, call::plain_args, expr::ExprBinder, scope::Scope};
 use crate::{
-    catalog::{CatalogView, Routine, types::base_type},
+    catalog::{CatalogView, Column, Routine, types::base_type},
     error::{Result, SqlError},
     expr::{DomainChecks, Expr, cast},
+    names::fold,
     plan::OutputColumn,
     types::{
         DataType,
@@ -32,11 +35,16 @@ pub fn result_checks(routine: &Routine, catalog: &dyn CatalogView) -> Result<Opt
 
 impl Binder<'_> {
     pub(super) fn domain_checks(&self, ty: DataType) -> Result<Option<DomainChecks>> {
-        if !matches!(ty.user_kind(), Some(Kind::Domain | Kind::Composite)) {
+        if matches!(ty.user_kind(), None | Some(Kind::Enum)) {
             return Ok(None);
         }
         if let Some(element) = ty.element() {
             return self.checks_of_parts(ty, vec![element]);
+        }
+        if let Some(relation) = ty.relation().and_then(|id| self.catalog.relation_by_id(id)) {
+            self.note(&relation);
+            let declared = |column: &Column| relation.domain_of(column.id).unwrap_or(column.ty);
+            return self.checks_of_parts(ty, relation.columns().iter().map(declared).collect());
         }
         self.note_type(ty);
         let types = self.catalog.user_types().ok_or_else(|| lost(ty))?;
@@ -64,7 +72,13 @@ impl Binder<'_> {
             let domain = types.user_type(ty).and_then(UserType::domain).ok_or_else(|| lost(ty))?;
             let scope = Scope::of_columns(
                 "",
-                &[OutputColumn { name: "value".to_owned(), ty: domain.base, typmod: domain.typmod, origin: None }],
+                &[OutputColumn {
+                    name: "value".to_owned(),
+                    ty: domain.base,
+                    typmod: domain.typmod,
+                    origin: None,
+                    domain: None,
+                }],
             );
             checks.not_null |= domain.not_null;
             let bound = domain.checks.iter().map(|check| {
@@ -89,6 +103,36 @@ impl Binder<'_> {
 }
 
 impl ExprBinder<'_> {
+    /// The domain of a column, a cast or a function's result; `expr` is what `syntax` was bound as.
+    pub(super) fn domain_of(&mut self, syntax: &Syntax, expr: &Expr) -> Option<DataType> {
+        let declared = match (syntax, expr) {
+            (Syntax::Nested(inner), _) => return self.domain_of(inner, expr),
+            (Syntax::Identifier(name), _) => self.names.column(&fold(name)).ok()??.domain?,
+            (Syntax::CompoundIdentifier(parts), _) => self.compound(parts).ok()?.domain?,
+            (Syntax::Cast { data_type, .. }, _) => self.binder.data_type(data_type).ok()?.0,
+            (Syntax::Function(_), Expr::Routine { call, .. }) => self.binder.catalog.routine_by_oid(call.oid)?.returns,
+            _ => return None,
+        };
+        let is_domain = declared.user_kind() == Some(Kind::Domain);
+        (is_domain && base_type((declared, -1), self.binder.catalog).0 == expr.ty()).then_some(declared)
+    }
+
+    /// The domain that a polymorphic result stands for: that of all arguments which are `declared` as it is.
+    pub(super) fn result_domain(
+        &mut self,
+        call: &ast::Function,
+        args: &[Expr],
+        declared: &[DataType],
+        result: DataType,
+    ) -> Option<DataType> {
+        if !matches!(result, DataType::ANYELEMENT | DataType::ANYNONARRAY | DataType::ANYCOMPATIBLE) {
+            return None;
+        }
+        let given = plain_args(call).ok()?.into_iter().zip(args).zip(declared);
+        let alike = given.filter(|((_, arg), declared)| **declared == result && arg.ty() != DataType::UNKNOWN);
+        alike.map(|((syntax, arg), _)| self.domain_of(syntax, arg)).reduce(|a, b| a.filter(|_| a == b))?
+    }
+
     /// An explicit cast.
     pub(super) fn cast_to(&self, expr: Expr, written: (DataType, i32)) -> Result<Expr> {
         let (ty, typmod) = base_type(written, self.binder.catalog);

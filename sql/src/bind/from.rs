@@ -265,7 +265,13 @@ impl Binder<'_> {
         let skip = input.width();
         let is_value = !ordinality && matches!(&functions[..], [function] if !function.is_record);
         if ordinality {
-            columns.push(OutputColumn { name: "ordinality".into(), ty: DataType::INT8, typmod: -1, origin: None });
+            columns.push(OutputColumn {
+                name: "ordinality".into(),
+                ty: DataType::INT8,
+                typmod: -1,
+                origin: None,
+                domain: None,
+            });
         }
         let mut plan = Plan::ProjectSet { input: Box::new(input), functions, ordinality };
         if skip > 0 || defined.is_some() {
@@ -464,7 +470,13 @@ fn aliased_join(item: Item, alias: &ast::TableAlias) -> Result<Item> {
     let (mut columns, mut expressions) = (Vec::new(), Vec::new());
     for column in visible {
         let ty = column.expr.ty();
-        columns.push(OutputColumn { name: column.name, ty, typmod: column.typmod, origin: column.origin });
+        columns.push(OutputColumn {
+            name: column.name,
+            ty,
+            typmod: column.typmod,
+            origin: column.origin,
+            domain: column.domain,
+        });
         expressions.push(column.expr);
     }
     let scope = aliased(Scope::of_columns(&fold(&alias.name), &columns), Some(alias))?;
@@ -486,7 +498,8 @@ fn is_named(function: &ast::ObjectName, expected: &str) -> bool {
 
 /// `pg_options_to_table`: there are no foreign tables, and so no options of any.
 fn no_options(alias: Option<&ast::TableAlias>) -> Result<Item> {
-    let column = |name: &str| OutputColumn { name: name.to_owned(), ty: DataType::TEXT, typmod: -1, origin: None };
+    let column =
+        |name: &str| OutputColumn { name: name.to_owned(), ty: DataType::TEXT, typmod: -1, origin: None, domain: None };
     let columns = ["option_name", "option_value"].map(column);
     let plan = Plan::Values { rows: Vec::new(), types: vec![DataType::TEXT; columns.len()] };
     Ok(Item { plan, scope: aliased(Scope::of_columns("pg_options_to_table", &columns), alias)? })
@@ -517,8 +530,8 @@ fn merge(scope: &mut Scope, left_columns: usize, names: &[String], kind: JoinKin
             }
             _ => from.expr.clone(),
         };
-        let (typmod, origin) = (from.typmod, from.origin);
-        merged.push(ScopeColumn { name: name.clone(), expr, typmod, origin, table: None, hidden: false });
+        let (typmod, origin, domain) = (from.typmod, from.origin, a.domain.filter(|_| a.domain == b.domain));
+        merged.push(ScopeColumn { name: name.clone(), expr, typmod, origin, domain, table: None, hidden: false });
         scope.columns[left].hidden = true;
         scope.columns[right].hidden = true;
     }

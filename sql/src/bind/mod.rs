@@ -187,7 +187,7 @@ pub fn bind_expression(
 /// Binds the condition of a domain once, so that a bad one is refused.
 pub fn bind_domain_check(text: &str, (ty, typmod): (DataType, i32), catalog: &dyn CatalogView) -> Result<()> {
     let binder = Binder::new(catalog, text, Vec::new());
-    let value = OutputColumn { name: "value".to_owned(), ty, typmod, origin: None };
+    let value = OutputColumn { name: "value".to_owned(), ty, typmod, origin: None, domain: None };
     if binder.check(text, &Scope::of_columns("", &[value]))?.calls_routine() {
         return Err(SqlError::unsupported("a function that is more than one SQL expression in the check of a domain"));
     }
@@ -434,7 +434,8 @@ impl<'a> Binder<'a> {
         }
         let options = ExplainOptions { analyze, timing: timing.unwrap_or(true), summary: summary.unwrap_or(analyze) };
         let inner = self.statement(statement)?;
-        let column = OutputColumn { name: "QUERY PLAN".to_owned(), ty: DataType::TEXT, typmod: -1, origin: None };
+        let column =
+            OutputColumn { name: "QUERY PLAN".to_owned(), ty: DataType::TEXT, typmod: -1, origin: None, domain: None };
         Ok(Output {
             statement: Statement::Explain { options, statement: Box::new(inner.statement) },
             columns: Some(vec![column]),

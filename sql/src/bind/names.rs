@@ -68,13 +68,13 @@ impl ExprBinder<'_> {
             _ => Err(SqlError::unsupported("this form of name")),
         };
         if let Some(expr) = self.variable(&names, found.is_ok()).map_err(|error| error.at(at))? {
-            return Ok(Found { expr, typmod: -1, origin: None, table: None });
+            return Ok(Found { expr, typmod: -1, origin: None, domain: None, table: None });
         }
         for known in (1..names.len()).rev().take_while(|_| found.is_err()) {
             if let Some(record) = self.variable(&names[..known], false)?.filter(|variable| variable.ty().is_composite())
             {
                 let expr = parts[known..].iter().try_fold(record, |record, field| self.field(record, field))?;
-                return Ok(Found { expr, typmod: -1, origin: None, table: None });
+                return Ok(Found { expr, typmod: -1, origin: None, domain: None, table: None });
             }
         }
         let found = found.map_err(|error| error.at(at))?;

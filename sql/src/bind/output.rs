@@ -93,7 +93,7 @@ impl ExprBinder<'_> {
             typmod = self.binder.data_type(data_type)?.1;
         }
         let name = alias.unwrap_or_else(|| figure_name(syntax).unwrap_or_else(|| "?column?".to_owned()));
-        let column = OutputColumn { name, ty: expr.ty(), typmod, origin };
+        let column = OutputColumn { name, ty: expr.ty(), typmod, origin, domain: self.domain_of(syntax, &expr) };
         Ok(SelectItem { expr, column, written: Some(written) })
     }
 
@@ -138,7 +138,7 @@ impl ExprBinder<'_> {
 
 impl SelectItem {
     fn of_field((Attribute { name, ty, typmod }, expr): (Attribute, Expr)) -> SelectItem {
-        SelectItem { expr, column: OutputColumn { name, ty, typmod, origin: None }, written: None }
+        SelectItem { expr, column: OutputColumn { name, ty, typmod, origin: None, domain: None }, written: None }
     }
 
     fn of_column(column: &super::scope::ScopeColumn) -> SelectItem {
@@ -149,6 +149,7 @@ impl SelectItem {
                 ty: column.expr.ty(),
                 typmod: column.typmod,
                 origin: column.origin,
+                domain: column.domain,
             },
             written: None,
         }

@@ -123,6 +123,8 @@ impl ExprBinder<'_> {
                 return Err(resolve::function_call_error(name, schema, &given(&names, &types), Selection::Ambiguous));
             }
         };
+        let result = chosen.routine.as_ref().map(|routine| routine.returns);
+        let domain = result.and_then(|result| self.result_domain(call, &args, &chosen.declared, result));
         let expr = match chosen.routine {
             None => function::call(name, schema, args)?,
             Some(routine) if routine.is_trigger() => {
@@ -137,7 +139,8 @@ impl ExprBinder<'_> {
                 self.binder.routine_expr(&routine, args)?
             }
         };
-        self.set_returning(expr).map(Some)
+        let expr = self.set_returning(expr)?;
+        self.binder.checked(domain.unwrap_or(DataType::UNKNOWN), expr).map(Some)
     }
 
     /// Whether a call by the name of an aggregate can mean only a function of a user.
@@ -343,7 +346,7 @@ impl Binder<'_> {
 pub fn result_columns(routine: &Routine, ty: DataType, catalog: &dyn CatalogView) -> Result<Option<Vec<OutputColumn>>> {
     let column = |name: &str, ty, typmod| {
         let (ty, typmod) = base_type((ty, typmod), catalog);
-        OutputColumn { name: name.to_owned(), ty, typmod, origin: None }
+        OutputColumn { name: name.to_owned(), ty, typmod, origin: None, domain: None }
     };
     let outputs: Vec<&Parameter> = routine.outputs().collect();
     let named = |parameter: &&Parameter, position: usize| match parameter.name.is_empty() {

@@ -42,6 +42,7 @@ pub(super) struct ScopeColumn {
     pub expr: Expr,
     pub typmod: i32,
     pub origin: Option<(u32, u16)>,
+    pub domain: Option<DataType>,
     /// `None`: merged by USING or NATURAL.
     pub table: Option<usize>,
     /// Merged into another column: reachable by table name only, left out by `*`.
@@ -60,6 +61,7 @@ pub(super) struct Found {
     pub expr: Expr,
     pub typmod: i32,
     pub origin: Option<(u32, u16)>,
+    pub domain: Option<DataType>,
     pub table: Option<String>,
 }
 
@@ -105,6 +107,7 @@ impl Scope {
                     expr: Expr::Column { slot, ty: column.ty },
                     typmod: column.typmod,
                     origin: column.origin,
+                    domain: column.domain,
                     table: Some(0),
                     hidden: false,
                 })
@@ -128,6 +131,7 @@ impl Scope {
                 expr: Expr::Column { slot, ty: column.ty },
                 typmod: column.typmod,
                 origin: Some((relation.id.0, column.id.0)),
+                domain: relation.domain_of(column.id),
                 table: Some(0),
                 hidden: false,
             })
@@ -200,6 +204,7 @@ impl Scope {
             expr: column.expr.clone(),
             typmod: column.typmod,
             origin: column.origin,
+            domain: column.domain,
             table: column.table.map(|table| self.tables[table].alias.clone()),
         }
     }
@@ -316,7 +321,7 @@ fn has_system_column(relation: &Relation, name: &str) -> bool {
 fn system_column(relation: &Relation, name: &str) -> Found {
     let value = if name == "xmin" { 1 } else { relation.id.0 };
     let expr = Expr::constant(Value::Oid(value), DataType::OID);
-    Found { expr, typmod: -1, origin: None, table: None }
+    Found { expr, typmod: -1, origin: None, domain: None, table: None }
 }
 
 fn outward(mut found: Found, depth: usize) -> Found {

@@ -407,7 +407,13 @@ impl Binder<'_> {
                     coerce_in_place(&mut row[index], ty, -1, CastContext::Implicit)?;
                 }
             }
-            columns.push(OutputColumn { name: format!("column{}", index + 1), ty, typmod: -1, origin: None });
+            columns.push(OutputColumn {
+                name: format!("column{}", index + 1),
+                ty,
+                typmod: -1,
+                origin: None,
+                domain: None,
+            });
         }
         let types = columns.iter().map(|column| column.ty).collect();
         Ok((values_plan(&mut expressions, rows, types)?, columns))

@@ -18,6 +18,8 @@ pub enum Subscripts {
     Slice(Vec<Expr>),
     /// Keys and numbers of items in a document.
     Path(Vec<Expr>),
+    /// The one key of an `hstore`.
+    Key(Vec<Expr>),
 }
 
 /// Divides what follows a value into single fields and runs of subscripts.
@@ -66,6 +68,10 @@ impl Subscripts {
                 None => Ok(Subscripts::Path(subscripts)),
             };
         }
+        if ty == DataType::HSTORE {
+            let error = || SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "hstore allows only one subscript");
+            return (subscripts.len() == 1).then_some(Subscripts::Key(subscripts)).ok_or_else(error);
+        }
         // Names can be read letter by letter.
         if ![DataType::UNKNOWN, DataType::NAME].contains(&ty) && !ty.is_array() {
             return Err(mismatch(format!("cannot subscript type {ty} because it does not support subscripting")));
@@ -78,7 +84,11 @@ impl Subscripts {
 
     /// Returns the type of what they select of a value of type `ty`.
     pub fn result_type(&self, ty: DataType) -> DataType {
-        ty.element().filter(|_| matches!(self, Subscripts::Element(_))).unwrap_or(ty)
+        match self {
+            Subscripts::Element(_) => ty.element().unwrap_or(ty),
+            Subscripts::Key(_) => DataType::TEXT,
+            Subscripts::Slice(_) | Subscripts::Path(_) => ty,
+        }
     }
 
     pub fn read(&self, whole: Expr) -> Result<Expr> {
@@ -106,6 +116,7 @@ impl Subscripts {
             Subscripts::Element(subscripts) => ("array_subscript", subscripts, DataType::INT4),
             Subscripts::Slice(bounds) => ("array_slice", bounds, DataType::INT4),
             Subscripts::Path(path) => ("jsonb_subscript", path, DataType::TEXT),
+            Subscripts::Key(key) => ("hstore_subscript", key, DataType::TEXT),
         };
         for subscript in subscripts {
             args.push(cast::coerce(subscript.clone(), ty, -1, CastContext::Explicit)?);

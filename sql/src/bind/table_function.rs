@@ -122,6 +122,7 @@ impl Binder<'_> {
             ty: field.ty,
             typmod: field.typmod,
             origin: None,
+            domain: None,
         };
         let known = self.fields_of(&function.call, name).map(|fields| fields.iter().map(column).collect::<Vec<_>>());
         let is_told = matches!(&function.call, Expr::Call { function, .. }

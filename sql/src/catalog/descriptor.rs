@@ -202,6 +202,9 @@ pub struct View {
     /// The options of `WITH (…)`.
     #[serde(deserialize_with = "or_default")]
     pub options: BTreeMap<String, String>,
+    /// As [`Table::domains`].
+    #[serde(deserialize_with = "or_default")]
+    pub domains: BTreeMap<ColumnId, DataType>,
 }
 
 impl View {
@@ -257,6 +260,12 @@ impl Relation {
             RelationKind::View(view) => Some(view),
             _ => None,
         }
+    }
+
+    /// The domain that a column is declared with.
+    pub fn domain_of(&self, column: ColumnId) -> Option<DataType> {
+        let domains = self.table().map(|table| &table.domains).or(self.view().map(|view| &view.domains));
+        domains?.get(&column).copied()
     }
 
     /// What its privileges are about.

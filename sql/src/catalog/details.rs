@@ -57,6 +57,9 @@ pub struct TableDetails {
     /// `REPLICA IDENTITY`, where one was named: the letter of `pg_class.relreplident`, and the OID of its index.
     #[serde(deserialize_with = "or_default")]
     pub replica_identity: Option<(char, Option<u32>)>,
+    /// The operators of `EXCLUDE` constraints, by the OID of the index: one for each part of its key.
+    #[serde(deserialize_with = "or_default")]
+    pub exclusions: BTreeMap<u32, Vec<String>>,
 }
 
 /// Why a constraint is not known to hold.
@@ -191,6 +194,7 @@ impl TableDetails {
         self.clustered = self.clustered.filter(|oid| known(*oid));
         self.expressions.retain(|oid, _| known(*oid));
         self.predicates.retain(|oid, _| known(*oid));
+        self.exclusions.retain(|oid, _| known(*oid));
         self.indexes.retain(|oid, options| known(*oid) && *options != IndexOptions::default());
     }
 }
@@ -215,6 +219,26 @@ impl Table {
 
     pub fn index_options(&self, index: &Index) -> IndexOptions {
         self.details.indexes.get(&index.oid).cloned().unwrap_or_default()
+    }
+
+    /// The operators of the `EXCLUDE` constraint that an index backs.
+    pub fn exclusion(&self, index: &Index) -> Option<&[String]> {
+        self.details.exclusions.get(&index.oid).map(Vec::as_slice)
+    }
+
+    /// Whether an index backs a primary key or a UNIQUE constraint.
+    pub fn is_key(&self, index: &Index) -> bool {
+        index.constraint && self.exclusion(index).is_none()
+    }
+
+    /// The positions of the parts of a key, in the order in which its entries have them. For `EXCLUDE` those that are compared by `=` come
+    /// first and those by `&&` next, so that rows which may conflict lie together.
+    pub fn key_order(&self, index: &Index) -> Vec<usize> {
+        let mut order: Vec<usize> = (0..index.columns.len()).collect();
+        if let Some(operators) = self.exclusion(index) {
+            order.sort_by_key(|at| (operators[*at] != "=", operators[*at] != "&&"));
+        }
+        order
     }
 
     /// Whether an index leaves rows out or has something else than columns in its key.
@@ -301,7 +325,7 @@ impl Table {
 }
 
 impl Index {
-    /// Whether it backs a UNIQUE constraint whose keys may be there twice for a while. Its entries are those of an index that is not
+    /// Whether it backs a UNIQUE constraint whose keys may be there twice for a while, or `EXCLUDE`. Its entries are those of an index that is not
     /// unique; the constraint is checked when a statement or the transaction ends.
     pub fn is_deferrable_key(&self) -> bool {
         self.constraint && !self.unique

@@ -134,9 +134,10 @@ impl Footprint {
 
     fn definition(&mut self, relation: &Relation) {
         self.rests_on.extend(relation.columns().iter().filter_map(|column| user_object(column.ty)));
+        self.rests_on
+            .extend(relation.columns().iter().filter_map(|column| user_object(relation.domain_of(column.id)?)));
         match &relation.kind {
             RelationKind::Table(table) => {
-                self.rests_on.extend(table.domains.values().filter_map(|ty| user_object(*ty)));
                 let indexes = table.indexes.iter().filter(|index| !index.hidden_row_id);
                 self.names.extend(indexes.map(|index| (relation.schema_oid, index.name.clone())));
                 self.rests_on.extend(table.foreign_keys.iter().map(|key| key.referenced_table.0));

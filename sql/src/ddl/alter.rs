@@ -14,6 +14,7 @@ use super::{
     create::{add_column_sequence, check_defaults, hidden_primary},
     domain::verify_domain_column,
     drop::{Dependent, drop_all, drop_sequence, remove_foreign_key, remove_index, still_needed, users_of_index},
+    exclusion::add_exclusion,
     foreign::{add_foreign_key, stored},
     identity::{self, alter_identity_sequence},
     index::rename_index,
@@ -188,6 +189,7 @@ async fn add_column(
                 }
                 change.put(relation)?;
             }
+            Constraint::Exclusion(syntax) => add_exclusion(change, stored(change, id)?, &syntax).await?,
             Constraint::Key(spec) => {
                 let old = stored(change, id)?;
                 let mut new = old.clone();

@@ -11,7 +11,11 @@ use bytes::Bytes;
 use txn::{LockMode, ScanRequest, Txn, WaitPolicy};
 
 use super::{
-    ChangeState, SchemaChange, callers::must_be_callable, constraint::verify_check, drop::discard, pass::Pass,
+    ChangeState, SchemaChange,
+    callers::must_be_callable,
+    constraint::{verify_check, verify_unique},
+    drop::discard,
+    pass::Pass,
     table_mut, table_of,
 };
 use crate::{
@@ -132,6 +136,9 @@ pub(super) async fn rebuild_table(
     if how.convert.is_some() {
         for check in table.checks.iter().filter(|check| table.is_validated(check.oid)) {
             verify_check(change, &new, check).await?;
+        }
+        for index in &table.indexes {
+            verify_unique(change, &new, index).await?;
         }
     }
     Ok(())

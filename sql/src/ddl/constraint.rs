@@ -8,6 +8,7 @@ use txn::SpanMode;
 use super::{
     SchemaChange,
     callers::must_be_callable,
+    exclusion::{enter_exclusion, verify_exclusive},
     names::{self, free_name},
     qualified, table_mut, table_of,
 };
@@ -16,6 +17,7 @@ use crate::{
     catalog::{
         CheckConstraint, ColumnId, Index, IndexColumn, IndexKind, Relation, Table, deparse, details::Unvalidated,
     },
+    encode::key::is_indexable,
     error::{Result, SqlError, SqlState},
     names::fold,
     parse,
@@ -32,6 +34,7 @@ pub enum Constraint {
         column: Option<String>,
     },
     Foreign(ForeignSpec),
+    Exclusion(Box<ast::ExcludeConstraint>),
 }
 
 pub struct KeySpec {
@@ -89,7 +92,7 @@ impl ForeignSpec {
     }
 }
 
-fn timing(characteristics: Option<&ast::ConstraintCharacteristics>) -> Result<Option<bool>> {
+pub(super) fn timing(characteristics: Option<&ast::ConstraintCharacteristics>) -> Result<Option<bool>> {
     match characteristics {
         Some(given) if given.enforced == Some(false) => Err(SqlError::unsupported("a constraint that is not enforced")),
         Some(given) if given.deferrable == Some(false) && given.initially == Some(ast::DeferrableInitial::Deferred) => {
@@ -118,6 +121,7 @@ impl Constraint {
                 column: None,
             },
             TableConstraint::ForeignKey(key) => Constraint::Foreign(ForeignSpec::new(key)?),
+            TableConstraint::Exclude(exclusion) => Constraint::Exclusion(Box::new(exclusion.clone())),
             other => return Err(SqlError::unsupported(format!("the constraint {other}"))),
         })
     }
@@ -146,13 +150,14 @@ pub(super) async fn add_plain_constraint(
         Constraint::Check { name, text, column } => {
             add_check(change, relation, name, text, column.as_deref()).await.map(drop)
         }
+        Constraint::Exclusion(syntax) => enter_exclusion(change, relation, &syntax).await.map(drop),
         Constraint::Foreign(_) => Err(SqlError::internal("foreign keys come last")),
     }
 }
 
 /// The index of a new key, in a new key space. For a primary key, makes its columns NOT NULL.
 pub(super) async fn key_index(change: &mut SchemaChange<'_>, relation: &mut Relation, spec: &KeySpec) -> Result<Index> {
-    let (schema, table_name) = (relation.schema.clone(), relation.name.clone());
+    let table_name = relation.name.clone();
     if spec.primary && table_of(relation)?.primary_key().is_some() {
         let message = format!("multiple primary keys for table \"{table_name}\" are not allowed");
         return Err(SqlError::new(SqlState::INVALID_TABLE_DEFINITION, message));
@@ -179,19 +184,9 @@ pub(super) async fn key_index(change: &mut SchemaChange<'_>, relation: &mut Rela
             column.not_null |= columns.iter().any(|key| key.column == column.id);
         }
     }
-    let table = table_of(relation)?;
-    let mut taken: Vec<String> = table.indexes.iter().map(|index| index.name.clone()).collect();
-    taken.push(table_name.clone());
-    let name = match &spec.name {
-        Some(name) => {
-            if change.catalog.snapshot.named(&schema, name).is_some() || taken.contains(name) {
-                let message = format!("relation \"{name}\" already exists");
-                return Err(SqlError::new(SqlState::DUPLICATE_TABLE, message));
-            }
-            name.clone()
-        }
-        None if spec.primary => free_name(change, &schema, &table_name, None, "pkey", &taken),
-        None => free_name(change, &schema, &table_name, Some(&spec.columns.join("_")), "key", &taken),
+    let name = match spec.primary {
+        true => index_name(change, relation, spec.name.clone(), None, "pkey")?,
+        false => index_name(change, relation, spec.name.clone(), Some(&spec.columns.join("_")), "key")?,
     };
     let id = change.key_space().await?;
     if spec.nulls_are_equal {
@@ -214,6 +209,25 @@ pub(super) async fn key_index(change: &mut SchemaChange<'_>, relation: &mut Rela
         include,
         hidden_row_id: false,
     })
+}
+
+/// The name for the index of a constraint: the `given` one if it is free, else one that is made of `columns` and `suffix`.
+pub(super) fn index_name(
+    change: &SchemaChange<'_>,
+    relation: &Relation,
+    given: Option<String>,
+    columns: Option<&str>,
+    suffix: &str,
+) -> Result<String> {
+    let mut taken: Vec<String> = table_of(relation)?.indexes.iter().map(|index| index.name.clone()).collect();
+    taken.push(relation.name.clone());
+    match given {
+        Some(name) if change.catalog.snapshot.named(&relation.schema, &name).is_some() || taken.contains(&name) => {
+            Err(SqlError::new(SqlState::DUPLICATE_TABLE, format!("relation \"{name}\" already exists")))
+        }
+        Some(name) => Ok(name),
+        None => Ok(free_name(change, &relation.schema, &relation.name, columns, suffix, &taken)),
+    }
 }
 
 /// Adds a check constraint to the descriptor, after binding it once. Rows are not looked at. Returns its OID.
@@ -273,28 +287,31 @@ pub(super) async fn verify_check(
 /// Fails when a row has NULL in the column.
 pub(super) async fn verify_not_null(change: &mut SchemaChange<'_>, relation: &Relation, column: &str) -> Result<()> {
     change.hold(relation.id, SpanMode::Redefinition).await?;
-    let text = format!("SELECT 1 FROM {} WHERE {} IS NULL LIMIT 1", qualified(relation), super::always_quoted(column));
+    // IS NULL would be true of a composite value whose fields are all NULL, too.
+    let text =
+        format!("SELECT 1 FROM {} WHERE num_nulls({}) = 1 LIMIT 1", qualified(relation), super::always_quoted(column));
     let rows = change.query_for_good(&text).await?;
     if rows.is_empty() { Ok(()) } else { Err(contains_nulls(relation, column)) }
 }
 
-/// Fails when rows share a key that a deferrable constraint is to keep unique: building its index does not tell.
+/// Fails when rows share a key that a deferrable constraint is to keep unique, or conflict under `EXCLUDE`: building its index does not tell.
 pub(super) async fn verify_unique(change: &mut SchemaChange<'_>, relation: &Relation, index: &Index) -> Result<()> {
     if !index.is_deferrable_key() {
         return Ok(());
     }
     let table = table_of(relation)?;
+    if table.exclusion(index).is_some() {
+        return verify_exclusive(change, relation, index).await;
+    }
     let names: Vec<String> = index
         .columns
         .iter()
         .filter_map(|key| table.column(key.column))
         .map(|column| super::always_quoted(&column.name))
         .collect();
-    let present: Vec<String> = names.iter().map(|name| format!("{name} IS NOT NULL")).collect();
     let text = format!(
-        "SELECT 1 FROM {} WHERE {} GROUP BY {} HAVING count(*) > 1 LIMIT 1",
+        "SELECT 1 FROM {0} WHERE num_nulls({1}) = 0 GROUP BY {1} HAVING count(*) > 1 LIMIT 1",
         qualified(relation),
-        present.join(" AND "),
         names.join(", ")
     );
     if change.query(&text).await?.0.is_empty() {
@@ -321,11 +338,11 @@ pub fn include_columns(table: &Table, names: &[String]) -> Result<Vec<ColumnId>>
 }
 
 pub fn refuse_unordered(ty: DataType) -> Result<()> {
-    if ty == DataType::TSQUERY {
-        return Err(SqlError::unsupported(format!("an index on a column of type {ty}")));
+    if is_indexable(ty) {
+        return Ok(());
     }
     if ty != DataType::JSON {
-        return Ok(());
+        return Err(SqlError::unsupported(format!("an index on a column of type {ty}")));
     }
     let message = "data type json has no default operator class for access method \"btree\"";
     Err(SqlError::new(SqlState::UNDEFINED_OBJECT, message)

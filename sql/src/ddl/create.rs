@@ -9,6 +9,7 @@ use super::{
     SchemaChange,
     column::{ColumnSpec, column_spec},
     constraint::{Constraint, add_plain_constraint},
+    domain::domains_of,
     foreign::{add_foreign_key, stored},
     index_key::check_generated,
     like::{columns_like, complete_like},
@@ -183,8 +184,9 @@ pub(super) async fn create_table_as(change: &mut SchemaChange<'_>, create: &ast:
     let bound = bind::bind_query(query, &change.catalog, &options)?;
     bound.needs.check(&change.catalog.snapshot, session.role)?;
     let calls_routines = !bound.routines.is_empty();
-    let mut columns = Vec::new();
-    for (position, output) in bound.columns.unwrap_or_default().into_iter().enumerate() {
+    let outputs = bound.columns.unwrap_or_default();
+    let (mut columns, mut domains) = (Vec::new(), domains_of(&outputs));
+    for (position, output) in outputs.into_iter().enumerate() {
         let name = match create.columns.get(position) {
             Some(definition) => crate::names::fold(&definition.name),
             None => output.name,
@@ -198,9 +200,13 @@ pub(super) async fn create_table_as(change: &mut SchemaChange<'_>, create: &ast:
     }
     let mut relation = new_table(change, &schema, &name, columns).await?;
     table_mut(&mut relation)?.details.is_unlogged = create.unlogged;
+    let stays_empty = matches!(&create.with_data, Some(with_data) if !with_data.data);
+    if stays_empty || calls_routines {
+        table_mut(&mut relation)?.domains = std::mem::take(&mut domains);
+    }
     let relation = change.put(relation)?;
     change.settle_for_good().await?;
-    if matches!(&create.with_data, Some(with_data) if !with_data.data) {
+    if stays_empty {
         return Ok("CREATE TABLE AS".to_owned());
     }
     let text = format!("INSERT INTO {} {query}", qualified(&relation));
@@ -212,6 +218,12 @@ pub(super) async fn create_table_as(change: &mut SchemaChange<'_>, create: &ast:
     super::backfill::prepare_bulk(change.database, change.txn, change.state, relation.id, [space]).await?;
     change.environment.unseen = Some(relation.id);
     let (_, count) = change.query(&text).await?;
+    if !domains.is_empty() {
+        // The rows are not checked again: an outer join gives NULLs whatever the domain says.
+        let mut relation = stored(change, relation.id)?;
+        table_mut(&mut relation)?.domains = domains;
+        change.put(relation)?;
+    }
     Ok(format!("SELECT {count}"))
 }
 

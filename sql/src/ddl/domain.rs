@@ -1,6 +1,6 @@
 //! CREATE and ALTER DOMAIN. (DROP is that of types.)
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use base::TableId;
 use sqlparser::ast;
@@ -20,12 +20,13 @@ use super::{
 use crate::{
     bind,
     catalog::{
-        Column, Relation, deparse,
+        Column, ColumnId, Relation, deparse,
         types::{base_type, data_type},
     },
     error::{Result, SqlError, SqlState},
     names::quote_identifier,
     parse::types::{DomainChange, DomainCheckSpec, NewDomain},
+    plan::OutputColumn,
     types::{
         DataType,
         user::{Definition, Domain, DomainCheck, Kind},
@@ -166,7 +167,7 @@ async fn verify_domain(change: &mut SchemaChange<'_>, domain: DataType, check: O
     for (relation, column) in columns {
         let test = match check {
             Some(check) => format!("NOT ({})", renamed(&check.expression, "value", &column.name)?),
-            None => format!("{} IS NULL", quote_identifier(&column.name)),
+            None => format!("num_nulls({}) = 1", quote_identifier(&column.name)),
         };
         must_be_callable(change, &test, Some(&relation))?;
         let text = format!("SELECT 1 FROM {} WHERE {test} LIMIT 1", qualified(&relation));
@@ -226,4 +227,9 @@ fn find_check(domain: &Domain, domain_name: &str, name: &str) -> Result<usize> {
         let message = format!("constraint \"{name}\" of domain \"{domain_name}\" does not exist");
         SqlError::new(SqlState::UNDEFINED_OBJECT, message)
     })
+}
+
+/// The domains of a table or view that is made of these columns.
+pub(super) fn domains_of(outputs: &[OutputColumn]) -> BTreeMap<ColumnId, DataType> {
+    (1..).zip(outputs).filter_map(|(id, output)| Some((ColumnId(id), output.domain?))).collect()
 }

@@ -88,6 +88,7 @@ async fn foreign_key(
     let Some(index) = parent.indexes.iter().find(same_columns) else {
         let is_key = |index: &&crate::catalog::Index| {
             index.is_deferrable_key()
+                && parent.is_key(index)
                 && index.columns.len() == referenced_columns.len()
                 && index.columns.iter().all(|key| referenced_columns.contains(&key.column))
         };

@@ -110,7 +110,7 @@ pub(super) fn rename_index(
 }
 
 /// Returns the names with a number behind each that has come before.
-fn numbered(names: &[String]) -> Vec<String> {
+pub(super) fn numbered(names: &[String]) -> Vec<String> {
     let numbered = |(at, name): (usize, &String)| match names[..at].iter().filter(|earlier| *earlier == name).count() {
         0 => name.clone(),
         count => format!("{name}{count}"),

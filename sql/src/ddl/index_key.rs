@@ -15,10 +15,13 @@ use crate::{
     error::{Result, SqlError, SqlState},
     expr::{Expr, function::Volatility},
     names::fold,
+    types::DataType,
 };
 
+#[derive(Default)]
 pub(super) struct IndexKey {
     pub columns: Vec<IndexColumn>,
+    pub types: Vec<DataType>,
     /// What a name of the index is made from.
     pub names: Vec<String>,
     expressions: Vec<IndexExpression>,
@@ -42,11 +45,20 @@ pub(super) fn index_key(
     relation: &Arc<Relation>,
     create: &ast::CreateIndex,
 ) -> Result<IndexKey> {
+    let key = key_of(change, relation, index_method::options(create)?, &create.columns, create.predicate.as_ref())?;
+    index_method::refuse_ranges(key.options.method, &key.types).map(|()| key)
+}
+
+pub(super) fn key_of(
+    change: &SchemaChange<'_>,
+    relation: &Arc<Relation>,
+    options: IndexOptions,
+    parts: &[ast::IndexColumn],
+    predicate: Option<&ast::Expr>,
+) -> Result<IndexKey> {
     let table = table_of(relation)?;
-    let options = index_method::options(create)?;
-    let mut key =
-        IndexKey { options, columns: Vec::new(), names: Vec::new(), expressions: Vec::new(), predicate: None };
-    for wanted in &create.columns {
+    let mut key = IndexKey { options, ..IndexKey::default() };
+    for wanted in parts {
         let (column, ty) = match &wanted.column.expr {
             ast::Expr::Identifier(ident) => {
                 let found = column_named(table, &fold(ident))?;
@@ -65,8 +77,9 @@ pub(super) fn index_key(
         let descending = matches!(wanted.column.options.sort, Some(ast::OrderBySort::Desc));
         let nulls_first = wanted.column.options.nulls_first.unwrap_or(descending);
         key.columns.push(IndexColumn { column, descending, nulls_first });
+        key.types.push(ty);
     }
-    if let Some(predicate) = &create.predicate {
+    if let Some(predicate) = predicate {
         let text = kept_text(change, relation, predicate)?;
         let bound = bind::bind_expression(&text, Some(relation), None, &change.catalog)?;
         must_be_immutable(&bound, "predicate")?;

@@ -1,5 +1,7 @@
 //! Access methods and operator classes of CREATE INDEX: which exist, and what each accepts.
 
+use std::collections::BTreeMap;
+
 use sqlparser::ast;
 
 use super::constraint::refuse_unordered;
@@ -13,11 +15,8 @@ use crate::{
 const COLUMNS_MAX: usize = 32;
 
 pub(super) fn options(create: &ast::CreateIndex) -> Result<IndexOptions> {
-    let name =
-        create.using.as_ref().map_or("btree".to_owned(), |using| using.to_string().trim_matches('"').to_lowercase());
-    let Some((method, ..)) = Method::ALL.into_iter().find(|(_, known, _)| *known == name) else {
-        return Err(SqlError::unsupported(format!("access method \"{name}\"")));
-    };
+    let method = method_named(create.using.as_ref().map(ToString::to_string))?;
+    let name = method.name();
     if create.columns.len() > COLUMNS_MAX {
         return Err(SqlError::new(
             SqlState("54011"),
@@ -36,36 +35,54 @@ pub(super) fn options(create: &ast::CreateIndex) -> Result<IndexOptions> {
             format!("access method \"{name}\" does not support {what}"),
         ));
     }
-    let named = create.columns.iter().enumerate().filter_map(|(at, key)| Some((at, key.operator_class.as_ref()?)));
-    let mut options =
-        IndexOptions { method, nulls_are_equal: create.nulls_distinct == Some(false), ..Default::default() };
-    for (position, class) in named {
-        let (_, class) = object_name(class)?;
-        if !is_default(&class) {
-            options.classes.insert(position, class);
-        }
-    }
-    Ok(options)
+    let classes = classes(method, &create.columns)?;
+    Ok(IndexOptions { method, classes, nulls_are_equal: create.nulls_distinct == Some(false) })
 }
 
-/// The default class of a type has its name; definitions leave it out.
-fn is_default(class: &str) -> bool {
-    class
-        .strip_suffix("_ops")
+/// The method of `USING`, as it was written.
+pub(super) fn method_named(using: Option<String>) -> Result<Method> {
+    let name = using.map_or("btree".to_owned(), |using| using.trim_matches('"').to_lowercase());
+    let found = Method::ALL.into_iter().find(|(_, known, _)| *known == name);
+    found.map(|(method, ..)| method).ok_or_else(|| SqlError::unsupported(format!("access method \"{name}\"")))
+}
+
+/// The operator classes that are named and are not the defaults, by position.
+pub(super) fn classes(method: Method, columns: &[ast::IndexColumn]) -> Result<BTreeMap<usize, String>> {
+    let mut classes = BTreeMap::new();
+    for (position, class) in columns.iter().enumerate().filter_map(|(at, key)| Some((at, key.operator_class.as_ref()?)))
+    {
+        let (_, class) = object_name(class)?;
+        if !is_default(method, &class) {
+            classes.insert(position, class);
+        }
+    }
+    Ok(classes)
+}
+
+/// The default class of a type has its name, in `btree_gist` behind `gist_`; definitions leave it out.
+fn is_default(method: Method, class: &str) -> bool {
+    let name = match method {
+        Method::Gist if class == "inet_ops" => return false,
+        Method::Gist => class.trim_start_matches("gist_"),
+        _ => class,
+    };
+    name.strip_suffix("_ops")
         .is_some_and(|name| registry::by_name(name).or_else(|| registry::by_name(&format!("any{name}"))).is_some())
+}
+
+/// Refuses an inverted index over ranges: what GiST is wanted for there, overlaps and distances, no term can find.
+pub(super) fn refuse_ranges(method: Method, types: &[DataType]) -> Result<()> {
+    match types.iter().find(|ty| method.is_inverted() && registry::category(**ty) == 'R') {
+        Some(ty) => Err(SqlError::unsupported(format!("access method \"{}\" for type {ty}", method.name()))),
+        None => Ok(()),
+    }
 }
 
 /// Checks that the column at `position` of an index may be of type `ty`.
 pub(super) fn check_class(options: &IndexOptions, position: usize, ty: DataType) -> Result<()> {
     refuse_unordered(ty)?;
     let method = options.method;
-    let Some(class) = options.classes.get(&position) else {
-        // What GiST is wanted for there, overlaps and distances, no term can find.
-        if method.is_inverted() && registry::category(ty) == 'R' {
-            return Err(SqlError::unsupported(format!("access method \"{}\" for type {ty}", method.name())));
-        }
-        return Ok(());
-    };
+    let Some(class) = options.classes.get(&position) else { return Ok(()) };
     let accepts = match (method, class.as_str()) {
         (
             Method::BTree | Method::Hash,
@@ -74,6 +91,7 @@ pub(super) fn check_class(options: &IndexOptions, position: usize, ty: DataType)
         (Method::Gin, "gin_trgm_ops") | (Method::Gist, "gist_trgm_ops") => {
             matches!(ty, DataType::TEXT | DataType::VARCHAR)
         }
+        (Method::Gist, "inet_ops") => matches!(ty, DataType::INET | DataType::CIDR),
         (Method::Gin, "jsonb_path_ops") => ty == DataType::JSONB,
         _ => {
             let message = format!("operator class \"{class}\" does not exist for access method \"{}\"", method.name());

@@ -8,6 +8,7 @@ use super::{
     column::{ColumnSpec, WantedSequence},
     constraint::{Constraint, KeySpec},
     index::create_index,
+    online::add_constraint,
     role::acting,
 };
 use crate::{
@@ -19,7 +20,7 @@ use crate::{
     },
     error::{Result, SqlError},
     parse::{self, Body, Like, Part},
-    views::functions::index_definition,
+    views::{exclusion::exclusion_definition, functions::index_definition},
 };
 
 /// The columns, of which `taken` stand before them; constraints are appended.
@@ -51,7 +52,7 @@ pub(super) fn columns_like(
                 identity,
                 ..column.clone()
             },
-            domain: model.table().and_then(|table| table.domains.get(&column.id).copied()),
+            domain: model.domain_of(column.id),
             sequence: sequence.and_then(|sequence| sequence_like(&sequence)),
             generated: generated.and_then(|generated| generated.get(&column.id).cloned()),
         });
@@ -72,6 +73,15 @@ pub(super) async fn complete_like(change: &mut SchemaChange<'_>, like: &Like, na
             create.name = None;
             create.table_name = name.clone();
             create_index(change, &create).await?;
+        }
+    }
+    for index in table.indexes.iter().filter(|index| index.constraint && like.includes(Part::Indexes)) {
+        let Some(text) = exclusion_definition(&change.catalog, &model, index, false) else { continue };
+        let parsed = parse::parse(&format!("CREATE TABLE t ({text})"))?.into_iter().next().map(|parsed| parsed.body);
+        let Some(Body::Sql(syntax)) = parsed else { return Err(SqlError::internal("a constraint without definition")) };
+        if let ast::Statement::CreateTable(create) = *syntax {
+            let copy = Relation::clone(&*change.find(name)?);
+            add_constraint(change, copy, &create.constraints[0], false).await?;
         }
     }
     if like.includes(Part::Comments) {
@@ -108,7 +118,7 @@ fn constraints_like(like: &Like, table: &Table) -> Vec<Constraint> {
     }
     let name = |id| table.column(id).map(|column| column.name.clone());
     for index in
-        table.indexes.iter().filter(|index| index.constraint && index.is_whole() && like.includes(Part::Indexes))
+        table.indexes.iter().filter(|index| table.is_key(index) && index.is_whole() && like.includes(Part::Indexes))
     {
         let columns = index.columns.iter().filter_map(|key| name(key.column)).collect();
         constraints.push(Constraint::Key(KeySpec {

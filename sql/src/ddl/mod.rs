@@ -20,6 +20,7 @@ mod create;
 mod databases;
 mod domain;
 mod drop;
+mod exclusion;
 mod extension;
 mod foreign;
 mod grant;

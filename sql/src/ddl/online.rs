@@ -14,6 +14,7 @@ use super::{
         Constraint, KeySpec, add_check, calls_routine, include_columns, install_key, key_index, verify_check,
         verify_not_null, verify_unique,
     },
+    exclusion::add_exclusion,
     foreign::{add_foreign_key, stored},
     index::rename_index,
     job::Job,
@@ -80,6 +81,13 @@ pub(super) async fn add_constraint(
             let message = format!("{kind} constraints cannot be marked NOT VALID");
             return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
         }
+        Constraint::Exclusion(_) if not_valid => {
+            return Err(SqlError::new(
+                SqlState::FEATURE_NOT_SUPPORTED,
+                "EXCLUDE constraints cannot be marked NOT VALID",
+            ));
+        }
+        Constraint::Exclusion(syntax) => return add_exclusion(change, relation, &syntax).await,
         Constraint::Key(spec) => return add_key(change, relation, spec).await,
         Constraint::Check { name, text, column } => {
             let oid = add_check(change, &mut relation, name, text, column.as_deref()).await?;
@@ -203,6 +211,7 @@ async fn with_shadows(
         details.expressions.extend(details.expressions.get(&index.oid).map(|parts| (oid, parts.clone())));
         details.predicates.extend(details.predicates.get(&index.oid).map(|text| (oid, text.clone())));
         details.indexes.extend(details.indexes.get(&index.oid).map(|options| (oid, options.clone())));
+        details.exclusions.extend(details.exclusions.get(&index.oid).map(|operators| (oid, operators.clone())));
         shadows.insert(oid, index.oid);
         let name = format!("locus_rekeying_{oid}");
         table.indexes.push(Index { id, oid, name, kind: IndexKind::Building, constraint: false, ..index });

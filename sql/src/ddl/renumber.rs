@@ -177,6 +177,7 @@ impl Renumbering {
         self.keys(&mut details.deferrable);
         self.keys(&mut details.expressions);
         self.keys(&mut details.predicates);
+        self.keys(&mut details.exclusions);
         self.keys(&mut details.indexes);
         self.keys(&mut details.unvalidated);
         let mut full_matches = Vec::from_iter(details.full_matches.iter().copied());
@@ -193,6 +194,7 @@ impl Renumbering {
 
     fn view(&self, view: &mut View) {
         view.columns.iter_mut().for_each(|column| self.ty(&mut column.ty));
+        view.domains.values_mut().for_each(|ty| self.ty(ty));
         self.text(&mut view.query);
         view.meanings.relations.iter_mut().for_each(|named| self.id(&mut named.id));
         view.meanings.objects.iter_mut().for_each(|named| self.oid(&mut named.oid));

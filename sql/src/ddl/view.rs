@@ -12,6 +12,7 @@ use super::{
     SchemaChange,
     callers::qualify_routines,
     create::is_no_type,
+    domain::domains_of,
     foreign::stored,
     literal::{read_literal, settle_times, settle_types},
     owner::must_own_relation,
@@ -166,7 +167,7 @@ fn bind_view(change: &SchemaChange<'_>, query: &ast::Query, names: &[String]) ->
         let message = "CREATE VIEW specifies more column names than columns";
         return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
     }
-    let mut columns: Vec<Column> = Vec::new();
+    let (mut columns, domains) = (Vec::<Column>::new(), domains_of(&outputs));
     for (position, output) in outputs.into_iter().enumerate() {
         let name = names.get(position).cloned().unwrap_or(output.name);
         if columns.iter().any(|other| other.name == name) {
@@ -180,7 +181,7 @@ fn bind_view(change: &SchemaChange<'_>, query: &ast::Query, names: &[String]) ->
     settle_types(change, &mut kept);
     settle_times(change, &mut kept, &literals)?;
     qualify_routines(change, &mut kept);
-    Ok(View { columns, query: kept.to_string(), meanings, options: BTreeMap::new() })
+    Ok(View { columns, query: kept.to_string(), meanings, options: BTreeMap::new(), domains })
 }
 
 /// Looks up what literals name.

@@ -5,7 +5,7 @@
 //! | array | the elements | `@>`, `&&` |
 //! | `jsonb`, `hstore` | the keys; each scalar together with its nearest key | `@>`, `?`, `?&`, and the one for any key |
 //! | `tsvector` | the words | `@@` |
-//! | text, with a class of `pg_trgm` | the trigrams | `LIKE`, `ILIKE`, `=` |
+//! | text, with a class of `pg_trgm` | the trigrams | `LIKE`, `ILIKE`, `=`, the similarities (`%`) |
 //! | any other (`btree_gin`) | the value | `=` |
 //!
 //! Terms find candidates only: the condition is evaluated for each row. So a [`Search`] may find too much, and never too little.
@@ -29,6 +29,9 @@ use crate::{
 const TERM_BYTES_MAX: usize = 160;
 /// A text search with more words and operators reads the table.
 const QUERY_ITEMS_MAX: usize = 256;
+
+/// Operators of `pg_trgm` with the column on their left. Unless their threshold is 0, they ask for a trigram in common.
+pub const SIMILARITIES: [&str; 3] = ["%", "%>", "%>>"];
 
 /// The position of a column in the index, then what was found in its value.
 pub type Term = Vec<u8>;
@@ -62,7 +65,10 @@ impl Part {
     /// Returns true if the terms help with `column operator value`, for a value of type `operand`.
     pub fn serves(&self, operator: &str, operand: DataType) -> bool {
         match (self.ty, operator) {
-            _ if self.by_trigrams => matches!(operator, "~~" | "~~*" | "=") && operand == DataType::TEXT,
+            _ if self.by_trigrams => {
+                (matches!(operator, "~~" | "~~*" | "=") || SIMILARITIES.contains(&operator))
+                    && operand == DataType::TEXT
+            }
             (DataType::JSONB | DataType::HSTORE, _) => matches!(operator, "@>" | "?" | "?|" | "?&"),
             (DataType::TSVECTOR, _) => operator == "@@" && operand == DataType::TSQUERY,
             (ty, "@>" | "&&") => ty.is_array() && operand == ty,
@@ -108,7 +114,7 @@ impl Part {
                     keys.items().filter_map(|key| <&str>::from_value(key).ok()).map(exists).collect::<Result<_>>()?;
                 if operator == "?|" { Search::Any(keys) } else { Search::All(keys) }
             }
-            ("&&", _) => Search::Any(exact(self.terms(operand)?)),
+            _ if operator == "&&" || SIMILARITIES.contains(&operator) => Search::Any(exact(self.terms(operand)?)),
             _ => Search::All(exact(self.terms(operand)?)),
         })
     }

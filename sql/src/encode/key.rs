@@ -12,7 +12,8 @@
 //! | interval | 16 bytes: its length |
 //! | uuid | 16 bytes |
 //! | enumerations | the rank, as a bytea |
-//! | arrays | each element after `0x02`, then `0x01` |
+//! | arrays | each element after `0x02`, then `0x01`; with several dimensions `0x02 0x00`, their number and lengths instead |
+//! | composite types | as a bytea: each field but the NULLs at the end, `0xfe` for a NULL, then `0xff` |
 //! | jsonb | see `encode_key_json` |
 //! | types that describe themselves | the columns that `Described::key` gives, one after the other |
 //!
@@ -25,8 +26,13 @@ use super::KeyColumn;
 use crate::{
     error::{Result, SqlError},
     types::{
-        Array, DataType, Described, EnumValue, Interval, Numeric, Value, datetime::MICROS_PER_DAY, described,
-        enumeration::Rank, interval, registry,
+        Array, DataType, Described, EnumValue, Interval, Numeric, Record, Value,
+        binary::type_of,
+        convert::{FromValue, IntoValue},
+        datetime::MICROS_PER_DAY,
+        described::{self, Padded},
+        enumeration::Rank,
+        interval, registry,
     },
 };
 
@@ -37,13 +43,18 @@ const NULL_FIRST: u8 = 0x00;
 const NOT_NULL: u8 = 0x01;
 const ELEMENT: u8 = 0x02;
 const END: u8 = 0x01;
+/// In the place of an element's marker, and less than any: the dimensions follow.
+const SHAPE: u8 = 0x00;
+/// Less than the end of a record, which stands for nothing but NULLs.
+const NULL_FIELD: u8 = 0xfe;
 
 /// Whether a type has a key form.
 pub fn is_indexable(ty: DataType) -> bool {
     match ty.element() {
         Some(element) => is_indexable(element),
         None => {
-            !matches!(registry::category(ty), 'P' | 'C')
+            registry::category(ty) != 'P'
+                && ty.relation().is_none()
                 && !matches!(ty, DataType::JSON | DataType::JSONPATH | DataType::TSQUERY)
         }
     }
@@ -56,6 +67,7 @@ pub fn is_lossy(ty: DataType) -> bool {
         // Its numbers are.
         DataType::JSONB => true,
         DataType::CITEXT => true,
+        element if element.is_composite() => true,
         element if described::is_one(element) => Described::key_types(element).into_iter().any(is_lossy),
         _ => ty.is_array() && is_lossy(ty.element().unwrap_or(DataType::INT4)),
     }
@@ -96,7 +108,10 @@ fn put_value(key: &mut Vec<u8>, value: &Value, ty: DataType) -> Result<()> {
         Value::Float4(value) => keycode::put_f64(key, f64::from(*value)),
         Value::Float8(value) => keycode::put_f64(key, *value),
         Value::Numeric(value) => put_numeric(key, value),
-        Value::Text(text) if ty == DataType::BPCHAR => keycode::put_bytes(key, text.trim_end_matches(' ').as_bytes()),
+        // Keys of `char(n)` are stored without the marker that a part of a described type has.
+        _ if ty == DataType::BPCHAR => {
+            keycode::put_bytes(key, <&str>::from_value(value)?.trim_end_matches(' ').as_bytes())
+        }
         Value::Text(text) => keycode::put_bytes(key, text.as_bytes()),
         Value::Bytea(bytes) => keycode::put_bytes(key, bytes),
         Value::Date(days) => keycode::put_i64(key, i64::from(*days)),
@@ -107,17 +122,8 @@ fn put_value(key: &mut Vec<u8>, value: &Value, ty: DataType) -> Result<()> {
         }
         Value::Uuid(bytes) => key.extend_from_slice(bytes),
         Value::Char(byte) => key.push(*byte),
-        Value::Array(array) if array.is_nested() => {
-            return Err(SqlError::unsupported("a multidimensional array in an index"));
-        }
-        Value::Array(array) => {
-            let element = plain(array.element);
-            for item in &array.values {
-                key.push(ELEMENT);
-                put(key, item, &element)?;
-            }
-            key.push(END);
-        }
+        Value::Array(array) => put_array(key, array)?,
+        Value::Record(record) => put_record(key, record)?,
         Value::Enum(value) => keycode::put_bytes(key, value.rank.bytes()),
         Value::Jsonb(value) => json::put(key, value),
         Value::Described(value) => {
@@ -125,14 +131,43 @@ fn put_value(key: &mut Vec<u8>, value: &Value, ty: DataType) -> Result<()> {
                 put(key, part, &plain(ty))?;
             }
         }
-        Value::Null | Value::Record(_) | Value::JsonPath(_) => {
-            return Err(SqlError::internal("a value that cannot be a key"));
-        }
+        Value::JsonPath(_) => return Err(SqlError::unsupported("a value of type jsonpath in an index")),
+        Value::Null => return Err(SqlError::internal("a value that cannot be a key")),
     }
     Ok(())
 }
 
-/// Reads a column. Lossy types come back as one of the equal values.
+fn put_array(key: &mut Vec<u8>, array: &Array) -> Result<()> {
+    let element = plain(array.element);
+    for item in array.items() {
+        key.push(ELEMENT);
+        put(key, item, &element)?;
+    }
+    if array.is_nested() {
+        let lengths = array.dimensions();
+        key.extend([ELEMENT, SHAPE, lengths.len() as u8]);
+        lengths.into_iter().for_each(|length| keycode::put_i64(key, length as i64));
+    } else {
+        key.push(END);
+    }
+    Ok(())
+}
+
+/// The key stays the same when the type gets another attribute, and can be skipped without the catalog.
+fn put_record(key: &mut Vec<u8>, record: &Record) -> Result<()> {
+    let mut fields = Vec::new();
+    for field in record.significant() {
+        match field {
+            Value::Null => fields.push(NULL_FIELD),
+            field => put(&mut fields, field, &plain(type_of(field)))?,
+        }
+    }
+    fields.push(NULL_LAST);
+    keycode::put_bytes(key, &fields);
+    Ok(())
+}
+
+/// Reads a column. Lossy types come back as one of the equal values, records without their fields.
 pub fn take(input: &mut &[u8], column: &KeyColumn) -> std::result::Result<Value, Malformed> {
     if !column.descending {
         return take_plain(input, column.ty);
@@ -189,25 +224,37 @@ fn take_value(input: &mut &[u8], ty: DataType) -> std::result::Result<Value, Mal
         ty if registry::is_text_like(ty) => {
             Value::text(String::from_utf8(keycode::take_bytes(input)?).map_err(|_| Malformed)?)
         }
+        DataType::BPCHAR => {
+            Padded(<&str>::from_value(&take_value(input, DataType::TEXT)?).map_err(|_| Malformed)?.into()).into_value()
+        }
+        ty if ty.is_composite() => keycode::take_bytes(input).map(|_| Value::Record(Record::of_type(Vec::new())))?,
         ty if ty.is_enum() => Value::Enum(EnumValue { ty, rank: Rank::new(&keycode::take_bytes(input)?) }),
         ty if described::is_one(ty) => {
             let parts = Described::key_types(ty).into_iter().map(|part| take_plain(input, part));
             let parts = parts.collect::<std::result::Result<Vec<Value>, Malformed>>()?;
             Value::Described(Described::from_key(ty, parts).ok_or(Malformed)?)
         }
-        ty => {
-            let element = ty.element().ok_or(Malformed)?;
-            let mut values = Vec::new();
-            loop {
-                match take_bytes(input, 1)?[0] {
-                    END => break,
-                    ELEMENT => values.push(take_plain(input, element)?),
-                    _ => return Err(Malformed),
-                }
-            }
-            Value::Array(Box::new(Array { element, values }))
-        }
+        ty => Value::Array(Box::new(take_array(input, ty.element().ok_or(Malformed)?)?)),
     })
+}
+
+fn take_array(input: &mut &[u8], element: DataType) -> std::result::Result<Array, Malformed> {
+    let mut values = Vec::new();
+    loop {
+        match (take_bytes(input, 1)?[0], input.first()) {
+            (END, _) => return Ok(Array { element, values }),
+            (ELEMENT, Some(&SHAPE)) => break,
+            (ELEMENT, _) => values.push(take_plain(input, element)?),
+            _ => return Err(Malformed),
+        }
+    }
+    let lengths = (0..take_bytes(input, 2)?[1]).map(|_| keycode::take_i64(input));
+    let lengths = lengths.collect::<std::result::Result<Vec<i64>, Malformed>>()?;
+    for length in lengths.into_iter().skip(1).rev() {
+        let length = usize::try_from(length).ok().filter(|length| *length > 0).ok_or(Malformed)?;
+        values = values.chunks(length).map(|part| Array { element, values: part.to_vec() }.into_value()).collect();
+    }
+    Ok(Array { element, values })
 }
 
 fn take_bytes<'a>(input: &mut &'a [u8], count: usize) -> std::result::Result<&'a [u8], Malformed> {

@@ -11,7 +11,7 @@ use super::{
     memory::Reservation,
     mismatch,
     operator::{Batch, Held, Input, Operator, Output},
-    pairs::{Pairing, Probe, Table, compared, key},
+    pairs::{Pairing, Probe, Table, key},
     recheck, rows,
     scan::{project, project_columns, rows_with_prefix},
 };
@@ -180,13 +180,7 @@ fn point_values(scan: &Scan, run: &Run<'_>) -> Result<Vec<Vec<Value>>> {
         }
         Access::PointArray(array) => {
             let Value::Array(array) = array.eval(&[], run.eval)? else { return Ok(Vec::new()) };
-            let element = array.element;
-            let values: BTreeSet<Value> = array
-                .values
-                .into_iter()
-                .filter(|value| !value.is_null())
-                .map(|value| compared(value, element))
-                .collect();
+            let values: BTreeSet<Value> = array.items().filter(|value| !value.is_null()).cloned().collect();
             Ok(values.into_iter().map(|value| vec![value]).collect())
         }
         Access::Range { .. } | Access::Search(_) => Err(mismatch()),
@@ -242,8 +236,7 @@ async fn partners(join: &plan::LookupJoin, keys: BTreeSet<Vec<Value>>, run: &mut
             let values: Row = columns.map(|column| row[column.slot].clone()).collect();
             let output = project_columns(&join.columns, join.with_key, row, key);
             memory.add_bytes(row_bytes(&values) + row_bytes(&output))?;
-            row_keys
-                .push(Some(values.into_iter().zip(&join.keys).map(|(value, key)| compared(value, key.ty())).collect()));
+            row_keys.push(Some(values));
             rows.push(output);
         }
     }

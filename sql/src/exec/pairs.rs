@@ -8,7 +8,7 @@ use crate::{
     error::Result,
     expr::{EvalContext, Expr},
     plan::JoinKind,
-    types::{DataType, Row, Value, row_bytes},
+    types::{Row, Value, row_bytes},
 };
 
 /// The end of a chain.
@@ -180,23 +180,8 @@ pub(super) fn key<'e>(
     for expr in exprs {
         match expr.eval(row, eval)? {
             Value::Null => return Ok(None),
-            value => values.push(compared(value, expr.ty())),
+            value => values.push(value),
         }
     }
     Ok(Some(values))
-}
-
-/// Returns the value that stands for all equal ones of its type in a hash table: a `char(n)` loses its padding.
-pub(super) fn compared(value: Value, ty: DataType) -> Value {
-    match &value {
-        Value::Text(text) if ty == DataType::BPCHAR && text.ends_with(' ') => Value::text(text.trim_end_matches(' ')),
-        _ => value,
-    }
-}
-
-/// Returns [`compared`] of each value, or `None` where the row stands for itself.
-pub(super) fn compared_row(row: &[Value], types: &[DataType]) -> Option<Row> {
-    types
-        .contains(&DataType::BPCHAR)
-        .then(|| row.iter().zip(types).map(|(value, ty)| compared(value.clone(), *ty)).collect())
 }

@@ -18,9 +18,9 @@ use super::{
     scan::{RangeScan, project},
 };
 use crate::{
-    encode::inverted::Search,
+    encode::inverted::{SIMILARITIES, Search},
     error::Result,
-    expr::EvalContext,
+    expr::{EvalContext, functions::similarity_threshold},
     plan::{Access, Plan, Probe, Scan},
     types::Value,
 };
@@ -89,6 +89,11 @@ async fn start(scan: &Scan, run: &mut Run<'_>) -> Result<IndexSearch> {
 fn spans(scan: &Scan, eval: &EvalContext) -> Result<Search<Span>> {
     let layout = &scan.layouts[scan.index];
     match &scan.access {
+        Access::Search(Probe::Terms { operator, .. })
+            if SIMILARITIES.contains(operator) && similarity_threshold(operator, eval) <= 0.0 =>
+        {
+            Ok(Search::All(Vec::new()))
+        }
         Access::Search(Probe::Terms { part, operator, operand }) => {
             let search = layout.inverted_parts()[*part].search(operator, &operand.eval(&[], eval)?)?;
             search.try_map(&|wanted| layout.term_span(wanted))

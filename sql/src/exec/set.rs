@@ -10,14 +10,13 @@ use super::{
     memory::Reservation,
     mismatch,
     operator::{Batch, Input, Operator},
-    pairs::compared_row,
     seen::{Firsts, Usage},
     spill::{Partitions, Tape, TapeReader},
 };
 use crate::{
     error::Result,
     plan::{Plan, SetOp},
-    types::{DataType, Row, row_bytes},
+    types::{Row, row_bytes},
 };
 
 pub(crate) struct Distinct {
@@ -37,14 +36,12 @@ impl Operator for Distinct {
     async fn next(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Batch>> {
         let Plan::Distinct { input, on } = plan else { return Err(mismatch()) };
         let mut output = run.output();
-        let types = on.as_ref().map_or_else(|| input.types(), |on| on.iter().map(|key| key.ty()).collect());
         while !self.ended && self.input.may_fill(&output) {
             let Some(row) = self.input.row(input, run).await? else {
                 self.ended = true;
                 break;
             };
             let key = on.as_ref().map(|on| eval_all(on, &row, run.eval)).transpose()?;
-            let key = compared_row(key.as_ref().unwrap_or(&row), &types).or(key);
             if let Some(row) = self.firsts.pass(key, row).await? {
                 output.push(row)?;
             }
@@ -109,7 +106,6 @@ impl Operator for Union {
             return self.all(left, right, run).await;
         }
         let mut output = run.output();
-        let types = left.types();
         while !self.right_done {
             let (input, plan) = if self.left_done { (&mut self.right, right) } else { (&mut self.left, left) };
             if !input.may_fill(&output) {
@@ -117,7 +113,7 @@ impl Operator for Union {
             }
             match input.row(plan, run).await? {
                 Some(row) => {
-                    if let Some(row) = self.firsts.pass(compared_row(&row, &types), row).await? {
+                    if let Some(row) = self.firsts.pass(None, row).await? {
                         output.push(row)?;
                     }
                 }
@@ -164,7 +160,6 @@ impl Matching {
     }
 
     async fn count(&mut self, right: &Plan, run: &mut Run<'_>) -> Result<()> {
-        let types = right.types();
         loop {
             run.step().await?;
             let row = match &mut self.round {
@@ -172,7 +167,6 @@ impl Matching {
                 None => self.right.row(right, run).await?,
             };
             let Some(row) = row else { return Ok(()) };
-            let row = compared_row(&row, &types).unwrap_or(row);
             match (self.counts.get_mut(&row), &mut self.waiting) {
                 (Some(count), _) => count.right += 1,
                 (None, Some([waiting, _])) => waiting.push(waiting.place_of(&row), &row).await?,
@@ -192,17 +186,15 @@ impl Matching {
     }
 
     /// Whether a row of the left side comes out. One that has to wait does not, in this round.
-    async fn passes(&mut self, row: &Row, types: &[DataType], (op, all): (SetOp, bool)) -> Result<bool> {
-        let key = compared_row(row, types);
-        let key = key.as_ref().unwrap_or(row);
-        let Some(count) = self.counts.get_mut(key) else {
+    async fn passes(&mut self, row: &Row, (op, all): (SetOp, bool)) -> Result<bool> {
+        let Some(count) = self.counts.get_mut(row) else {
             if let Some([_, waiting]) = &mut self.waiting {
-                waiting.push(waiting.place_of(key), row).await?;
+                waiting.push(waiting.place_of(row), row).await?;
                 return Ok(false);
             }
             let comes_out = op == SetOp::Except;
             if comes_out && !all {
-                self.remember(key.clone(), Count { right: 0, is_out: true }).await?;
+                self.remember(row.clone(), Count { right: 0, is_out: true }).await?;
             }
             return Ok(comes_out);
         };
@@ -240,7 +232,6 @@ impl Operator for Matching {
     async fn next(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Batch>> {
         let Plan::SetOperation { op, all, left, right } = plan else { return Err(mismatch()) };
         let mut output = run.output();
-        let types = left.types();
         loop {
             if !self.counted {
                 self.count(right, run).await?;
@@ -255,7 +246,7 @@ impl Operator for Matching {
                 };
                 run.step().await?;
                 let Some(row) = row else { break };
-                if self.passes(&row, &types, (*op, *all)).await? {
+                if self.passes(&row, (*op, *all)).await? {
                     output.push(row)?;
                 }
             }

@@ -2,7 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use super::{Run, memory::Reservation, pairs::compared};
+use super::{Run, memory::Reservation};
 use crate::{
     error::Result,
     expr::{Expr, predicates::equality_sides},
@@ -25,7 +25,7 @@ impl Members {
         let mut members = Members { operand, values: HashSet::new(), memory: run.reservation() };
         for row in rows {
             run.step().await?;
-            let value = compared(run.value(&member, row).await?, member.ty());
+            let value = run.value(&member, row).await?;
             let bytes = value.size_bytes() + size_of::<Value>();
             if members.values.insert(value) {
                 members.memory.add_bytes(bytes)?;
@@ -39,7 +39,7 @@ impl Members {
         if self.values.is_empty() {
             return Ok(Value::Bool(false));
         }
-        Ok(match compared(run.value(&self.operand, row).await?, self.operand.ty()) {
+        Ok(match run.value(&self.operand, row).await? {
             Value::Null => Value::Null,
             operand if self.values.contains(&operand) => Value::Bool(true),
             _ if self.values.contains(&Value::Null) => Value::Null,

@@ -48,6 +48,8 @@ impl DomainChecks {
     pub fn check(&self, value: &Value, context: &EvalContext) -> Result<()> {
         for (position, part) in &self.parts {
             match value {
+                // A row of a table may be one that was not found, whatever its domains say.
+                Value::Record(record) if self.domain.relation().is_some() && record.get(*position).is_null() => {}
                 Value::Record(record) => part.check(record.get(*position), context)?,
                 Value::Array(array) => array.items().try_for_each(|item| part.check(item, context))?,
                 _ => {}

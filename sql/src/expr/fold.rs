@@ -98,6 +98,9 @@ impl Expr {
             Expr::Call { function, args, .. } if writes_names(function::get(*function), args) => {
                 function::get(*function).volatility.max(Volatility::Stable)
             }
+            Expr::Call { function, args, .. } if joins_plain_text(function::get(*function), args) => {
+                Volatility::Immutable
+            }
             Expr::Call { function, .. } | Expr::ArrayCompare { function, .. } | Expr::InList { function, .. } => {
                 function::get(*function).volatility
             }
@@ -164,7 +167,7 @@ fn cast_is_stable(from: DataType, to: DataType) -> bool {
     let zoned = |ty: DataType| matches!(ty, DataType::TIMESTAMPTZ | DataType::TIMETZ);
     let moment =
         |ty: DataType| matches!(ty, DataType::DATE | DataType::TIMESTAMP | DataType::TIME | DataType::INTERVAL);
-    let text = registry::is_text_like;
+    let text = |ty: DataType| registry::category(ty) == 'S' || registry::is_text_like(ty);
     (zoned(from) || zoned(to)) && from != to
         || (moment(from) && text(to))
         || (text(from) && moment(to))
@@ -183,6 +186,13 @@ fn needs_catalog(ty: DataType) -> bool {
 fn writes_names(function: &Function, args: &[Expr]) -> bool {
     let makes_text = matches!(registry::category(function.returns), 'S' | 'U');
     makes_text && args.iter().any(|arg| needs_catalog(arg.ty()))
+}
+
+/// Whether it is `||` of a text and something whose text is the same in every session, as in `'no. ' || id`.
+fn joins_plain_text(function: &Function, args: &[Expr]) -> bool {
+    function.name == "||"
+        && function.args.contains(&DataType::ANYNONARRAY)
+        && args.iter().all(|arg| !cast_is_stable(arg.ty(), DataType::TEXT))
 }
 
 /// Flattens AND (`conjunction`) or OR and drops what does not matter.

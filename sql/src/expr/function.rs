@@ -188,12 +188,7 @@ pub fn distinct_from(left: Expr, right: Expr, negated: bool) -> Result<Expr> {
     let resolved = resolve_operator("=", Some(left.ty()), right.ty())?;
     let args = coerce_args(&resolved, vec![left, right])?;
     let others: Vec<DataType> = args.iter().rev().map(Expr::ty).collect();
-    let by_value = |(arg, other)| match other {
-        // The cast drops the padding.
-        DataType::BPCHAR => Expr::Cast { expr: Box::new(arg), to: DataType::TEXT, typmod: -1, explicit: false },
-        _ => super::predicates::in_common_zone(arg, other),
-    };
-    let args = args.into_iter().zip(others).map(by_value).collect();
+    let args = args.into_iter().zip(others).map(|(arg, other)| super::predicates::in_common_zone(arg, other)).collect();
     let name = if negated { "is_not_distinct_from" } else { "is_distinct_from" };
     let function = candidates(name, false).first().copied().ok_or_else(|| SqlError::internal(name))?;
     Ok(Expr::Call { function, args, ty: DataType::BOOL })

@@ -25,6 +25,8 @@ pub(crate) fn rejects_null(expr: &Expr, slots: &dyn Fn(usize) -> bool) -> bool {
         Expr::And(parts) => parts.iter().any(|part| rejects_null(part, slots)),
         Expr::Or(parts) => parts.iter().all(|part| rejects_null(part, slots)),
         Expr::IsBool { expr, .. } => is_null_on_null(expr, slots),
+        // With an empty array the answer is not NULL: false for ANY, true for ALL.
+        Expr::ArrayCompare { left, all: false, .. } => is_null_on_null(left, slots),
         other => is_null_on_null(other, slots),
     }
 }
@@ -37,7 +39,7 @@ fn is_null_on_null(expr: &Expr, slots: &dyn Fn(usize) -> bool) -> bool {
         }
         Expr::Cast { expr, .. } => is_null_on_null(expr, slots),
         Expr::Not(inner) => is_null_on_null(inner, slots),
-        Expr::InList { left, .. } | Expr::ArrayCompare { left, .. } => is_null_on_null(left, slots),
+        Expr::InList { left, .. } => is_null_on_null(left, slots),
         Expr::And(parts) | Expr::Or(parts) => parts.iter().all(|part| is_null_on_null(part, slots)),
         _ => false,
     }

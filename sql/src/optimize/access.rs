@@ -4,12 +4,14 @@ use super::{bottom_up, estimate};
 use crate::{
     error::Result,
     expr::{
-        Expr, function,
+        Expr,
+        cast::can_cast,
+        function,
         implied::implied,
         predicates::{combine, comparison, is_fixed, split},
     },
     plan::{Access, Bound, Plan, Probe, Scan},
-    types::{DataType, registry},
+    types::{DataType, Value, convert::CastContext, registry},
 };
 
 pub(super) fn apply(plan: Plan) -> Result<Plan> {
@@ -45,7 +47,9 @@ fn choose(mut scan: Scan) -> Scan {
         return scan;
     }
     let mut conditions: Vec<Expr> = scan.filter.take().into_iter().flat_map(split).collect();
-    let facts: Vec<Option<(usize, Fact)>> = conditions.iter().map(|condition| fact(condition, &scan)).collect();
+    let mut facts: Vec<Option<(usize, Fact)>> = conditions.iter().map(|condition| fact(condition, &scan)).collect();
+    // These stand behind the facts of the conditions, and so use none of them up.
+    facts.extend(conditions.iter().filter_map(|condition| prefix_bounds(condition, &scan)).flatten().map(Some));
     let usable = (0..scan.layouts.len()).filter(|index| has_all_rows(&scan, *index, &conditions));
     let whole = usable.filter(|index| scan.table().indexes[*index].is_whole());
     let candidates = whole.filter_map(|index| match scan.layouts[index].inverted_parts() {
@@ -169,8 +173,10 @@ fn terms(scan: &Scan, index: usize, condition: &Expr) -> Option<Probe> {
     let Expr::Call { function, args, .. } = condition else { return None };
     let (column, operator, operand) = match (&args[..], function::get(*function).name) {
         ([column, operand], name) if is_fixed(operand) => (column, name, operand),
-        ([operand, column], name @ ("=" | "&&" | "@@")) if is_fixed(operand) => (column, name, operand),
+        ([operand, column], name @ ("=" | "&&" | "@@" | "%")) if is_fixed(operand) => (column, name, operand),
         ([operand, column], "<@") if is_fixed(operand) => (column, "@>", operand),
+        ([operand, column], "<%") if is_fixed(operand) => (column, "%>", operand),
+        ([operand, column], "<<%") if is_fixed(operand) => (column, "%>>", operand),
         _ => return None,
     };
     let (slot, _) = indexed(column, scan)?;
@@ -226,22 +232,44 @@ fn fact(condition: &Expr, scan: &Scan) -> Option<(usize, Fact)> {
     }
 }
 
+/// Reads `column LIKE 'abc%'` as the bounds between which all texts with that beginning lie.
+fn prefix_bounds(condition: &Expr, scan: &Scan) -> Option<[(usize, Fact); 2]> {
+    let Expr::Call { function, args, .. } = condition else { return None };
+    let [subject, Expr::Const { value: Value::Text(pattern), .. }] = &args[..] else { return None };
+    let prefix = match function::get(*function).name {
+        "~~" => pattern.split(['%', '_', '\\']).next()?,
+        "^@" | "starts_with" => pattern,
+        _ => return None,
+    };
+    let (slot, _) = indexed(subject, scan).filter(|(_, ty)| comparable(*ty, DataType::TEXT))?;
+    let mut stem = prefix.chars();
+    let next = (stem.next_back()?..=char::MAX).nth(1)?;
+    let bound = |text: String, inclusive| Bound { value: Expr::constant(Value::text(text), DataType::TEXT), inclusive };
+    let (lower, upper) = (bound(prefix.to_owned(), true), bound(stem.chain([next]).collect(), false));
+    Some([(slot, Fact::Lower(lower)), (slot, Fact::Upper(upper))])
+}
+
 /// A column, perhaps relabelled as another type of the same order.
 pub(super) fn column(expr: &Expr) -> Option<(usize, DataType)> {
     match expr {
         Expr::Column { slot, ty } => Some((*slot, *ty)),
         Expr::Cast { expr, to, typmod: -1, .. } => {
-            column(expr).filter(|(_, ty)| *ty != DataType::BPCHAR && *to != DataType::BPCHAR && comparable(*ty, *to))
+            column(expr).filter(|(_, ty)| comparable(*ty, *to) && keeps_values(expr.ty(), *to))
         }
         _ => None,
     }
+}
+
+/// Whether a cast between comparable types rounds, cuts and refuses nothing.
+fn keeps_values(from: DataType, to: DataType) -> bool {
+    from == to || (!matches!(to, DataType::NAME | DataType::JSON) && can_cast(from, to, CastContext::Implicit))
 }
 
 /// Whether a value of the other type has the same key as the equal value of the column's type.
 pub(super) fn comparable(column: DataType, value: DataType) -> bool {
     let integer = |ty| matches!(ty, DataType::INT2 | DataType::INT4 | DataType::INT8);
     let float = |ty| matches!(ty, DataType::FLOAT4 | DataType::FLOAT8);
-    let text = |ty| registry::is_text_like(ty) && ty != DataType::BPCHAR;
+    let text = registry::is_text_like;
     column == value
         || (integer(column) && integer(value))
         || (float(column) && float(value))

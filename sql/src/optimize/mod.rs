@@ -16,6 +16,7 @@ mod locks;
 mod lookup_join;
 mod prune;
 mod push_filters;
+mod single_values;
 mod unread;
 
 use crate::{
@@ -36,6 +37,7 @@ pub const RULES: &[Rule] = &[
     Rule { name: "ctes", apply: ctes::apply },
     Rule { name: "decorrelate", apply: decorrelate::apply },
     Rule { name: "push_filters", apply: push_filters::apply },
+    Rule { name: "single_values", apply: single_values::apply },
     Rule { name: "lateral", apply: lateral::apply },
     Rule { name: "join_order", apply: join_order::apply },
     Rule { name: "join_keys", apply: join_keys::apply },

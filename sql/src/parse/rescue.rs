@@ -39,6 +39,8 @@ const CLAUSES: &[Rewrite] = &[
     exclusion::rewrite,
     table_query,
     spellings::null_test,
+    spellings::extension_options,
+    spellings::signature_length,
     spellings::trim_spaces,
     spellings::rows_from,
     spellings::variadic,

@@ -16,6 +16,8 @@
 //! | `'1 day'::interval PRECEDING` | `('1 day')::interval PRECEDING` |
 //! | `GROUPING SETS (a, GROUPING SETS (b, c))` | `GROUPING SETS (a, b, c)` |
 //! | `a OPERATOR(public.=) ANY (b)` | `a = ANY (b)` |
+//! | `CREATE EXTENSION e SCHEMA s` | `CREATE EXTENSION e WITH SCHEMA s` |
+//! | `gist_trgm_ops (siglen = 32)` | `gist_trgm_ops`: there are no signatures |
 //! | `RESET TIME ZONE` | `RESET timezone` |
 //! | `CREATE VIEW v WITH (security_barrier)` | `… WITH (security_barrier = TRUE)` |
 //! | `CREATE TABLE t (a, b) AS` | `CREATE TABLE t (a text, b text) AS`; the query decides the types |
@@ -44,6 +46,24 @@ pub(super) fn null_test(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan])
     }
     output.extend(keywords(if is_word(test, "ISNULL") { &["IS", "NULL"] } else { &["IS", "NOT", "NULL"] }, test));
     Some(1)
+}
+
+pub(super) fn extension_options(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let option = rest.first().filter(|token| is_one_of(token, &["SCHEMA", "VERSION", "CASCADE"]))?;
+    let before_name = if starts(output.get(2..)?, &["IF", "NOT", "EXISTS"]) { 5 } else { 2 };
+    (starts(output, &["CREATE", "EXTENSION"]) && output.len() == before_name + 1).then(|| {
+        output.extend(keywords(&["WITH"], option).chain([option.clone()]));
+        1
+    })
+}
+
+pub(super) fn signature_length(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let [class, open, name, _, _, close, ..] = rest else { return None };
+    let is_class = is_one_of(class, &["gist_trgm_ops", "gist_hstore_ops", "tsvector_ops"]);
+    (is_class && open.token == Token::LParen && is_word(name, "siglen") && close.token == Token::RParen).then(|| {
+        output.push(class.clone());
+        6
+    })
 }
 
 pub(super) fn trim_spaces(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {

@@ -274,7 +274,7 @@ impl Output {
         self.node(depth, role, &format!("{method}{reverse} on {name}{by}"));
         let columns = |position: usize| -> String {
             let parts = table.key_parts(index, str::to_owned);
-            parts.into_iter().nth(position).unwrap_or_else(|| "?".to_owned())
+            table.key_order(index).get(position).map_or_else(|| "?".to_owned(), |at| parts[*at].clone())
         };
         let scope = self.labels.scope(&[]);
         let access = match &scan.access {

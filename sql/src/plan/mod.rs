@@ -38,6 +38,8 @@ pub struct OutputColumn {
     pub typmod: i32,
     /// Where it comes straight from a table: OID and attnum, for RowDescription.
     pub origin: Option<(u32, u16)>,
+    /// The domain that it is declared with; `ty` is its base type then.
+    pub domain: Option<DataType>,
 }
 
 /// A statement that the executor runs.

@@ -5,7 +5,7 @@ use super::{
     class::{Class, is_word},
     syntax::{Assertion, Node, invalid},
 };
-use crate::error::Result;
+use crate::{error::Result, interrupt};
 
 /// Places between characters (byte offsets), ascending, as runs: both ends and every place between them belong to a run.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -130,7 +130,7 @@ pub(super) struct Walker<'t> {
 impl Walker<'_> {
     pub fn spend(&mut self, steps: u64) -> Result<()> {
         self.fuel = self.fuel.checked_sub(steps).ok_or_else(|| invalid("regular expression is too complex"))?;
-        Ok(())
+        interrupt::check()
     }
 
     /// Every place that a part leads to from any of the given ones.

@@ -29,7 +29,9 @@ fn follow(walker: &mut Walker<'_>, node: &Node, from: &State) -> Result<Vec<Stat
     match node {
         Node::Reference { group, ignore_case } => {
             let held = groups[*group].map(|(from, to)| &text[from..to]);
-            walker.spend(held.map_or(0, str::len) as u64 / 16)?;
+            // Bytes that are compared in the time of a step.
+            let stride = if *ignore_case { 1 } else { 16 };
+            walker.spend(held.map_or(0, str::len) as u64 / stride)?;
             let is_next = |held: &&str| {
                 let next = text.get(*start..start + held.len());
                 next.is_some_and(|next| next == *held || *ignore_case && next.to_lowercase() == held.to_lowercase())

@@ -112,6 +112,7 @@ fn locate<'s>(session: &'s Session, key: &[u8]) -> Option<Place<'s>> {
         "A row without key".to_owned()
     } else if table_of(relation).is_computed(index)
         || table_of(relation).index_options(index).method.is_inverted()
+        || table_of(relation).index_columns(index).iter().any(|column| column.ty.is_composite())
         || !access::may_read_keys(catalog, relation, index, acting)
     {
         // It may have come here through a view.

@@ -159,5 +159,5 @@ fn discard(session: &mut Session, what: ast::DiscardObject) -> Result<String> {
 }
 
 pub(super) fn text_column(name: &str) -> OutputColumn {
-    OutputColumn { name: name.to_owned(), ty: DataType::TEXT, typmod: -1, origin: None }
+    OutputColumn { name: name.to_owned(), ty: DataType::TEXT, typmod: -1, origin: None, domain: None }
 }

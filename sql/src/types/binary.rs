@@ -263,8 +263,8 @@ fn decode_array(input: &mut &[u8], element: DataType) -> Result<Value> {
         return Err(malformed());
     }
     let (dimensions, _has_nulls, sent) = (input.get_i32(), input.get_i32(), DataType(input.get_u32()));
-    let text_like = registry::is_text_like(sent) && registry::is_text_like(element);
-    if sent != element && !text_like {
+    let is_text = |ty| registry::is_text_like(ty) || ty == DataType::BPCHAR;
+    if sent != element && !(is_text(sent) && is_text(element)) {
         return Err(SqlError::new(
             SqlState::DATATYPE_MISMATCH,
             format!(

@@ -6,7 +6,7 @@ use std::{
     hash::{Hash, Hasher},
 };
 
-use super::{Value, datetime, float, interval};
+use super::{Described, Value, datetime, described::Padded, float, interval};
 
 impl Value {
     /// SQL's comparison: `None` when either side is NULL.
@@ -102,12 +102,18 @@ impl Ord for Value {
                 let (a, b) = (a.dimensions(), b.dimensions());
                 a.len().cmp(&b.len()).then_with(|| a.cmp(&b))
             }),
-            (Value::Record(a), Value::Record(b)) => a.values.cmp(&b.values),
+            (Value::Record(a), Value::Record(b)) => {
+                let positions = 0..a.values.len().max(b.values.len());
+                positions.clone().map(|at| a.get(at)).cmp(positions.map(|at| b.get(at)))
+            }
             (Value::Enum(a), Value::Enum(b)) => a.rank.cmp(&b.rank),
             (Value::Jsonb(a), Value::Jsonb(b)) => a.cmp(b),
             (Value::Described(a), Value::Described(b)) => a.cmp(b),
             // No operator compares them; plans do, to find what is the same.
             (Value::JsonPath(a), Value::JsonPath(b)) => a.to_string().cmp(&b.to_string()),
+            // Composite values of earlier versions have their `char(n)` fields as text.
+            (Value::Text(a), Value::Described(Described::Padded(b))) => Padded(a.clone()).cmp(b),
+            (Value::Described(Described::Padded(a)), Value::Text(b)) => a.cmp(&Padded(b.clone())),
             (Value::Null, Value::Null) => Ordering::Equal,
             (a, b) => {
                 if let (Some(a), Some(b)) = (a.as_integer(), b.as_integer()) {
@@ -156,7 +162,7 @@ impl Hash for Value {
             Value::Interval(value) => interval::span(value).hash(state),
             Value::Uuid(value) => value.hash(state),
             Value::Array(array) => array.items().for_each(|item| item.hash(state)),
-            Value::Record(record) => record.values.hash(state),
+            Value::Record(record) => record.significant().hash(state),
             Value::Enum(value) => value.rank.hash(state),
             Value::Jsonb(value) => value.hash(state),
             Value::JsonPath(path) => path.to_string().hash(state),

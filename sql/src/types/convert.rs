@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Array, Interval, Jsonb, Numeric, Value};
+use super::{Array, Described, Interval, Jsonb, Numeric, Value, described::Padded};
 use crate::error::{Result, SqlError};
 
 /// Reads an argument. A value of another type is a defect of resolution, never of the user.
@@ -117,7 +117,7 @@ impl<'a> FromValue<'a> for &'a Value {
 impl<'a> FromValue<'a> for &'a str {
     fn from_value(value: &'a Value) -> Result<Self> {
         match value {
-            Value::Text(text) => Ok(text),
+            Value::Text(text) | Value::Described(Described::Padded(Padded(text))) => Ok(text),
             other => Err(wrong(other, "text")),
         }
     }

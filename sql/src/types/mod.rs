@@ -191,7 +191,7 @@ impl std::fmt::Display for DataType {
 /// A row: one value a column.
 pub type Row = Vec<Value>;
 
-/// A value of any type. The representation is shared by types that differ only in name: `text`, `varchar`, `bpchar` and
+/// A value of any type. The representation is shared by types that differ only in name: `text`, `varchar` and
 /// `name` are `Text`; `oid` and the `reg*` types are `Oid`.
 #[derive(Clone, Debug, Default, serde::Serialize, serde::Deserialize)]
 pub enum Value {

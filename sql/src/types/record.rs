@@ -49,6 +49,11 @@ impl Record {
         self.values.get(position).unwrap_or(&Value::Null)
     }
 
+    /// The values without the NULLs at their end, which a record of the same type may lack.
+    pub fn significant(&self) -> &[Value] {
+        &self.values[..self.values.iter().rposition(|value| !value.is_null()).map_or(0, |last| last + 1)]
+    }
+
     /// The fields of this record, which is of type `ty`.
     pub fn fields(&self, ty: DataType, options: &FormatOptions) -> Arc<RowType> {
         match options.attributes(ty) {

@@ -219,10 +219,7 @@ pub fn is_oid_like(ty: DataType) -> bool {
 
 /// Types whose values are `Value::Text`.
 pub fn is_text_like(ty: DataType) -> bool {
-    matches!(
-        ty,
-        DataType::TEXT | DataType::VARCHAR | DataType::BPCHAR | DataType::NAME | DataType::JSON | DataType::UNKNOWN
-    )
+    matches!(ty, DataType::TEXT | DataType::VARCHAR | DataType::NAME | DataType::JSON | DataType::UNKNOWN)
 }
 
 /// The extension that a type, or the type of its elements, belongs to in PostgreSQL.

@@ -200,7 +200,7 @@ pub fn decode_text(text: &str, ty: DataType, typmod: i32, options: &FormatOption
         DataType::FLOAT4 => Value::Float4(float::parse_f32(text)?),
         DataType::FLOAT8 => Value::Float8(float::parse_f64(text)?),
         DataType::NUMERIC => Value::Numeric(Numeric::parse(text)?),
-        DataType::TEXT | DataType::VARCHAR | DataType::BPCHAR | DataType::UNKNOWN => Value::text(text),
+        DataType::TEXT | DataType::VARCHAR | DataType::UNKNOWN => Value::text(text),
         DataType::NAME => Value::text(truncate_name(text)),
         DataType::JSON => json::parse_json(text)?,
         DataType::JSONB => Value::Jsonb(json::parse_jsonb(text)?),

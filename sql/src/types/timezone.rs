@@ -37,7 +37,8 @@ fn full_name(name: &str) -> Option<TimeZone> {
     if let Ok(zone) = TimeZone::get(name) {
         return Some(zone);
     }
-    posix(name)
+    // With rules for summer time, as in `CET-1CEST,M3.5.0,M10.5.0/3`.
+    posix(name).or_else(|| TimeZone::posix(name).ok())
 }
 
 /// Letters (or any name in `<>`) and an offset to the west, such as `UTC+3` or `+3`.
@@ -109,7 +110,7 @@ pub fn displacement(text: &str) -> Result<i32, NoDisplacement> {
 
 /// Abbreviations that name one offset, in seconds: PostgreSQL's default set.
 #[rustfmt::skip]
-const ABBREVIATIONS: &[(&str, i32)] = &[
+pub const ABBREVIATIONS: &[(&str, i32)] = &[
     ("ACDT", 37800), ("ACSST", 37800), ("ACST", 34200), ("ACT", -18000), ("ACWST", 31500), ("ADT", -10800),
     ("AEDT", 39600), ("AESST", 39600), ("AEST", 36000), ("AFT", 16200), ("AKDT", -28800), ("AKST", -32400),
     ("ALMST", 25200), ("ALMT", 21600), ("AMST", 14400), ("AMT", -14400), ("ANAST", 43200), ("ANAT", 43200),
@@ -162,6 +163,16 @@ pub fn offset_at(zone: &TimeZone, micros: i64) -> i32 {
 /// The abbreviation in force at an instant, for `to_char` and the non-ISO date styles.
 pub fn abbreviation_at(zone: &TimeZone, micros: i64) -> String {
     zone.to_offset_info(instant(micros)).abbreviation().to_owned()
+}
+
+/// Whether summer time is in force at an instant.
+pub fn is_summer_at(zone: &TimeZone, micros: i64) -> bool {
+    zone.to_offset_info(instant(micros)).dst().is_dst()
+}
+
+/// The zones of IANA's database, by name.
+pub fn all() -> impl Iterator<Item = (String, TimeZone)> {
+    jiff::tz::db().available().filter_map(|name| Some((name.to_string(), TimeZone::get(name.as_str()).ok()?)))
 }
 
 const POSTGRES_EPOCH_SECONDS: i64 = 946_684_800;

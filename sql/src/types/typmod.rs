@@ -22,17 +22,6 @@ pub fn apply_typmod(value: Value, ty: DataType, typmod: i32, explicit: bool) -> 
                 limit(&text, length, ty, explicit).map(Value::text)
             }
         }
-        (DataType::BPCHAR, Value::Text(text)) => {
-            let Some(length) = character_length(typmod) else { return Ok(Value::Text(text)) };
-            let count = text.chars().count();
-            if count > length {
-                return limit(&text, length, ty, explicit).map(Value::text);
-            }
-            if count == length {
-                return Ok(Value::Text(text));
-            }
-            Ok(Value::text(format!("{text}{}", " ".repeat(length - count))))
-        }
         (DataType::NUMERIC, Value::Numeric(number)) => match numeric_precision(typmod) {
             Some((precision, scale)) => number.with_precision(precision, scale).map(Value::Numeric),
             None => Ok(Value::Numeric(number)),
@@ -52,7 +41,7 @@ pub fn apply_typmod(value: Value, ty: DataType, typmod: i32, explicit: bool) -> 
     }
 }
 
-fn limit(text: &str, length: usize, ty: DataType, explicit: bool) -> Result<String> {
+pub(super) fn limit(text: &str, length: usize, ty: DataType, explicit: bool) -> Result<String> {
     let end = text.char_indices().nth(length).map_or(text.len(), |(at, _)| at);
     let (kept, lost) = text.split_at(end);
     if explicit || lost.bytes().all(|byte| byte == b' ') {

@@ -111,7 +111,7 @@ impl Dependencies<'_, '_> {
         for column in relation.columns() {
             let (address, default) =
                 ((class::RELATION, relation.id.0, column.id.0), (ATTRDEF_OID, default_oid(relation, column), 0));
-            let ty = relation.table().and_then(|table| table.domains.get(&column.id)).unwrap_or(&column.ty);
+            let ty = relation.domain_of(column.id).unwrap_or(column.ty);
             if ty.user_kind().is_some() {
                 self.add(address, (class::TYPE, ty.0, 0), 'n');
             }

@@ -123,7 +123,8 @@ impl SessionFunctions {
         for relation in self.snapshot().relations() {
             let Some(table) = relation.table() else { continue };
             if let Some(index) = table.indexes.iter().find(|index| index.oid == oid && index.constraint) {
-                return Value::text(key_definition(table, index));
+                let excluding = super::exclusion::exclusion_definition(&self.catalog, relation, index, pretty);
+                return Value::text(excluding.unwrap_or_else(|| key_definition(table, index)));
             }
             let validity = if table.is_validated(oid) { "" } else { " NOT VALID" };
             if let Some(check) = table.checks.iter().find(|check| check.oid == oid) {
@@ -426,11 +427,11 @@ impl CatalogFunctions for SessionFunctions {
 
 /// `CREATE INDEX …`, as `pg_get_indexdef` gives it.
 pub fn index_definition(catalog: &SessionCatalog, relation: &Relation, index: &Index, qualified: bool) -> String {
-    let unique = if index.unique || index.constraint { "UNIQUE " } else { "" };
     let table_name = quote_identifier(&relation.name);
     let table_name =
         if qualified { format!("{}.{table_name}", quote_identifier(&relation.schema)) } else { table_name };
     let Some(table) = relation.table() else { return String::new() };
+    let unique = if index.unique || table.is_key(index) { "UNIQUE " } else { "" };
     let (mut columns, options) = (Vec::new(), table.index_options(index));
     for (key, mut column) in index.columns.iter().zip(table.key_parts(index, quote_identifier)) {
         match options.classes.get(&columns.len()) {
@@ -513,7 +514,7 @@ fn key_definition(table: &Table, index: &Index) -> String {
 }
 
 /// When a constraint is checked, if not at once.
-fn timing_text(table: &Table, constraint: u32) -> &'static str {
+pub(super) fn timing_text(table: &Table, constraint: u32) -> &'static str {
     match table.details.deferrable.get(&constraint) {
         None => "",
         Some(false) => " DEFERRABLE",
@@ -521,7 +522,7 @@ fn timing_text(table: &Table, constraint: u32) -> &'static str {
     }
 }
 
-fn column_list(table: &Table, ids: &[ColumnId]) -> String {
+pub(super) fn column_list(table: &Table, ids: &[ColumnId]) -> String {
     let names: Vec<String> =
         ids.iter().filter_map(|id| table.column(*id)).map(|column| quote_identifier(&column.name)).collect();
     names.join(", ")

@@ -107,8 +107,8 @@ impl SystemViews {
                     )
                 }));
                 row.extend(self.type_columns(column));
-                let domain = relation.table().and_then(|table| table.domains.get(&column.id));
-                if let Some(domain) = domain.and_then(|domain| self.catalog.snapshot.user_type(*domain)) {
+                let domain = relation.domain_of(column.id);
+                if let Some(domain) = domain.and_then(|domain| self.catalog.snapshot.user_type(domain)) {
                     row.push(("domain_catalog", output.catalog()));
                     row.push(("domain_schema", text(domain.schema.as_str())));
                     row.push(("domain_name", text(domain.name.as_str())));
@@ -213,7 +213,7 @@ impl SystemViews {
 
     fn table_constraints(&self, output: &mut Output<'_>) {
         for (relation, table) in self.each_table() {
-            let keys = shown_indexes(table).filter(|index| index.constraint).map(|index| {
+            let keys = shown_indexes(table).filter(|index| table.is_key(index)).map(|index| {
                 let kind = if table.is_primary_key(index) { "PRIMARY KEY" } else { "UNIQUE" };
                 (index.name.as_str(), kind)
             });
@@ -252,7 +252,7 @@ impl SystemViews {
                     ("position_in_unique_constraint", referenced.map_or(Value::Null, |at| int4(at as i64 + 1))),
                 ]);
             };
-            for index in shown_indexes(table).filter(|index| index.constraint) {
+            for index in shown_indexes(table).filter(|index| table.is_key(index)) {
                 for (position, key) in index.columns.iter().enumerate() {
                     if let Some(column) = table.column(key.column) {
                         usage(&index.name, position, column, None);
@@ -282,7 +282,7 @@ impl SystemViews {
                     ("constraint_name", text(name)),
                 ]);
             };
-            for index in shown_indexes(table).filter(|index| index.constraint) {
+            for index in shown_indexes(table).filter(|index| table.is_key(index)) {
                 for column in index.columns.iter().filter_map(|key| table.column(key.column)) {
                     usage(relation, column, &index.name);
                 }

@@ -6,6 +6,7 @@ mod cluster;
 mod comments;
 mod definition;
 mod dependencies;
+pub(crate) mod exclusion;
 pub(crate) mod functions;
 mod information;
 mod listings;
@@ -21,6 +22,7 @@ mod routines;
 mod security;
 pub(crate) mod session_objects;
 mod types;
+mod zones;
 
 use std::sync::Arc;
 
@@ -157,7 +159,7 @@ impl Output<'_> {
 
 #[async_trait]
 impl SystemRows for SystemViews {
-    async fn rows(&self, relation: &Relation, txn: &mut Txn, _: &EvalContext) -> Result<Vec<Row>> {
+    async fn rows(&self, relation: &Relation, txn: &mut Txn, eval: &EvalContext) -> Result<Vec<Row>> {
         let is_meant = |table: &&TransitionTable| relation.schema.is_empty() && table.relation.name == relation.name;
         if let Some(table) = self.transition_tables.iter().find(is_meant) {
             return Ok(table.rows.to_vec());
@@ -191,6 +193,8 @@ impl SystemRows for SystemViews {
             (LOCUS, "audit") => self.locus_audit(&mut output, txn).await?,
             (LOCUS, "verify_audit") => self.verify_audit(&mut output, txn).await?,
             (PG_CATALOG, "pg_sequences") => self.pg_sequences(&mut output, txn).await?,
+            (PG_CATALOG, "pg_timezone_names") => zones::list_names(&mut output, eval.transaction_micros),
+            (PG_CATALOG, "pg_timezone_abbrevs") => zones::list_abbreviations(&mut output),
             (PG_CATALOG, name) => self.pg_catalog(name, &mut output),
             (INFORMATION_SCHEMA, name) => self.information_schema(name, &mut output),
             _ => {}

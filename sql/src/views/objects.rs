@@ -154,7 +154,7 @@ impl SystemViews {
                 let mut row = attribute(relation.id.0, column, column.id.0);
                 self.describe_column(&relation, column, &mut row);
                 row.push(("attacl", self.acl(relation.column_acls.get(&column.id))));
-                if let Some(domain) = relation.table().and_then(|table| table.domains.get(&column.id)) {
+                if let Some(domain) = relation.domain_of(column.id) {
                     row.extend([("atttypid", oid(domain.0)), ("atttypmod", int4(-1))]);
                 }
                 output.row(row);
@@ -230,11 +230,11 @@ impl SystemViews {
                     ("indrelid", oid(relation.id.0)),
                     ("indnatts", int2(columns.len() as i64)),
                     ("indnkeyatts", int2(index.columns.len() as i64)),
-                    ("indisunique", flag(index.unique || index.constraint)),
+                    ("indisunique", flag(index.unique || table.is_key(index))),
                     ("indnullsnotdistinct", flag(table.index_options(index).nulls_are_equal)),
                     ("indisprimary", flag(table.is_primary_key(index))),
-                    ("indisexclusion", flag(false)),
-                    ("indimmediate", flag(!index.is_deferrable_key())),
+                    ("indisexclusion", flag(table.exclusion(index).is_some())),
+                    ("indimmediate", flag(!table.details.deferrable.contains_key(&index.oid))),
                     ("indisclustered", flag(table.details.clustered == Some(index.oid))),
                     ("indisvalid", flag(index.is_whole())),
                     ("indcheckxmin", flag(false)),
@@ -265,7 +265,13 @@ impl SystemViews {
             let Some(table) = relation.table() else { continue };
             let of = (relation.id.0, relation.schema_oid);
             for index in shown_indexes(table).filter(|index| index.constraint) {
-                let kind = if table.is_primary_key(index) { 'p' } else { 'u' };
+                let kind = if table.is_primary_key(index) {
+                    'p'
+                } else if table.is_key(index) {
+                    'u'
+                } else {
+                    'x'
+                };
                 // The OID of the index serves as that of its constraint, in a table of its own.
                 let mut row = constraint_row(of, index.oid, &index.name, kind);
                 row.push(("conindid", oid(index.oid)));

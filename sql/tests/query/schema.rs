@@ -64,7 +64,13 @@ impl Catalog {
 
     pub fn create_view(&mut self, view: &ast::CreateView) {
         let (columns, query, meanings) = (Vec::new(), view.query.to_string(), Meanings::default());
-        let view_kind = RelationKind::View(View { columns, query, meanings, options: Default::default() });
+        let view_kind = RelationKind::View(View {
+            columns,
+            query,
+            meanings,
+            options: Default::default(),
+            domains: Default::default(),
+        });
         self.add(view.name.to_string(), view_kind);
     }
 

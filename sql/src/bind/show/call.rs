@@ -93,6 +93,10 @@ impl ExprPrinter<'_> {
             FunctionArguments::List(list) => list,
         };
         let args = if is_star(call) { Vec::new() } else { plain_args(call).ok()? };
+        if let ("normalize", [value, Syntax::Identifier(form)]) = (&*qualified(&call.name).ok()?.1, &args[..]) {
+            self.arguments(&[value], &[DataType::TEXT], &["NORMALIZE("])?;
+            return self.word(&format!(", {})", form.value.to_uppercase()));
+        }
         let (name, types) = self.signature(call, &args).filter(|_| call.within_group.is_empty())?;
         let is_distinct = list.duplicate_treatment == Some(ast::DuplicateTreatment::Distinct);
         self.word(&format!("{name}({}", if is_star(call) { "*" } else { "" }))?;

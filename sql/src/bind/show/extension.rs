@@ -12,7 +12,9 @@ pub fn extension_of(function: &Function) -> Option<&'static str> {
         "digest" | "hmac" | "gen_random_bytes" | "crypt" | "gen_salt" => Some("pgcrypto"),
         "unaccent" => Some("unaccent"),
         name if name.starts_with("uuid_") => Some("uuid-ossp"),
-        name if name.ends_with("similarity") || name == "show_trgm" => Some("pg_trgm"),
+        name if name.ends_with("similarity") || ["show_trgm", "show_limit", "set_limit"].contains(&name) => {
+            Some("pg_trgm")
+        }
         name if function.args == [DataType::TEXT; 2] && (name.contains('%') || name.contains("<->")) => Some("pg_trgm"),
         _ => None,
     })

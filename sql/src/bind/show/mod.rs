@@ -47,9 +47,10 @@ pub fn show_expression(text: &str, subject: Subject<'_>, is_pretty: bool, catalo
     let scope = match subject {
         Subject::Row(relation) => Scope::of_relation(relation, None, None),
         Subject::OldAndNew(relation) => Scope::of_trigger(relation),
-        Subject::Value(ty) => {
-            Scope::of_columns("", &[OutputColumn { name: "value".to_owned(), ty, typmod: -1, origin: None }])
-        }
+        Subject::Value(ty) => Scope::of_columns(
+            "",
+            &[OutputColumn { name: "value".to_owned(), ty, typmod: -1, origin: None, domain: None }],
+        ),
     };
     let mut out = Text::new(catalog, is_pretty, matches!(subject, Subject::OldAndNew(_)));
     stack::with_all(|| {

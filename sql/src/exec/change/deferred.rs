@@ -27,7 +27,7 @@ pub enum Doubt {
     NoParent,
     /// Gone from the referenced table: somebody may still refer to them.
     StillReferenced,
-    /// Written under a unique constraint: they may be there twice.
+    /// Written under a unique constraint or `EXCLUDE`: they may be there twice, or conflict.
     Duplicate,
 }
 

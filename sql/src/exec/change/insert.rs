@@ -7,6 +7,7 @@ use bytes::Bytes;
 use super::{
     Outcome,
     claim::{Claimed, IfTaken, UniqueKey},
+    exclusion::Exclusion,
     row::{duplicate, validate},
     source::Source,
     trigger::{self},
@@ -18,7 +19,7 @@ use crate::{
     error::{Result, SqlError, SqlState},
     exec::{Context, Reservation, Run, StatementState, apply::map_row, mismatch, rows, sequence},
     expr::Expr,
-    plan::{Change, ConflictAction, Insert, OnConflict, Plan, Target},
+    plan::{Change, ConflictAction, Insert, OnConflict, Plan, Target, table_of},
     types::{Row, Value},
 };
 
@@ -102,7 +103,7 @@ impl Inserting<'_> {
         }
         let keys: Result<Vec<Vec<UniqueKey>>> = rows.iter().map(|row| unique_keys(target, row)).collect();
         let keys = keys?;
-        let if_taken = insert.if_taken();
+        let (if_taken, excusing) = (insert.if_taken(), excusing_exclusions(insert)?);
         let mut claimed = claim(target, &keys, if_taken, run).await?;
         let mut calls = run.state.calls;
         for ((position, row), keys) in (first..).zip(rows).zip(keys) {
@@ -111,6 +112,9 @@ impl Inserting<'_> {
             if run.is_changed_since(calls, target.relation.id) {
                 // A function in RETURNING or DO UPDATE may have taken or freed any key.
                 (claimed, calls) = (Claimed::default(), run.state.calls);
+            }
+            if is_excluded(&excusing, &row, run).await? {
+                continue;
             }
             if claimed.taken(&keys).is_none() {
                 // An earlier row of the statement may have given up what this one needs.
@@ -221,6 +225,26 @@ impl Insert {
             Some(_) => IfTaken::Skip,
         }
     }
+}
+
+/// The `EXCLUDE` constraints under which ON CONFLICT has a row left out.
+fn excusing_exclusions(insert: &Insert) -> Result<Vec<Exclusion<'_>>> {
+    let arbiters = match insert.on_conflict {
+        None => 0..0,
+        Some(OnConflict { index: None, .. }) => 0..insert.target.layouts.len(),
+        Some(OnConflict { index: Some(arbiter), .. }) => arbiter..arbiter + 1,
+    };
+    let is_whole = |index: &usize| table_of(&insert.target.relation).indexes[*index].is_whole();
+    arbiters.filter(is_whole).filter_map(|index| Exclusion::of(&insert.target, index).transpose()).collect()
+}
+
+async fn is_excluded(exclusions: &[Exclusion<'_>], row: &Row, run: &mut Run<'_>) -> Result<bool> {
+    for exclusion in exclusions {
+        if Box::pin(exclusion.refuses(row, run)).await? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Claims the keys of all rows. Where a row that is there by primary key is to be updated, it is locked with the same request, and

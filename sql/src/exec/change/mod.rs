@@ -16,6 +16,7 @@
 
 mod claim;
 pub mod deferred;
+pub mod exclusion;
 mod foreign;
 mod insert;
 pub(super) mod reference;

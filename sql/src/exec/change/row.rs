@@ -86,26 +86,32 @@ pub(super) fn key_text(relation: &Relation, slots: &[usize], values: &[Value], e
     Some(format!("Key ({})=({})", names.join(", "), shown.join(", ")))
 }
 
+/// `(a, lower(b))=(1, x)`, for values in the order of an index's layout; `None` where the acting role may not read what they come from.
+pub(super) fn keys_shown(target: &Target, index: usize, values: &[Value], eval: &EvalContext) -> Option<String> {
+    let (relation, table, layout) = (&*target.relation, table_of(&target.relation), &target.layouts[index]);
+    let count = relation.columns().len();
+    // An expression may be of any column.
+    let is_source = |slot: &usize| layout.columns().iter().any(|part| part.slot == *slot || part.slot >= count);
+    if !(0..count).filter(is_source).all(|slot| may_read(relation, slot, eval)) {
+        return None;
+    }
+    let index = &table.indexes[index];
+    let mut texts = vec![String::new(); index.columns.len()];
+    for ((at, part), value) in table.key_order(index).into_iter().zip(layout.columns()).zip(values) {
+        texts[at] = shown(value, part.ty, eval);
+    }
+    Some(format!("({})=({})", table.key_parts(index, str::to_owned).join(", "), texts.join(", ")))
+}
+
 /// 23505 for an index.
 pub(super) fn duplicate(target: &Target, index: usize, row: &Row, eval: &EvalContext) -> SqlError {
     let relation = &*target.relation;
-    let (layout, index) = (&target.layouts[index], &table_of(relation).indexes[index]);
-    let slots: Vec<usize> = layout.columns().iter().map(|column| column.slot).collect();
+    let values: Row = target.layouts[index].columns().iter().map(|part| row[part.slot].clone()).collect();
+    let (key, index) = (keys_shown(target, index, &values, eval), &table_of(relation).indexes[index]);
     let message = format!("duplicate key value violates unique constraint \"{}\"", index.name);
     let error = SqlError::new(SqlState::UNIQUE_VIOLATION, message);
-    let key = if slots.iter().all(|slot| *slot < relation.columns().len()) {
-        let values: Vec<Value> = slots.iter().map(|&slot| row[slot].clone()).collect();
-        key_text(relation, &slots, &values, eval)
-    } else if (0..relation.columns().len()).all(|slot| may_read(relation, slot, eval)) {
-        // An expression may be of any column.
-        let parts = table_of(relation).key_parts(index, str::to_owned);
-        let values: Vec<String> = layout.columns().iter().map(|part| shown(&row[part.slot], part.ty, eval)).collect();
-        Some(format!("Key ({})=({})", parts.join(", "), values.join(", ")))
-    } else {
-        None
-    };
     let error = match key {
-        Some(key) => error.detail(format!("{key} already exists.")),
+        Some(key) => error.detail(format!("Key {key} already exists.")),
         None => error,
     };
     error.table(&relation.schema, &relation.name).constraint(&index.name)

@@ -1,11 +1,11 @@
-//! Deferrable unique constraints. Their index takes a key twice; what was written is looked up when the statement ends, or the
+//! Deferrable unique constraints and `EXCLUDE`. Their index takes a key twice; what was written is looked up when the statement ends, or the
 //! transaction.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use base::TableId;
 
-use super::{deferred::Doubt, row::duplicate, write::values_at};
+use super::{deferred::Doubt, exclusion::Exclusion, row::duplicate, write::values_at};
 use crate::{
     error::Result,
     exec::{Run, memory::Reservation, scan::PrefixScan},
@@ -27,15 +27,17 @@ impl Written {
     /// A row was inserted (`old` is `None`) or changed.
     pub fn add(&mut self, target: &Target, old: Option<&Row>, new: &Row) -> Result<()> {
         let table = table_of(&target.relation);
-        if table.details.deferrable.is_empty() {
+        if table.details.deferrable.is_empty() && table.details.exclusions.is_empty() {
             return Ok(());
         }
         for (index, layout) in table.indexes.iter().zip(&*target.layouts).filter(|(index, _)| index.is_deferrable_key())
         {
             let slots: Vec<usize> = layout.columns().iter().map(|column| column.slot).collect();
             // NULLs are equal to nothing.
-            let Some(values) = values_at(new, &slots) else { continue };
-            if old.is_none_or(|old| values_at(old, &slots).as_ref() != Some(&values)) {
+            let key_of =
+                |row: &Row| layout.has_entry(row).map(|has_entry| values_at(row, &slots).filter(|_| has_entry));
+            let Some(values) = key_of(new)? else { continue };
+            if old.map(key_of).transpose()?.flatten().as_ref() != Some(&values) {
                 self.memory.add_bytes(row_bytes(&values))?;
                 self.values.entry((target.relation.id, index.oid)).or_default().insert(values);
             }
@@ -63,6 +65,9 @@ pub(super) async fn check(target: &Target, constraint: u32, values: &BTreeSet<Ro
     let Some(index) = table_of(&target.relation).indexes.iter().position(|index| index.oid == constraint) else {
         return Ok(());
     };
+    if let Some(exclusion) = Exclusion::of(target, index)? {
+        return exclusion.check(values, run).await;
+    }
     for values in values {
         let mut scan = PrefixScan::new(&target.layouts, index, values, None, true, run)?;
         let mut count = 0;

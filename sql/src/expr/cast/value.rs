@@ -7,8 +7,8 @@ use crate::{
     error::{Result, SqlError, SqlState},
     expr::EvalContext,
     types::{
-        DataType, Jsonb, Numeric, Record, Value, datetime, decode_text, described, json::Json, registry, text, to_text,
-        typmod::apply_typmod, user::Attribute,
+        DataType, Jsonb, Numeric, Record, Value, convert::FromValue, datetime, decode_text, described, json::Json,
+        registry, text, to_text, typmod::apply_typmod, user::Attribute,
     },
 };
 
@@ -42,6 +42,11 @@ fn convert(
     if let Some(conversion) = described::conversion(from, to) {
         return (conversion.convert)(&value, typmod, context.format());
     }
+    if registry::category(to) == 'S' && !registry::is_text_like(to) && from != DataType::TEXT {
+        // Strings with an order of their own are made of text.
+        let text = convert(value, from, DataType::TEXT, -1, explicit, context)?;
+        return convert(Cow::Owned(text), DataType::TEXT, to, typmod, explicit, context);
+    }
     let zone = || &context.format().time_zone;
     Ok(match (&*value, to) {
         (Value::Array(array), to) if to.is_array() => {
@@ -55,7 +60,9 @@ fn convert(
         }
         (Value::Record(record), to) if to.is_composite() => convert_record(record, (from, to), explicit, context)?,
         (Value::Bool(value), DataType::INT4) => Value::Int4(i32::from(*value)),
-        (Value::Bool(value), to) if registry::category(to) == 'S' => Value::text(if *value { "true" } else { "false" }),
+        (Value::Bool(value), to) if to != DataType::NAME && registry::category(to) == 'S' => {
+            Value::text(if *value { "true" } else { "false" })
+        }
         (Value::Int4(value), DataType::BOOL) => Value::Bool(*value != 0),
         (Value::Int4(value), DataType::INTERNAL_CHAR) => Value::Char(
             i8::try_from(*value)
@@ -84,19 +91,23 @@ fn convert(
         (Value::Jsonb(_), DataType::JSON) => Value::text(to_text(&value, from, context.format())),
         (Value::Jsonb(jsonb), to) if registry::category(to) != 'S' => scalar_of(jsonb, to)?,
         (Value::Oid(_), to) if registry::is_oid_like(to) => value.into_owned(),
-        // Trailing blanks of CHAR are not significant.
-        (Value::Text(text), to) if from == DataType::BPCHAR && registry::category(to) == 'S' => {
-            Value::text(text.trim_end_matches(' '))
+        (_, to) if from == DataType::BPCHAR => {
+            // Trailing blanks of CHAR are not significant.
+            let text = <&str>::from_value(&value)?;
+            let text = if registry::category(to) == 'S' { text.trim_end_matches(' ') } else { text };
+            convert(Cow::Owned(Value::text(text)), DataType::TEXT, to, typmod, explicit, context)?
         }
         (Value::Text(text), DataType::NAME) => Value::text(text::truncate_name(text)),
-        (Value::Text(_), DataType::TEXT | DataType::VARCHAR | DataType::BPCHAR) => value.into_owned(),
+        (Value::Text(_), DataType::TEXT | DataType::VARCHAR) => value.into_owned(),
         (Value::Text(text), DataType::INTERNAL_CHAR) => Value::Char(text.as_bytes().first().copied().unwrap_or(0)),
         // A literal is read as its type's input function does; a value of type text is read first and then adjusted.
         (Value::Text(text), to) => {
             let typmod = if from == DataType::UNKNOWN { input_typmod(to, typmod) } else { -1 };
             decode_text(text, to, typmod, context.format())?
         }
-        (other, to) if registry::category(to) == 'S' => Value::text(to_text(other, from, context.format())),
+        (other, to) if registry::category(to) == 'S' || registry::category(from) == 'S' => {
+            decode_text(&to_text(other, from, context.format()), to, -1, context.format())?
+        }
         (_, to) => return Err(SqlError::new(SqlState::CANNOT_COERCE, format!("cannot cast type {from} to {to}"))),
     })
 }

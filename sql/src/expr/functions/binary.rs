@@ -37,6 +37,11 @@ pub(super) fn register(registry: &mut Registry) {
             bytea(start.zip(last).map_or(&[], |(start, last)| &bytes[start..=last]))
         });
     }
+    define!(registry, "position(bytea, bytea) int4", |_, bytes: &[u8], wanted: &[u8]| {
+        // As texts with a character for each byte, whose search takes linear time.
+        let [text, wanted] = [bytes, wanted].map(|bytes| bytes.iter().copied().map(char::from).collect::<String>());
+        text.find(&wanted).map_or(0, |at| text[..at].chars().count() as i32 + 1)
+    });
     registry.add("overlay(bytea, bytea, int4) bytea", Body::Many(overlay));
     registry.add("overlay(bytea, bytea, int4, int4) bytea", Body::Many(overlay));
     define!(registry, "int2send(int2) bytea", |_, x: i16| bytea(&x.to_be_bytes()));

@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 
 use crate::{
     error::Result,
-    expr::function::{Body, Call, Registry, define},
+    expr::function::{Body, Call, Registry},
     types::{Value, datetime},
 };
 
@@ -28,6 +28,7 @@ const PAIRS: &[(&str, &str)] = &[
     ("float8", "float4"),
     ("numeric", "numeric"),
     ("text", "text"),
+    ("bpchar", "bpchar"),
     ("bool", "bool"),
     ("bytea", "bytea"),
     ("date", "date"),
@@ -80,7 +81,6 @@ pub(super) fn register(registry: &mut Registry) {
     for (name, test) in &OPERATORS[2..] {
         registry.add(super::leak(format!("~{name}~(text, text) bool")), Body::Two(*test));
     }
-    bpchar(registry);
     zoned(registry);
     registry.add("is_distinct_from(any, any) bool", Body::Two(|_, a, b| Ok(Value::Bool(a != b)))).null_aware();
     registry.add("is_not_distinct_from(any, any) bool", Body::Two(|_, a, b| Ok(Value::Bool(a == b)))).null_aware();
@@ -112,20 +112,6 @@ fn extreme(values: &[Value], wanted: Ordering) -> Value {
         }
     }
     best.cloned().unwrap_or_default()
-}
-
-/// CHAR compares without its trailing blanks.
-fn bpchar(registry: &mut Registry) {
-    define!(registry, "=(bpchar, bpchar) bool", |_, a: &str, b: &str| trimmed(a, b).is_eq());
-    define!(registry, "<>(bpchar, bpchar) bool", |_, a: &str, b: &str| trimmed(a, b).is_ne());
-    define!(registry, "<(bpchar, bpchar) bool", |_, a: &str, b: &str| trimmed(a, b).is_lt());
-    define!(registry, "<=(bpchar, bpchar) bool", |_, a: &str, b: &str| trimmed(a, b).is_le());
-    define!(registry, ">(bpchar, bpchar) bool", |_, a: &str, b: &str| trimmed(a, b).is_gt());
-    define!(registry, ">=(bpchar, bpchar) bool", |_, a: &str, b: &str| trimmed(a, b).is_ge());
-}
-
-fn trimmed(a: &str, b: &str) -> Ordering {
-    a.trim_end_matches(' ').cmp(b.trim_end_matches(' '))
 }
 
 /// Moments with and without a zone compare in the session's zone.

@@ -56,7 +56,7 @@ fn pool(ty: DataType) -> Vec<Value> {
     let like = match concrete(ty) {
         ty if crate::types::registry::is_oid_like(ty) => DataType::OID,
         DataType::JSON => DataType::JSON,
-        ty if crate::types::registry::is_text_like(ty) => DataType::TEXT,
+        ty if crate::types::registry::is_text_like(ty) || ty == DataType::BPCHAR => DataType::TEXT,
         ty => ty,
     };
     let of_type = EXTREMES.iter().filter(|(known, _)| *known == like).map(|(_, value)| value.clone());

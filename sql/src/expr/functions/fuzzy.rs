@@ -4,11 +4,16 @@ use unicode_normalization::char::decompose_canonical;
 
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::function::{Call, Registry, define},
+    expr::{
+        EvalContext,
+        function::{Call, Registry, define},
+    },
     interrupt,
     search::trigram::{self, similarity, word_similarity},
     types::{Array, DataType, Value},
 };
+
+const THRESHOLD: &str = "pg_trgm.similarity_threshold";
 
 pub(super) fn register(registry: &mut Registry) {
     for name in ["similarity", "word_similarity", "strict_word_similarity"] {
@@ -28,11 +33,14 @@ pub(super) fn register(registry: &mut Registry) {
         define!(registry, super::leak(format!("{name}(text, text) bool")), |call, a: &str, b: &str| measure(
             call, a, b
         )
-        .map(|share| f64::from(share) >= threshold(call)))
+        .map(|share| f64::from(share) >= similarity_threshold(call.name, call.context)))
         .stable()
         .local();
     }
-    define!(registry, "show_limit() float4", |call| threshold(call) as f32).stable().local();
+    define!(registry, "show_limit() float4", |call| similarity_threshold(call.name, call.context) as f32)
+        .stable()
+        .local();
+    define!(registry, "set_limit(float4) float4", |call, limit: f32| set_limit(call, limit)).volatile().local();
     define!(registry, "show_trgm(text) text[]", |_, text: &str| {
         let values = trigram::of(text)?.iter().map(|trigram| Value::text(String::from_iter(trigram))).collect();
         Array { element: DataType::TEXT, values }
@@ -61,13 +69,24 @@ fn measure(call: &Call<'_>, a: &str, b: &str) -> Result<f32> {
     }
 }
 
-fn threshold(call: &Call<'_>) -> f64 {
-    let (setting, default) = match call.name {
+fn set_limit(call: &Call<'_>, limit: f32) -> Result<f32> {
+    if !(0.0..=1.0).contains(&limit) {
+        let message = format!("{limit} is outside the valid range for parameter \"{THRESHOLD}\" (0 .. 1)");
+        return Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message));
+    }
+    let catalog = call.context.catalog.as_ref().ok_or_else(|| SqlError::internal("set_limit without a session"))?;
+    let args = [Value::text(THRESHOLD), Value::text(limit.to_string()), Value::Bool(false)];
+    catalog.call("set_config", &args, &call.context.session).map(|_| limit)
+}
+
+/// The least similarity for which an operator of `pg_trgm` is true.
+pub(crate) fn similarity_threshold(operator: &str, context: &EvalContext) -> f64 {
+    let (setting, default) = match operator {
         "<%" | "%>" => ("pg_trgm.word_similarity_threshold", 0.6),
         "<<%" | "%>>" => ("pg_trgm.strict_word_similarity_threshold", 0.5),
-        _ => ("pg_trgm.similarity_threshold", 0.3),
+        _ => (THRESHOLD, 0.3),
     };
-    call.context.session.settings.get(setting).and_then(|value| value.parse().ok()).unwrap_or(default)
+    context.session.settings.get(setting).and_then(|value| value.parse().ok()).unwrap_or(default)
 }
 
 /// Letters and signs that have a plain form, though Unicode does not decompose them into it.

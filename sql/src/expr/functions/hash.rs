@@ -5,6 +5,12 @@ use crate::expr::function::{Registry, define};
 
 pub(super) fn register(registry: &mut Registry) {
     define!(registry, "hashtext(text) int4", |_, text: &str| hash(text.as_bytes(), 0) as i32);
+    define!(registry, "hashint4(int4) int4", |_, number: i32| hash(&number.to_le_bytes(), 0) as i32);
+    define!(registry, "hashint8(int8) int4", |_, number: i64| {
+        // The same as that of the equal `int4`, where there is one.
+        let high = if number < 0 { !number >> 32 } else { number >> 32 };
+        hash(&((number ^ high) as i32).to_le_bytes(), 0) as i32
+    });
     define!(
         registry,
         "hashtextextended(text, int8) int8",

@@ -8,6 +8,7 @@ use crate::{
     types::{
         Array, DataType, Value,
         convert::{FromValue, IntoValue},
+        decode_text,
         described::Hstore,
         json::parse_jsonb,
         record::{Record, RowType},
@@ -40,7 +41,58 @@ pub(super) fn register(registry: &mut Registry) {
         ));
     }
     registry.add("hstore(record) hstore", Body::One(|call, record| Ok(of_record(call, record))));
+    for name in ["populate_record", "#="] {
+        let function = registry.add(super::leak(format!("{name}(anyelement, hstore) anyelement")), Body::Two(populate));
+        function.stable().strict = name == "#=";
+    }
+    define!(registry, "hstore_subscript(hstore, text) text", |_, h: &Hstore, key: &str| h.get(key).flatten());
+    registry.add("hstore_subscript_assign(hstore, text, text) hstore", Body::Three(with_value)).null_aware();
     reading(registry);
+}
+
+/// A record with the fields that have a key among the pairs replaced.
+fn populate(call: &Call<'_>, record: &Value, pairs: &Value) -> Result<Value> {
+    let (format, nothing) = (call.context.format(), Record::of_type(Vec::new()));
+    let given = match record {
+        Value::Record(given) => given,
+        _ if call.ty.is_composite() => &nothing,
+        _ => return Err(SqlError::new(SqlState::DATATYPE_MISMATCH, "first argument must be a rowtype")),
+    };
+    let Some(pairs) = Option::<&Hstore>::from_value(pairs)? else { return Ok(record.clone()) };
+    let value = |(position, field): (usize, &Attribute)| match pairs.get(&field.name) {
+        None => Ok(given.get(position).clone()),
+        Some(text) => text.map_or(Ok(Value::Null), |text| decode_text(text, field.ty, field.typmod, format)),
+    };
+    let values = given.fields(call.ty, format).0.iter().enumerate().map(value).collect::<Result<_>>()?;
+    Ok(Value::Record(Record { values, row_type: Arc::clone(&given.row_type) }))
+}
+
+/// `pairs[key] = value`.
+fn with_value(_: &Call<'_>, pairs: &Value, value: &Value, key: &Value) -> Result<Value> {
+    let Some(key) = Option::<&str>::from_value(key)? else {
+        return Err(SqlError::new(SqlState("22004"), "hstore subscript in assignment must not be null"));
+    };
+    let others = Option::<&Hstore>::from_value(pairs)?.into_iter().flat_map(Hstore::pairs);
+    Ok(Hstore::from_iter([(key, FromValue::from_value(value)?)].into_iter().chain(others)).into_value())
+}
+
+/// As an object in which `t`, `f` and numbers are no strings.
+fn loose_json(pairs: &Hstore) -> String {
+    let member = |(key, value): (&str, Option<&str>)| {
+        let is_number = |text: &str| {
+            text.ends_with(|c: char| c.is_ascii_digit())
+                && !text.starts_with(char::is_whitespace)
+                && parse_jsonb(text).is_ok()
+        };
+        let value = match value {
+            Some("t") => "true".to_owned(),
+            Some("f") => "false".to_owned(),
+            Some(number) if is_number(number) => number.to_owned(),
+            other => serde_json::json!(other).to_string(),
+        };
+        format!("{}: {value}", serde_json::json!(key))
+    };
+    format!("{{{}}}", pairs.pairs().map(member).collect::<Vec<_>>().join(", "))
 }
 
 fn of_record(call: &Call<'_>, record: &Value) -> Value {
@@ -80,6 +132,8 @@ fn reading(registry: &mut Registry) {
     ));
     define!(registry, "hstore_to_json(hstore) json", |_, h: &Hstore| h.to_json());
     define!(registry, "hstore_to_jsonb(hstore) jsonb", |_, h: &Hstore| parse_jsonb(&h.to_json()));
+    define!(registry, "hstore_to_json_loose(hstore) json", |_, h: &Hstore| loose_json(h));
+    define!(registry, "hstore_to_jsonb_loose(hstore) jsonb", |_, h: &Hstore| parse_jsonb(&loose_json(h)));
     for signature in
         ["skeys(hstore) setof text", "svals(hstore) setof text", "each(hstore) setof (key text, value text)"]
     {

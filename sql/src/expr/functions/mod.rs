@@ -9,6 +9,7 @@ mod comparison;
 mod crypto;
 mod date_template;
 mod datetime;
+mod encoding;
 mod enumeration;
 mod extract;
 mod format;
@@ -38,6 +39,7 @@ mod text;
 mod text_quote;
 mod timetz;
 
+pub(crate) use fuzzy::similarity_threshold;
 pub(crate) use json::{JsonState, nulls};
 pub(crate) use math::SERIES_PART;
 pub(crate) use range::{common, gathered};
@@ -70,6 +72,7 @@ pub(super) fn register(registry: &mut Registry) {
     hstore::register(registry);
     size::register(registry);
     binary::register(registry);
+    encoding::register(registry);
     spelling::register(registry);
     search_json::register(registry);
     internal::register(registry);

@@ -13,22 +13,33 @@ use crate::{
 };
 
 pub(super) fn register(registry: &mut Registry) {
-    like_operators(registry);
-    regex_operators(registry);
+    operators(registry);
     replacing(registry);
     finding(registry);
     splitting(registry);
 }
 
-fn like_operators(registry: &mut Registry) {
-    define!(registry, "~~(text, text) bool", |_, s: &str, p: &str| like(s, p));
-    define!(registry, "!~~(text, text) bool", |_, s: &str, p: &str| like(s, p).map(|found| !found));
-    define!(registry, "~~*(text, text) bool", |_, s: &str, p: &str| like(&lower(s), &lower(p)));
-    define!(registry, "!~~*(text, text) bool", |_, s: &str, p: &str| {
-        like(&lower(s), &lower(p)).map(|found| !found)
-    });
-    define!(registry, "~~(bpchar, text) bool", |_, s: &str, p: &str| like(s, p));
-    define!(registry, "!~~(bpchar, text) bool", |_, s: &str, p: &str| like(s, p).map(|found| !found));
+fn operators(registry: &mut Registry) {
+    // Patterns see the blanks at the end of a `char(n)`, which a cast to text would drop.
+    for subject in ["text", "bpchar"] {
+        let signature = |name: &str| super::leak(format!("{name}({subject}, text) bool"));
+        define!(registry, signature("~~"), |_, s: &str, p: &str| like(s, p));
+        define!(registry, signature("!~~"), |_, s: &str, p: &str| like(s, p).map(|found| !found));
+        define!(registry, signature("~~*"), |_, s: &str, p: &str| like(&lower(s), &lower(p)));
+        define!(registry, signature("!~~*"), |_, s: &str, p: &str| like(&lower(s), &lower(p)).map(|found| !found));
+        for name in ["~", "!~", "~*", "!~*"] {
+            define!(registry, signature(name), |call, s: &str, p: &str| {
+                let flags = if call.name.ends_with('*') { "i" } else { "" };
+                compile(p, flags)?.is_match(s)? != call.name.starts_with('!')
+            });
+        }
+    }
+    for name in ["~~", "!~~"] {
+        define!(registry, super::leak(format!("{name}(bytea, bytea) bool")), |call, s: &[u8], p: &[u8]| {
+            let [s, p] = [s, p].map(|bytes| bytes.iter().copied().map(char::from).collect::<String>());
+            like(&s, &p)? != call.name.starts_with('!')
+        });
+    }
     define!(registry, "like(text, text) bool", |_, s: &str, p: &str| like(s, p));
     define!(registry, "notlike(text, text) bool", |_, s: &str, p: &str| like(s, p).map(|found| !found));
     define!(registry, "like_escape(text, text) text", |_, pattern: &str, escape: &str| like_escape(pattern, escape));
@@ -178,15 +189,6 @@ fn similar_to(pattern: &str, escape: &str) -> Result<String> {
     }
     out.push_str(")$");
     Ok(out)
-}
-
-fn regex_operators(registry: &mut Registry) {
-    define!(registry, "~(text, text) bool", |_, s: &str, p: &str| compile(p, "").and_then(|regex| regex.is_match(s)));
-    define!(registry, "!~(text, text) bool", |_, s: &str, p: &str| compile(p, "")
-        .and_then(|regex| Ok(!regex.is_match(s)?)));
-    define!(registry, "~*(text, text) bool", |_, s: &str, p: &str| compile(p, "i").and_then(|regex| regex.is_match(s)));
-    define!(registry, "!~*(text, text) bool", |_, s: &str, p: &str| compile(p, "i")
-        .and_then(|regex| Ok(!regex.is_match(s)?)));
 }
 
 /// The arguments of a call, where the last ones may be left out.

@@ -1,6 +1,6 @@
 //! Text search: making `tsvector` and `tsquery`, comparing and changing them.
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
 use super::leak;
 use crate::{
@@ -164,6 +164,10 @@ fn weight_of(letter: u8) -> Result<u8> {
         .ok_or_else(|| SqlError::new(SqlState::INVALID_PARAMETER_VALUE, format!("unrecognized weight: {letter}")))
 }
 
+fn texts(array: &Array) -> BTreeSet<&str> {
+    array.items().filter_map(|item| <&str>::from_value(item).ok()).collect()
+}
+
 fn vectors(registry: &mut Registry) {
     define!(registry, "length(tsvector) int4", |_, a: &TsVector| a.words().len() as i32);
     define!(registry, "strip(tsvector) tsvector", |_, a: &TsVector| {
@@ -182,6 +186,34 @@ fn vectors(registry: &mut Registry) {
     });
     define!(registry, "ts_delete(tsvector, text) tsvector", |_, a: &TsVector, word: &str| {
         TsVector::new(words_of(a).filter(|(known, _)| known != word))
+    });
+    define!(registry, "ts_delete(tsvector, text[]) tsvector", |_, a: &TsVector, words: &Array| {
+        let words = texts(words);
+        TsVector::new(words_of(a).filter(|(known, _)| !words.contains(known.as_str())))
+    });
+    define!(
+        registry,
+        "setweight(tsvector, \"char\", text[]) tsvector",
+        |_, a: &TsVector, letter: u8, words: &Array| {
+            let (weight, words) = (weight_of(letter)?, texts(words));
+            TsVector::new(words_of(a).map(|(word, mut places)| {
+                if words.contains(word.as_str()) {
+                    places.iter_mut().for_each(|place| *place = Place::new(place.position(), weight));
+                }
+                (word, places)
+            }))
+        }
+    );
+    define!(registry, "ts_filter(tsvector, \"char\"[]) tsvector", |_, a: &TsVector, letters: &Array| {
+        let letters = letters.items().map(|letter| match letter {
+            Value::Char(letter) => weight_of(*letter),
+            _ => Err(SqlError::new(SqlState("22004"), "weight array may not contain nulls")),
+        });
+        let weights = letters.collect::<Result<BTreeSet<_>>>()?;
+        TsVector::new(words_of(a).filter_map(|(word, mut places)| {
+            places.retain(|place| weights.contains(&place.weight()));
+            (!places.is_empty()).then_some((word, places))
+        }))
     });
     registry.add("unnest(tsvector) setof (lexeme text, positions int2[], weights text[])", Body::Set(lexemes));
     define!(registry, "tsvector_to_array(tsvector) text[]", |_, a: &TsVector| {

@@ -228,10 +228,6 @@ fn bytes(registry: &mut Registry) {
             _ => Err(format_error(format!("unrecognized encoding: \"{format}\""))),
         }
     );
-    define!(registry, "convert_from(bytea, name) text", |_, b: &[u8], _encoding: &str| {
-        text::check_utf8(b).map(str::to_owned)
-    });
-    define!(registry, "convert_to(text, name) bytea", |_, s: &str, _encoding: &str| s.as_bytes().to_vec());
     define!(registry, "md5(text) text", |_, s: &str| super::md5::hex(s.as_bytes()));
     define!(registry, "md5(bytea) text", |_, b: &[u8]| super::md5::hex(b));
 }

@@ -108,6 +108,7 @@ fn results(routine: &Routine, last: Option<Ran>, catalog: &dyn CatalogView, eval
                 ty: field.ty,
                 typmod: field.typmod,
                 origin: None,
+                domain: None,
             };
             exprs = Cow::Owned(conversion(&fields.0.iter().map(column).collect::<Vec<_>>(), expected.as_deref())?);
             row = inner.values;

@@ -346,8 +346,6 @@ pub(super) const CONVERSIONS: &[Conversion] = &[
     },
     to_text(DataType::INET, DataType::TEXT),
     to_text(DataType::INET, DataType::VARCHAR),
-    to_text(DataType::INET, DataType::BPCHAR),
     to_text(DataType::CIDR, DataType::TEXT),
     to_text(DataType::CIDR, DataType::VARCHAR),
-    to_text(DataType::CIDR, DataType::BPCHAR),
 ];

@@ -10,6 +10,7 @@ mod hstore;
 mod inet;
 mod mac;
 mod money;
+mod padded;
 pub mod range;
 mod timetz;
 mod tsquery;
@@ -33,6 +34,7 @@ pub use hstore::Hstore;
 pub use inet::Inet;
 pub use mac::Mac;
 pub use money::{Money, out_of_range as money_out_of_range};
+pub use padded::Padded;
 pub use timetz::TimeTz;
 pub use tsquery::{Item, TsQuery, parse as parse_query, parse_typed};
 pub use tsvector::{Lexeme, Place, TsVector, weight};
@@ -181,6 +183,7 @@ described! {
     TsQuery(TsQuery): TSQUERY;
     CiText(CiText): CITEXT;
     Hstore(Hstore): HSTORE;
+    Padded(Padded): BPCHAR;
 }
 
 static CONVERSIONS: LazyLock<BTreeMap<(DataType, DataType), &'static Conversion>> = LazyLock::new(|| {
