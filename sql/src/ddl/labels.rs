@@ -7,10 +7,16 @@ use sqlparser::{
     tokenizer::{Token, Tokenizer},
 };
 
-use super::{SchemaChange, callers::texts, qualified, types::put_type};
+use super::{
+    SchemaChange,
+    callers::texts,
+    qualified,
+    routine::{check_body, put_routine},
+    types::put_type,
+};
 use crate::{
     bind::{self, BindOptions},
-    catalog::{Relation, RelationKind, SessionCatalog, store::Stored},
+    catalog::{Relation, RelationKind, Routine, SessionCatalog, store::Stored},
     error::{Result, SqlError},
     parse::{self, Body},
     types::{DataType, UserType},
@@ -45,11 +51,27 @@ pub(super) fn put_renamed_label(change: &mut SchemaChange<'_>, ty: UserType, fro
         }
     }
     let oid = ty.oid;
+    let users = change.catalog.snapshot.routines.all().filter(|routine| routine.rests_on.contains(&oid.0));
+    let routines: Vec<Routine> = users.map(|routine| relabelled(change, routine, oid, (&old, &new))).collect();
     put_type(change, ty)?;
+    routines.into_iter().try_for_each(|routine| put_routine(change, routine))?;
     for relation in changed {
         change.put(relation)?;
     }
     check_mentions(change, oid, from)
+}
+
+/// Returns a routine in SQL's own form with the literal `new` wherever `old` is a label of the type.
+fn relabelled(change: &SchemaChange<'_>, routine: &Routine, ty: DataType, (old, new): (&str, &str)) -> Routine {
+    let (mut next, wanted) = (routine.clone(), format!("enum {ty}: \"{MEANINGLESS}\""));
+    for place in places_of(&routine.body, old).into_iter().rev() {
+        let tried =
+            Routine { body: replaced(&routine.body, place, old, &format!("'{MEANINGLESS}'")), ..routine.clone() };
+        if check_body(change, &tried).is_err_and(|error| error.fields().message.contains(&wanted)) {
+            next.body = replaced(&next.body, place, old, new);
+        }
+    }
+    next
 }
 
 /// Whether the relation cannot be used because a meaningless text is no label of this type.

@@ -85,7 +85,8 @@ fn statements(routine: &Routine) -> Result<Vec<Statement>> {
 /// What a function gives back, of the rows of its last statement.
 fn results(routine: &Routine, last: Option<Ran>, catalog: &dyn CatalogView, eval: &EvalContext) -> Result<Vec<Value>> {
     if routine.returns == DataType::VOID {
-        return Ok(if routine.returns_set { Vec::new() } else { vec![void()] });
+        // As in PostgreSQL, where only PL/pgSQL and C give an empty value.
+        return Ok(if routine.returns_set { Vec::new() } else { vec![Value::Null] });
     }
     // Its memory is accounted for until the values have gone on.
     let Some(mut ran) = last else { return Ok(Vec::new()) };
