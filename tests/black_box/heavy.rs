@@ -18,7 +18,7 @@ const HEAVY: &[(&str, &str)] = &[
     ("correlated subquery", "SELECT max((SELECT i.b FROM k i WHERE i.b = o.b)) FROM k o, k p"),
     ("recursion", "WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT 1 FROM n) SELECT count(*) FROM n"),
     ("series", "SELECT count(*) FROM generate_series(1, 1000000000000) i WHERE i % 2 = 3"),
-    ("window", "SELECT sum(a) OVER (ORDER BY a ROWS BETWEEN 9000 PRECEDING AND 9000 FOLLOWING) FROM k"),
+    ("window", "SELECT sum(a::float8) OVER (ORDER BY a ROWS BETWEEN 9000 PRECEDING AND 9000 FOLLOWING) FROM k"),
 ];
 
 /// One call that is as long as a statement.

@@ -23,3 +23,12 @@ SELECT sum(id) OVER (GROUPS 1 PRECEDING) FROM w;
 SELECT sum(id) OVER (ROWS 1 FOLLOWING) FROM w;
 SELECT count(DISTINCT n) OVER () FROM w;
 SELECT sum(id) OVER (a ORDER BY n) FROM w WINDOW a AS (ORDER BY id);
+
+-- Frames whose start moves take a time in proportion to the rows, not to their square.
+SET statement_timeout = '60s';
+SELECT sum(rest), sum(least), sum(near), max(mean) FROM (
+  SELECT sum(g) OVER (ORDER BY g ROWS BETWEEN CURRENT ROW AND UNBOUNDED FOLLOWING) AS rest,
+         min(g * 7919 % 1009) OVER (ORDER BY g ROWS BETWEEN 20 PRECEDING AND 3 PRECEDING) AS least,
+         count(*) FILTER (WHERE g % 3 = 0) OVER (ORDER BY g / 4 GROUPS BETWEEN 2 PRECEDING AND 5000 FOLLOWING) AS near,
+         avg(g * 0.5) OVER (ORDER BY g ROWS 9 PRECEDING) AS mean
+    FROM generate_series(1, 30000) g) s;

@@ -24,7 +24,7 @@ use crate::{
 pub(super) async fn create_index(change: &mut SchemaChange<'_>, create: &ast::CreateIndex) -> Result<()> {
     let relation = change.find_table(&create.table_name)?;
     must_own_relation(change, &relation)?;
-    match create.concurrently {
+    match create.concurrently || is_for_job(change, &relation).await? {
         true => change.hold_between_writers(relation.id).await?,
         false => change.hold(relation.id, SpanMode::Share).await?,
     }

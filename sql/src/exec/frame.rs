@@ -2,7 +2,7 @@
 
 use std::{cmp::Ordering, ops::Range};
 
-use super::{Run, mismatch, partition::Partition};
+use super::{Run, mismatch, partition::Partition, sliding::Sliding};
 use crate::{
     error::{Result, SqlError, SqlState},
     expr::{Expr, aggregate::State},
@@ -18,6 +18,8 @@ pub(super) struct Frames {
     done: usize,
     /// The last value, and where its frame ended.
     last: Option<(usize, Value)>,
+    /// Instead of all that, where the start of the frame moves.
+    sliding: Option<Sliding>,
 }
 
 impl Frames {
@@ -26,7 +28,7 @@ impl Frames {
             WindowFunction::Aggregate(aggregate) => Some(aggregate.start()?),
             _ => None,
         };
-        Ok(Frames { state, done: 0, last: None })
+        Ok(Frames { state, done: 0, last: None, sliding: None })
     }
 
     /// The value for the current row.
@@ -62,6 +64,10 @@ impl Frames {
         // A frame that only grows at its end is computed by one running state.
         let grows =
             matches!((&call.frame.start, call.frame.exclusion), (FrameBound::UnboundedPreceding, Exclusion::NoOthers));
+        if !grows && call.frame.exclusion == Exclusion::NoOthers && state.merges_exactly() {
+            let sliding = self.sliding.get_or_insert_with(|| Sliding::new(state.clone(), run.reservation()));
+            return sliding.value(aggregate, pieces[0].clone(), partition, run).await;
+        }
         if !grows || end < self.done {
             (*state, self.done, self.last) = (aggregate.start()?, 0, None);
         }

@@ -39,6 +39,7 @@ mod seen;
 mod sequence;
 mod set;
 mod shortcut;
+mod sliding;
 mod sort;
 mod sorter;
 mod sorting;

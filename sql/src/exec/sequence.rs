@@ -55,7 +55,7 @@ async fn value(function: SequenceFunction, args: &[Value], run: &mut Run<'_>) ->
     match run.eval.draws.clone() {
         // A lock of the transaction goes with it, and what it has said: another run must do it again.
         Some(_) if function.is_of_transaction() => fresh_value(function, args, run).await,
-        Some(draws) => draws.draw_later(function.name(), fresh_value(function, args, run)).await,
+        Some(draws) => draws.draw_later(function.name(), args, fresh_value(function, args, run)).await,
         None => fresh_value(function, args, run).await,
     }
 }

@@ -334,6 +334,12 @@ impl State {
         Ok(())
     }
 
+    /// Returns true if the state does not grow with its rows, and merging gives exactly what adding them one by one does.
+    pub fn merges_exactly(&self) -> bool {
+        use Data::{Count, Integers, Intervals, Numerics, One};
+        matches!(self.data, Count(_) | Integers { .. } | Numerics { .. } | Intervals { .. } | One(_))
+    }
+
     /// The aggregate's value.
     pub fn finish(self) -> Result<Value> {
         let kind = self.kind;

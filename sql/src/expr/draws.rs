@@ -11,7 +11,7 @@ const DRAWS_MAX: usize = 10_000;
 
 /// Everything that calls of volatile functions have returned, in their order: `random()`, `clock_timestamp()`, `nextval()`, … Whoever
 /// calls one asks here first, so a function needs nothing but its declaration as volatile. What a call does besides returning a value
-/// (`setval`, `set_config`, `pg_cancel_backend`) is done once.
+/// (`setval`, `set_config`, `pg_cancel_backend`) is done once; so a call counts as the same only with the same arguments.
 #[derive(Debug, Default)]
 pub struct Draws(Mutex<State>);
 
@@ -21,7 +21,7 @@ struct State {
     /// Where the present run stands, and how many values it is to be given again.
     next: usize,
     again: usize,
-    /// The present run has called other functions than the one before.
+    /// The present run has made other calls than the one before.
     differs: bool,
     /// There were too many.
     lost: bool,
@@ -32,26 +32,29 @@ struct State {
 #[derive(Debug)]
 struct Draw {
     function: &'static str,
-    /// `None` while the call is under way.
-    value: Option<Value>,
-    /// The place after it, and after those that were drawn for its arguments.
-    end: usize,
+    args: Vec<Value>,
+    value: Value,
 }
 
 impl Draws {
     /// The value of a call: the one of the run before, or a new one.
-    pub fn draw(&self, function: &'static str, call: impl FnOnce() -> Result<Value>) -> Result<Value> {
-        match self.begin(function) {
-            Ok(value) => Ok(value),
-            Err(place) => self.end(place, call()),
+    pub fn draw(&self, function: &'static str, args: &[Value], call: impl FnOnce() -> Result<Value>) -> Result<Value> {
+        match self.recall(function, args) {
+            Some(value) => Ok(value),
+            None => Ok(self.keep(function, args, call()?)),
         }
     }
 
     /// As [`Draws::draw`], for calls that wait for something.
-    pub async fn draw_later(&self, function: &'static str, call: impl Future<Output = Result<Value>>) -> Result<Value> {
-        match self.begin(function) {
-            Ok(value) => Ok(value),
-            Err(place) => self.end(place, call.await),
+    pub async fn draw_later(
+        &self,
+        function: &'static str,
+        args: &[Value],
+        call: impl Future<Output = Result<Value>>,
+    ) -> Result<Value> {
+        match self.recall(function, args) {
+            Some(value) => Ok(value),
+            None => Ok(self.keep(function, args, call.await?)),
         }
     }
 
@@ -77,46 +80,27 @@ impl Draws {
         std::mem::take(&mut self.0.lock().bytes)
     }
 
-    /// The value to be given again, or the place for a new one.
-    fn begin(&self, function: &'static str) -> std::result::Result<Value, usize> {
+    /// The value to be given again, if the run before has made this call at this place.
+    fn recall(&self, function: &'static str, args: &[Value]) -> Option<Value> {
+        let state = &mut *self.0.lock();
+        let before = state.drawn.get(state.next).filter(|_| state.next < state.again && !state.differs)?;
+        state.differs = before.function != function || before.args != args;
+        state.next += usize::from(!state.differs);
+        (!state.differs).then(|| before.value.clone())
+    }
+
+    /// Remembers a new value. A call that fails leaves nothing behind: what it would have said is the statement's error.
+    fn keep(&self, function: &'static str, args: &[Value], value: Value) -> Value {
         let mut state = self.0.lock();
-        if state.next < state.again && !state.differs {
-            match &state.drawn[state.next] {
-                Draw { function: before, value: Some(value), end } if *before == function => {
-                    let (value, end) = (value.clone(), *end);
-                    state.next = end;
-                    return Ok(value);
-                }
-                _ => state.differs = true,
-            }
-        }
         if state.drawn.len() >= DRAWS_MAX {
             (state.lost, state.differs) = (true, true);
             state.drawn = Vec::new();
         }
         if !state.lost {
-            state.drawn.push(Draw { function, value: None, end: 0 });
+            state.bytes += size_of::<Draw>() + args.iter().chain([&value]).map(Value::size_bytes).sum::<usize>();
+            state.drawn.push(Draw { function, args: args.to_vec(), value: value.clone() });
         }
-        Err(state.drawn.len())
-    }
-
-    /// Keeps what was drawn for the place before `after`. A call that fails leaves nothing behind: what it would have said is the
-    /// statement's error.
-    fn end(&self, after: usize, drawn: Result<Value>) -> Result<Value> {
-        let mut state = self.0.lock();
-        if state.lost {
-            return drawn;
-        }
-        match &drawn {
-            Ok(value) => {
-                let end = state.drawn.len();
-                let draw = &mut state.drawn[after - 1];
-                (draw.value, draw.end) = (Some(value.clone()), end);
-                state.bytes += size_of::<Draw>() + value.size_bytes();
-            }
-            Err(_) => state.drawn.truncate(after - 1),
-        }
-        drawn
+        value
     }
 }
 

@@ -137,7 +137,9 @@ impl Expr {
         let function = function::get(id);
         let value = match &context.draws {
             Some(draws) if function.volatility == Volatility::Volatile => {
-                draws.draw(function.name, || self.call(function, args, row, context))
+                let values: Row = args.iter().map(|arg| arg.eval(row, context)).collect::<Result<_>>()?;
+                let given = values.iter().zip(args).map(|(value, arg)| Expr::constant(value.clone(), arg.ty()));
+                draws.draw(function.name, &values, || self.call(function, &Vec::from_iter(given), row, context))
             }
             _ => self.call(function, args, row, context),
         };

@@ -14,7 +14,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use futures::lock::Mutex;
+use futures::{future::OptionFuture, lock::Mutex};
 use txn::{Isolation, LockMode, Txn, TxnClient, WaitPolicy};
 
 use super::activity::{Activity, Locked};
@@ -148,9 +148,11 @@ impl AdvisoryLocks {
             held.counts.remove(&lock);
         }
         self.lower(&mut held, lock);
-        if let Some(own) = &held.txn {
-            own.released().await;
+        // Older transactions come first in a queue, so one that holds nothing ends.
+        if held.counts.is_empty() && held.lent.is_empty() {
+            OptionFuture::from(held.txn.take().map(Txn::rollback)).await;
         }
+        OptionFuture::from(held.txn.as_ref().map(Txn::released)).await;
         true
     }
 
@@ -161,10 +163,7 @@ impl AdvisoryLocks {
         self.changes.fetch_add(released.len() as u64, Ordering::Relaxed);
         self.session.locks.lock().of_session.clear();
         if held.lent.is_empty() {
-            if let Some(own) = held.txn.take() {
-                own.rollback().await;
-            }
-            return;
+            OptionFuture::from(held.txn.take().map(Txn::rollback)).await;
         }
         released.into_keys().for_each(|lock| self.lower(&mut held, lock));
     }
