@@ -34,7 +34,11 @@ pub struct File {
     pub insecure: Option<bool>,
     /// Of nodes and gateways that fetch their certificates: where the authority answers, and a token to join with.
     pub authority: Option<String>,
+    pub token: Option<String>,
+    /// Of a node that is no founder: the address of any member.
     pub join: Option<String>,
+    /// Of a node: where others reach it.
+    pub advertise: Option<String>,
     /// The nodes of the cluster: `nodes = { 1 = "10.0.0.1:7501", … }`.
     pub nodes: BTreeMap<String, String>,
     pub node: NodeSettings,
@@ -61,6 +65,9 @@ pub struct NodeSettings {
     /// Log entries kept in memory, in bytes
     #[arg(long, env = "LOCUS_LOG_BYTES_MAX", value_name = "BYTES")]
     pub log_bytes_max: Option<u64>,
+    /// The replicas of a node that has been silent for so long are replaced, in seconds; the same on all nodes [default: 300]
+    #[arg(long, env = "LOCUS_DEAD_AFTER", value_name = "SECONDS")]
+    pub dead_after: Option<u64>,
     /// Believe this node's disk although it has lost writes that were reported as done: they are given up. For the last resort,
     /// on all nodes that are left
     #[arg(long, env = "LOCUS_ACCEPT_LOST_WRITES", num_args = 0..=1, default_missing_value = "true", value_name = "BOOL")]
@@ -152,6 +159,7 @@ impl NodeSettings {
                 write_buffer_bytes,
                 split_bytes,
                 log_bytes_max,
+                dead_after,
                 accept_lost_writes,
                 planted_fault,
             }
@@ -163,6 +171,7 @@ impl NodeSettings {
         set(&mut options.rocks.write_buffer_bytes, self.write_buffer_bytes);
         set(&mut options.store.split_bytes, self.split_bytes);
         set(&mut options.store.log_bytes_max, self.log_bytes_max);
+        set(&mut options.store.dead_after, self.dead_after.map(Duration::from_secs));
         set(&mut options.store.accept_lost_writes, self.accept_lost_writes);
         set(&mut options.store.faults, self.planted_fault.map(PlantedFault::in_storage));
     }

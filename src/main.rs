@@ -11,6 +11,7 @@ mod gateway;
 mod jepsen;
 mod logging;
 mod login;
+mod members;
 mod node;
 mod otp;
 mod planted;
@@ -67,7 +68,7 @@ enum Subcommands {
     Start(start::StartArgs),
     /// Run a cluster of processes on this machine, with sample data
     Demo(demo::DemoArgs),
-    /// Run one data node
+    /// Run one data node; or list, drain and decommission nodes
     Node(node::NodeArgs),
     /// Run one SQL gateway
     Gateway(gateway::GatewayArgs),
@@ -120,6 +121,7 @@ fn run(cli: Cli) -> Result<ExitCode> {
     let quiet = match &cli.command {
         Subcommands::Status(_) | Subcommands::Sql(_) | Subcommands::Demo(_) | Subcommands::Jepsen(_) => true,
         Subcommands::Cert(arguments) => arguments.is_tool(),
+        Subcommands::Node(arguments) => arguments.is_tool(),
         _ => false,
     };
     logging::start(filter.as_deref().unwrap_or(if quiet { "warn" } else { "info" }), cli.global.log_file.as_deref())?;

@@ -5,24 +5,34 @@ use std::{net::SocketAddr, path::PathBuf, sync::Arc};
 use anyhow::{Context, Result, bail};
 use base::NodeId;
 use clap::Args;
-use storage::shell::{Node, NodeOptions};
+use storage::shell::{Join, Node, NodeOptions};
 
 use crate::{
     cert::Joining,
     config::{DEFAULT_CLUSTER, File, NodeList, NodeSettings, default_data},
+    members,
     process::StopSignal,
     secrets::{self, Holder},
 };
 
 #[derive(Args)]
+#[command(subcommand_negates_reqs = true)]
 pub struct NodeArgs {
+    #[command(subcommand)]
+    tool: Option<members::Tool>,
     /// This node's id, from 1 on; never given to another node
-    #[arg(long, env = "LOCUS_NODE_ID")]
-    id: u64,
+    #[arg(long, env = "LOCUS_NODE_ID", required = true)]
+    id: Option<u64>,
     /// Where to listen for gateways and other nodes
-    #[arg(long, env = "LOCUS_LISTEN", value_name = "ADDR")]
-    listen: SocketAddr,
-    /// All nodes of the cluster, the same on each: 1=HOST:PORT,2=HOST:PORT,…
+    #[arg(long, env = "LOCUS_LISTEN", value_name = "ADDR", required = true)]
+    listen: Option<SocketAddr>,
+    /// Where others reach this node, if it is not in --peers; told to the cluster once [default: --listen]
+    #[arg(long, env = "LOCUS_ADVERTISE", value_name = "HOST:PORT")]
+    advertise: Option<String>,
+    /// Join the running cluster of the node at this address; of no effect once this node has joined
+    #[arg(long, env = "LOCUS_JOIN", value_name = "HOST:PORT")]
+    join: Option<String>,
+    /// The nodes that found the cluster, the same on each: 1=HOST:PORT,2=HOST:PORT,…
     #[arg(long, env = "LOCUS_NODES", value_name = "LIST")]
     peers: Option<NodeList>,
     /// Directory of this node's data
@@ -43,14 +53,25 @@ pub struct NodeArgs {
     settings: NodeSettings,
 }
 
+impl NodeArgs {
+    /// Whether it prints to the terminal and ends.
+    pub fn is_tool(&self) -> bool {
+        self.tool.is_some()
+    }
+}
+
 pub async fn run(arguments: NodeArgs, file: &File, mut stop: StopSignal) -> Result<()> {
-    let id = NodeId(arguments.id);
+    if let Some(tool) = arguments.tool {
+        return members::run(tool, file, stop).await;
+    }
+    let (id, listen) = arguments.id.map(NodeId).zip(arguments.listen).context("--id and --listen are required")?;
+    let contact = arguments.join.or_else(|| file.join.clone());
     let peers = match arguments.peers {
         Some(peers) => peers.0,
         None => file.nodes()?,
     };
-    if !peers.is_empty() && !peers.contains_key(&id) {
-        bail!("node {} is not among the nodes of the cluster ({})", id.0, NodeList(peers));
+    if contact.is_none() && !peers.is_empty() && !peers.contains_key(&id) {
+        bail!("node {} is not among the nodes of the cluster ({}); a new one must --join", id.0, NodeList(peers));
     }
     let data = arguments.data.or_else(|| file.data.clone()).unwrap_or_else(|| default_data(&format!("node-{}", id.0)));
     let cluster = arguments.cluster.or_else(|| file.cluster.clone());
@@ -64,12 +85,24 @@ pub async fn run(arguments: NodeArgs, file: &File, mut stop: StopSignal) -> Resu
     if !insecure {
         joining.bring(secrets.as_deref(), Holder::Node(id), None).await?;
     }
-    let mut options = NodeOptions::new(id, arguments.listen, peers);
+    let is_reachable = !listen.ip().is_unspecified() && listen.port() != 0;
+    let advertised = peers.get(&id).cloned().or(arguments.advertise).or_else(|| file.advertise.clone());
+    let address = advertised.or_else(|| is_reachable.then(|| listen.to_string()));
+    let mut options = NodeOptions::new(id, listen, peers);
+    options.store.addresses.extend(address.clone().map(|address| (id, address)));
+    if let Some(contact) = contact {
+        let address = address
+            .with_context(|| format!("others cannot reach {listen}: where can they? (--advertise HOST:PORT)"))?;
+        options.join = Some(Join { contact, address });
+    }
     options.transport = secrets::transport(secrets.as_deref(), insecure, Holder::Node(id))?;
     let node = start(options, data, cluster, &settings, settings.leaders())?;
     println!("node {} listens on {}", id.0, node.local_addr());
-    stop.raised().await;
-    shut_down(node).await
+    let ended = tokio::select! {
+        () = stop.raised() => Ok(()),
+        () = node.decommissioned() => Err(anyhow::Error::msg(storage::members::decommissioned(id))),
+    };
+    shut_down(node).await.and(ended)
 }
 
 /// Starts a node with SQL's evaluators.

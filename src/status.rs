@@ -82,7 +82,7 @@ pub async fn run(arguments: StatusArgs) -> Result<()> {
     print(&status, "ranges");
     println!();
     if reasons.is_empty() {
-        println!("Any one node may be stopped: every range is complete on all nodes.");
+        println!("Any one node may be stopped: every range is complete on all of its nodes.");
     } else {
         println!("Stop no node now:");
         reasons.iter().for_each(|reason| println!("  {reason}"));
@@ -176,7 +176,9 @@ fn node(node: &NodeStatus) -> Value {
 
 /// With the names of the system view `locus.ranges`.
 fn range(range: &RangeStatus) -> Value {
+    let voters: Vec<String> = range.descriptor.replicas.iter().map(|node| node.0.to_string()).collect();
     json!({
+        "replicas": format!("{{{}}}", voters.join(",")),
         "range_id": range.descriptor.id.0,
         "start_key": range.descriptor.span.start.escape_ascii().to_string(),
         "end_key": range.descriptor.span.end.escape_ascii().to_string(),

@@ -38,10 +38,20 @@ pub enum Fault {
     LostLogEnd,
     /// The same, with an empty disk.
     LostDisk,
+    /// A node joins the cluster.
+    Join,
+    /// A node is told to drain or to leave; one joins first if too few would stay.
+    Decommission,
+    /// A machine is gone for good, and another joins; later the dead one is decommissioned.
+    ReplaceDead,
+    /// All ranges are told to move, again and again.
+    MoveStorm,
+    /// A voter misses that its range goes on without it and without a second one; then it can reach only that one.
+    Strand,
 }
 
 impl Fault {
-    pub const ALL: [Fault; 17] = [
+    pub const ALL: [Fault; 22] = [
         Fault::Crash,
         Fault::CrashAll,
         Fault::IsolateNode,
@@ -59,6 +69,11 @@ impl Fault {
         Fault::OldCopy,
         Fault::LostLogEnd,
         Fault::LostDisk,
+        Fault::Join,
+        Fault::Decommission,
+        Fault::ReplaceDead,
+        Fault::MoveStorm,
+        Fault::Strand,
     ];
 }
 

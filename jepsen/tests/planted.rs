@@ -148,3 +148,18 @@ fn skipping_the_refresh_is_found() {
 fn trusting_ones_own_memory_is_found() {
     Bug::new(Planted::TrustOwnMemory, "set", &[Fault::OldCopy]).must_be_found();
 }
+
+#[test]
+fn using_a_stale_configuration_is_found() {
+    Bug::new(Planted::StaleConfiguration, "kv-append", &[Fault::MoveStorm, Fault::IsolatePeers]).must_be_found();
+}
+
+#[test]
+fn voting_after_the_removal_is_found() {
+    Bug::new(Planted::RemovedVotes, "kv-append", &[Fault::Strand]).must_be_found();
+}
+
+#[test]
+fn a_snapshot_that_is_one_entry_short_is_found() {
+    Bug::new(Planted::ShortSnapshot, "kv-append", &[Fault::MoveStorm]).must_be_found();
+}

@@ -61,7 +61,7 @@ impl Member {
             return Ok(());
         }
         let Some(token) = token else {
-            bail!("{} has no certificate yet, and no token to join with (--join)", self.holder);
+            bail!("{} has no certificate yet, and no token to join with (--token)", self.holder);
         };
         let proof = Proof { id: token.id.clone(), secret: token.secret.clone() };
         self.renew(pinned(&token.authority)?, Some(proof)).await.context("cannot join the cluster")?;

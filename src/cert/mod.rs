@@ -147,7 +147,7 @@ fn token(holder: Holder, place: Place, minutes: u64) -> Result<()> {
     authority.ledger()?.add_token(token.id.clone(), &token.secret, &holder.to_string(), ends)?;
     println!("{token}");
     eprintln!(
-        "Good once, for {minutes} minutes, for {holder}: --authority HOST:PORT (of locus cert serve), and --join or LOCUS_JOIN"
+        "Good once, for {minutes} minutes, for {holder}: --authority HOST:PORT (of locus cert serve), and --token or LOCUS_TOKEN"
     );
     Ok(())
 }
@@ -204,19 +204,19 @@ pub struct Joining {
     #[arg(long, env = "LOCUS_AUTHORITY", value_name = "HOST:PORT")]
     authority: Option<String>,
     /// Token to join with, where there is no certificate yet (locus cert token)
-    #[arg(long, env = "LOCUS_JOIN", value_name = "TOKEN", hide_env_values = true)]
-    join: Option<Token>,
+    #[arg(long, env = "LOCUS_TOKEN", value_name = "TOKEN", hide_env_values = true)]
+    token: Option<Token>,
 }
 
 impl Joining {
     /// What is set, or what the file says.
     pub fn over(self, file: &crate::config::File) -> Result<Joining> {
-        let from_file = || file.join.as_deref().map(str::parse).transpose().map_err(anyhow::Error::msg);
-        let join = match self.join {
+        let from_file = || file.token.as_deref().map(str::parse).transpose().map_err(anyhow::Error::msg);
+        let token = match self.token {
             Some(token) => Some(token),
-            None => from_file().context("in the configuration file's `join`")?,
+            None => from_file().context("in the configuration file's `token`")?,
         };
-        Ok(Joining { authority: self.authority.or_else(|| file.authority.clone()), join })
+        Ok(Joining { authority: self.authority.or_else(|| file.authority.clone()), token })
     }
 
     /// Fetches what is missing in the directory, and keeps it fresh while this process lives. Does nothing where no authority
@@ -228,7 +228,7 @@ impl Joining {
         listens: Option<SocketAddr>,
     ) -> Result<()> {
         let Some(authority) = &self.authority else {
-            return match self.join {
+            return match self.token {
                 Some(_) => bail!("where is the authority to join at? (--authority HOST:PORT)"),
                 None => Ok(()),
             };
@@ -239,7 +239,7 @@ impl Joining {
         }
         let addresses = listens.iter().map(SocketAddr::ip).collect();
         let member = Member { directory: directory.to_owned(), authority: authority.clone(), holder, addresses };
-        member.join(self.join.as_ref()).await?;
+        member.join(self.token.as_ref()).await?;
         member.stay();
         Ok(())
     }

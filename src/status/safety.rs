@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
+use storage::members::COPIES;
 
 /// What `locus status` has been told, as far as it matters here.
 #[derive(Debug, Deserialize)]
@@ -24,6 +25,8 @@ struct Node {
 struct Range {
     range_id: u64,
     leader: Option<u64>,
+    /// The voters, as PostgreSQL writes an array.
+    replicas: String,
 }
 
 #[derive(Debug, Deserialize)]
@@ -53,7 +56,11 @@ pub fn reasons(first: &Look, now: &Look) -> Vec<String> {
             continue;
         };
         let committed = first.committed(range.range_id, leader).unwrap_or(0);
-        for node in now.nodes.iter().filter(|node| node.is_live) {
+        let voters: Vec<u64> = range.replicas.split(['{', ',', '}']).filter_map(|node| node.parse().ok()).collect();
+        if voters.len() < COPIES && now.nodes.len() > 1 {
+            reasons.push(format!("range {} has only {} of {COPIES} copies", range.range_id, voters.len()));
+        }
+        for node in now.nodes.iter().filter(|node| node.is_live && voters.contains(&node.node_id)) {
             match now.committed(range.range_id, node.node_id) {
                 None => reasons.push(format!("range {} has no copy on node {} yet", range.range_id, node.node_id)),
                 Some(index) if index < committed => reasons.push(format!(
@@ -87,7 +94,7 @@ mod tests {
         let replica = |id: usize| json!({ "range_id": 7, "node_id": id + 1, "committed_index": committed[id] });
         serde_json::from_value(json!({
             "nodes": [node(0), node(1), node(2)],
-            "ranges": [{ "range_id": 7, "leader": leader }],
+            "ranges": [{ "range_id": 7, "leader": leader, "replicas": "{1,2,3}" }],
             "replicas": [replica(0), replica(1), replica(2)],
         }))
         .unwrap()

@@ -21,6 +21,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     error::{Error, Result},
     log::{LogRecord, LogState},
+    members::Members,
 };
 
 /// The node's own memory stands in the log as if it were a range, with this id: its last entry counts.
@@ -56,27 +57,32 @@ pub struct Memory {
     pub founders: Vec<u64>,
     /// The newest mark that this node has seen of each other.
     pub known: BTreeMap<NodeId, Mark>,
+    /// `None`: the founders are all there ever were. Stored after the rest, so that records without it read as they are.
+    #[serde(skip)]
+    pub members: Option<Members>,
 }
 
 impl Memory {
     pub fn new(standing: Standing) -> Memory {
-        Memory { standing, marks: Vec::new(), founders: Vec::new(), known: BTreeMap::new() }
+        Memory { standing, marks: Vec::new(), founders: Vec::new(), known: BTreeMap::new(), members: None }
     }
 
     /// What the log holds, with its index there.
     pub fn load(state: &LogState) -> Result<(Option<Memory>, u64)> {
         let index = state.truncated_index + state.entries.len() as u64;
         let decode = |bytes: &Bytes| {
-            postcard::from_bytes(bytes)
-                .map_err(|error| Error::Corrupt(format!("the node's record in the log: {error}")))
+            let (memory, rest): (Memory, _) = postcard::take_from_bytes(bytes)?;
+            let members = if rest.is_empty() { None } else { postcard::from_bytes(rest)? };
+            Ok(Memory { members, ..memory })
         };
-        Ok((state.entries.last().map(decode).transpose()?, index))
+        let corrupt = |error: postcard::Error| Error::Corrupt(format!("the node's record in the log: {error}"));
+        Ok((state.entries.last().map(decode).transpose().map_err(corrupt)?, index))
     }
 
     /// The records that make this the entry at `index`, and forget the one before.
     pub fn records(&self, index: u64) -> [LogRecord; 2] {
         // Plain data: serialisation into memory cannot fail.
-        let bytes = postcard::to_stdvec(self).map(Bytes::from).unwrap_or_default();
+        let bytes = postcard::to_stdvec(&(self, &self.members)).map(Bytes::from).unwrap_or_default();
         let append =
             LogRecord::Append { range: NODE_RECORD, hard_state: None, first_index: index, entries: vec![bytes] };
         [append, LogRecord::Truncate { range: NODE_RECORD, index: index - 1, term: 0 }]
@@ -138,9 +144,29 @@ pub enum Recognition {
         /// Whether the speaker is a [`Standing::Member`].
         member: bool,
         founder: Founder,
-        /// The term of each range here.
-        terms: Vec<(RangeId, u64)>,
+        /// What the speaker knows of each range that it holds.
+        floors: Vec<(RangeId, Floor)>,
+        /// A newcomer must hear from all of them.
+        members: Members,
     },
+}
+
+/// How far a range has come at least, for a node that may have forgotten it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Floor {
+    pub term: u64,
+    /// 0: not known.
+    pub epoch: u64,
+    /// Whether the range has no replica on that node in this epoch.
+    pub is_stranger: bool,
+}
+
+impl Floor {
+    /// What follows from two reports.
+    pub fn max(self, other: Floor) -> Floor {
+        let newer = std::cmp::max_by_key(self, other, |floor| (floor.epoch, !floor.is_stranger));
+        Floor { term: self.term.max(other.term), ..newer }
+    }
 }
 
 /// Whether the node that is asked believes that the other was there when the cluster began.

@@ -25,9 +25,11 @@ mod keys;
 mod liveness;
 pub mod log;
 mod map;
+pub mod members;
 pub mod message;
 mod oracle;
 pub mod peer;
+pub mod placement;
 pub mod range;
 pub mod router;
 pub mod shell;
@@ -45,5 +47,6 @@ pub use engine::{
 };
 pub use error::{Error, Result};
 pub use evaluate::{Access, Computed, Evaluate, EvaluateContext, EvaluateFactory, Outcome, Token, Work};
+pub use members::{Member, MemberChange, MemberState, Members};
 pub use range::Descriptor;
 pub use store::{Faults, Options, Store};

@@ -58,6 +58,32 @@ impl ClusterMap {
         })
     }
 
+    /// Whether the map has a later epoch of the range.
+    pub fn is_superseded(&self, descriptor: &Descriptor) -> bool {
+        self.ranges.get(&descriptor.span.start).is_some_and(|(known, _)| known.epoch > descriptor.epoch)
+    }
+
+    /// All ranges, in key order.
+    pub fn descriptors(&self) -> impl Iterator<Item = &Descriptor> {
+        self.ranges.values().map(|(descriptor, _)| descriptor)
+    }
+
+    /// Returns true if the ranges cover all keys exactly once: no half of a known split is missing.
+    pub fn is_complete(&self) -> bool {
+        let ends = self.descriptors().map(|descriptor| &descriptor.span.end[..]);
+        let starts = self.descriptors().map(|descriptor| &descriptor.span.start[..]);
+        !self.ranges.is_empty() && [&[][..]].into_iter().chain(ends).eq(starts.chain([&[][..]]))
+    }
+
+    /// The replicas of each node that has any, learners included.
+    pub fn replica_counts(&self) -> BTreeMap<NodeId, u64> {
+        let mut counts = BTreeMap::new();
+        for node in self.descriptors().flat_map(Descriptor::holders) {
+            *counts.entry(node).or_default() += 1;
+        }
+        counts
+    }
+
     /// The ranges that share a key with the span, and their leaders, in key order.
     pub fn overlapping(&self, span: &Span) -> impl Iterator<Item = &(Descriptor, Option<NodeId>)> {
         around(&self.ranges, span).filter(|(descriptor, _)| descriptor.span.overlaps(span))
@@ -79,7 +105,7 @@ mod tests {
     use super::*;
 
     fn range(id: u64, epoch: u64, start: &'static str, end: &'static str) -> Descriptor {
-        Descriptor { id: RangeId(id), epoch, span: Span::new(start, end), replicas: vec![NodeId(1)] }
+        Descriptor { id: RangeId(id), epoch, span: Span::new(start, end), replicas: vec![NodeId(1)], learner: None }
     }
 
     #[test]
@@ -96,5 +122,8 @@ mod tests {
         assert_eq!(ids("m", ""), [3]);
         assert_eq!(ids("a", "m"), [2]);
         assert_eq!(ids("l", "n"), [2, 3]);
+        assert!(!map.is_complete());
+        map.put(range(1, 1, "", "a"), None);
+        assert!(map.is_complete());
     }
 }

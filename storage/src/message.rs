@@ -10,6 +10,8 @@ use crate::{
     cluster::{FenceOp, NodeStatus, RangeStatus, Stamp},
     job::{Finished, Job},
     log::LogRecord,
+    members::{MemberChange, Members},
+    placement::Move,
     range::Descriptor,
 };
 
@@ -60,6 +62,12 @@ pub enum RequestBody {
         epoch: u64,
         command: Bytes,
     },
+    /// The members of the cluster as the leader of the system range has them, after a change if one is given.
+    Members {
+        change: Option<MemberChange>,
+    },
+    /// Begins a move, as placement would. `Done` says that it has begun.
+    Move(Move),
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -95,6 +103,7 @@ pub enum ResponseBody {
     Refused(String),
     /// The request or its answer does not fit where it must go.
     TooLarge(String),
+    Members(Members),
 }
 
 /// Where an answer goes: a connection (or an in-process caller) of the shell.
@@ -145,6 +154,8 @@ pub struct Effects {
     pub jobs: Vec<Job>,
     /// Flush the engine in the background, then report [`Event::Flushed`] with this number.
     pub flush: Option<u64>,
+    /// The members of the cluster, when they have changed.
+    pub members: Option<Members>,
     /// For the operators' log.
     pub said: Vec<(Level, String)>,
     /// Stored state is damaged: the shell logs it and stops the process.
@@ -175,6 +186,7 @@ impl RequestBody {
             | RequestBody::ReadClosed { range, .. }
             | RequestBody::Split { range, .. }
             | RequestBody::TransferLeader { range, .. } => Some(*range),
+            RequestBody::Move(order) => Some(order.range),
             _ => None,
         }
     }

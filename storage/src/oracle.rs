@@ -24,6 +24,7 @@ use crate::{
     error::{Error, Result},
     keys,
     map::ClusterMap,
+    members::Members,
     range::{Descriptor, FIRST_USER_RANGE, apply::Applied},
     store::output::Target,
 };
@@ -44,6 +45,9 @@ pub struct SystemState {
     /// The cluster's map; its entries have keys of their own.
     #[serde(skip)]
     pub map: ClusterMap,
+    /// Under a key of its own; of version 0 and empty until the first change.
+    #[serde(skip)]
+    pub members: Members,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -61,6 +65,8 @@ pub enum SystemCommand {
         descriptor: Descriptor,
         leader: base::NodeId,
     },
+    /// The next version of the list of members; without effect if another has come first.
+    Members(Members),
 }
 
 impl Default for SystemState {
@@ -71,6 +77,7 @@ impl Default for SystemState {
             open: BTreeMap::new(),
             last_range: FIRST_USER_RANGE,
             map: ClusterMap::default(),
+            members: Members::default(),
         }
     }
 }
@@ -84,6 +91,10 @@ impl SystemState {
             None => SystemState::default(),
         };
         state.map = ClusterMap::load(reader)?;
+        if let Some(bytes) = reader.get(ColumnFamily::Meta, &keys::members())? {
+            state.members =
+                postcard::from_bytes(&bytes).map_err(|error| Error::Corrupt(format!("members: {error}")))?;
+        }
         Ok(state)
     }
 
@@ -98,6 +109,15 @@ impl SystemState {
                 self.last_range.0 += 1;
                 applied = Applied::RangeId(self.last_range);
             }
+            SystemCommand::Members(members) => {
+                let is_next = members.version == self.members.version + 1;
+                if is_next {
+                    batch.put(ColumnFamily::Meta, keys::members(), postcard::to_stdvec(&members).map_err(corrupt)?);
+                    self.members = members;
+                }
+                return Ok(Applied::Members { is_next });
+            }
+            SystemCommand::Map { descriptor, .. } if self.map.is_superseded(&descriptor) => return Ok(applied),
             SystemCommand::Map { descriptor, leader } => {
                 let key = keys::map_entry(descriptor.id);
                 let value = postcard::to_stdvec(&(&descriptor, leader)).map_err(corrupt)?;

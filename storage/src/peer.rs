@@ -1,6 +1,8 @@
 //! What nodes say to each other. Encoded with `postcard`; variants are only ever appended. Peers are authenticated by the
 //! transport, yet nothing here is trusted to be well formed.
 
+use std::collections::BTreeSet;
+
 use base::{NodeId, RangeId, Timestamp};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -9,6 +11,8 @@ use crate::{
     cluster::Stamp,
     engine::ColumnFamily,
     incarnation::{Introduction, Mark, Recognition},
+    members::Members,
+    placement::Move,
     range::Descriptor,
 };
 
@@ -68,6 +72,22 @@ pub enum PeerMessage {
     Wake {
         range: RangeId,
     },
+    /// The answer to a `MapReport` that is no news, for nodes without a replica of the system range.
+    MapKnows {
+        range: RangeId,
+        epoch: u64,
+    },
+    /// For a node whose heartbeat shows an older list.
+    Members(Members),
+    /// This and the next three: see `store::mover`.
+    Move(Move),
+    WhatDoYouHold,
+    Holding(BTreeSet<RangeId>),
+    /// A committed descriptor of this epoch gives the receiver no replica.
+    Removed {
+        range: RangeId,
+        epoch: u64,
+    },
 }
 
 /// One Raft message with what leases need.
@@ -106,6 +126,10 @@ pub struct Heartbeat {
     /// The newest stamp of the receiver that the sender has got, and for how many nanoseconds it had it: what has passed at the
     /// receiver since then, less that, is a round trip.
     pub echo: Option<(u64, u64)>,
+    /// The version of the sender's list of members.
+    pub members_version: u64,
+    /// The term in which the sender leads the system range, if it does.
+    pub oracle_term: Option<u64>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

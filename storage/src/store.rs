@@ -7,17 +7,22 @@
 //! The store hands events to its parts. A part keeps its state to itself, and its methods take the other parts that they need.
 
 mod asks;
+pub mod audit;
 pub mod events;
+mod floors;
 mod flushes;
+mod graveyard;
 mod host;
 mod housekeeping;
 mod introductions;
+mod leaders;
+mod mover;
 pub mod options;
 mod oracle_service;
 pub(crate) mod output;
 mod peers;
-mod placement;
 mod quiescence;
+mod recall;
 mod replicas;
 mod requests;
 mod schedule;
@@ -30,7 +35,8 @@ use std::{
 
 use base::{Monotonic, NodeId, RangeId, Rng};
 
-pub use options::{Faults, Options};
+pub use options::{Faults, Joined, Options};
+pub(crate) use recall::has_joined;
 
 use crate::{
     engine::{ColumnFamily, Engine, WriteBatch},
@@ -39,19 +45,23 @@ use crate::{
     job::Finished,
     keys,
     log::Loaded,
-    message::{Effects, Event},
-    peer::{self, Envelope, PeerMessage},
-    range::{SYSTEM_RANGE, admin, apply::ReplicaState, inbound, replica::Replica},
+    members::Members,
+    message::{Effects, Event, ResponseBody},
+    peer::{self, Envelope, Heartbeat, PeerMessage},
+    range::{Change, SYSTEM_RANGE, admin, apply::ReplicaState, inbound, replica::Replica},
     store::{
         asks::Asks,
         events::EventKind,
         flushes::Flushes,
+        graveyard::Graveyard,
         host::Host,
-        introductions::{Introductions, warn_of_lost_log},
+        introductions::Introductions,
+        leaders::Leaders,
+        mover::Mover,
         oracle_service::OracleService,
         output::{Target, Upcall},
         peers::Peers,
-        placement::Placement,
+        recall::warn_of_lost_log,
         replicas::Replicas,
         schedule::Schedule,
         snapshots::Snapshots,
@@ -70,7 +80,9 @@ pub struct Store {
     asks: Asks,
     snapshots: Snapshots,
     flushes: Flushes,
-    placement: Placement,
+    leaders: Leaders,
+    /// Whether placement found anything to do when it last ran here.
+    are_ranges_moving: bool,
     schedule: Schedule,
     failed: Option<String>,
 }
@@ -92,7 +104,7 @@ pub struct ReplicaStatus {
 }
 
 impl Store {
-    /// Opens what the engine and the log hold; on empty storage, the first ranges with the members of `options`.
+    /// Opens what the engine and the log hold; on empty storage, the first ranges if this node is a founder.
     pub fn open(
         options: Options,
         engine: Arc<dyn Engine>,
@@ -103,19 +115,24 @@ impl Store {
     ) -> Result<Store> {
         options.validate()?;
         let mut states = load_states(&*engine)?;
+        let graveyard = Graveyard::load(&*engine)?;
         let introductions = Introductions::open(&options, &mut loaded, &states, rng.next_u64())?;
-        bootstrap(&options, &*engine, &mut states)?;
+        let members = introductions.members(&options);
+        if states.is_empty() && graveyard.is_empty() && !introductions.remembers_members() {
+            states = bootstrap(&options, &*engine)?;
+        }
         let mut store = Store {
-            replicas: Replicas::new(factory),
+            replicas: Replicas::new(factory, graveyard),
             peers: Peers::default(),
             introductions,
             oracle: OracleService::default(),
             asks: Asks::new(rng.next_u64()),
             snapshots: Snapshots::new(rng.next_u64()),
             flushes: Flushes::new(now),
-            placement: Placement::default(),
+            leaders: Leaders::default(),
+            are_ranges_moving: false,
             schedule: Schedule::new(now),
-            host: Host::new(options, engine, rng, now),
+            host: Host::new(options, members, engine, rng, now),
             failed: None,
         };
         store.introductions.begin_incarnation(&mut store.host);
@@ -126,7 +143,7 @@ impl Store {
         for range in ranges {
             let log = loaded.ranges.remove(&range).unwrap_or_default();
             let amnesia = store.introductions.amnesia(range);
-            store.replicas.create(range, states.remove(&range), log, amnesia, &mut store.host)?;
+            store.replicas.open(range, states.remove(&range), log, amnesia, &mut store.host)?;
         }
         Ok(store)
     }
@@ -162,6 +179,11 @@ impl Store {
         &self.host.out.counters
     }
 
+    /// The members of the cluster, as far as this node knows.
+    pub fn members(&self) -> &Members {
+        &self.host.members
+    }
+
     /// Whether the node was heard of lately; a hint.
     pub fn is_live(&self, node: NodeId) -> bool {
         self.peers.is_live(node, &self.host)
@@ -189,7 +211,7 @@ impl Store {
             Event::Persisted { sequence } => {
                 self.introductions.persisted(sequence, &mut self.replicas, &mut self.host);
                 self.replicas.persisted(sequence, &mut self.host);
-                self.replicas.finish_restores(self.flushes.completed(), &mut self.host)
+                self.replicas.flushed(self.flushes.completed(), &mut self.host)
             }
             Event::Flushed { sequence } => {
                 self.flushes.flushed(sequence, &self.snapshots, &self.peers, &mut self.replicas, &mut self.host)
@@ -216,64 +238,81 @@ impl Store {
     }
 
     fn peer(&mut self, from: NodeId, message: &[u8]) -> Result<()> {
-        if from == self.host.options.node || !self.host.options.nodes.contains(&from) {
-            self.host.out.count("peer_messages_foreign");
-            return Ok(());
-        }
         let Some(message) = peer::decode(message) else {
             self.host.out.count("peer_messages_malformed");
             return Ok(());
         };
-        self.peers.heard(from, &self.host);
+        // All the members that a node knows may have left while it was away: it takes a newer list from their successors.
+        let is_successor = matches!(&message, PeerMessage::Members(members) if self.host.members.may_lead_to(members));
+        if from != self.host.options.node && self.host.members.contains(from) {
+            self.peers.heard(from, &self.host);
+        } else if !is_successor {
+            self.host.out.count("peer_messages_foreign");
+            return Ok(());
+        }
+        self.receive(from, message)
+    }
+
+    /// Takes up a message of a member, which may be this node.
+    fn receive(&mut self, from: NodeId, message: PeerMessage) -> Result<()> {
+        let Store { replicas, introductions, oracle, snapshots, host, .. } = self;
         match message {
             PeerMessage::Raft { sender, receiver, envelopes } => {
-                self.raft_messages(from, (sender, receiver), envelopes)
+                self.raft_messages(from, (sender, receiver), envelopes)?;
             }
-            PeerMessage::Heartbeat(heartbeat) => {
-                self.introductions.heard_mark(from, heartbeat.mark, heartbeat.votes, &mut self.host);
-                self.peers.heartbeat(from, &heartbeat, self.host.now);
-                Ok(())
-            }
-            PeerMessage::Ask { id, body } => {
-                self.oracle.serve_ask(Target::Peer { node: from, id }, body, &mut self.replicas, &mut self.host);
-                Ok(())
-            }
-            PeerMessage::Answer { id, body } => self.asks.answered(id, body, &mut self.replicas, &mut self.host),
-            PeerMessage::MapReport { descriptor, leader } => {
-                self.oracle.map_reported(descriptor, leader, &mut self.replicas, &mut self.host);
-                Ok(())
-            }
+            PeerMessage::Heartbeat(heartbeat) => self.heartbeat(from, &heartbeat),
+            PeerMessage::Ask { id, body } => oracle.serve_ask(Target::Peer { node: from, id }, body, replicas, host),
+            PeerMessage::Answer { id, body } => self.asks.answered(id, body, replicas, host)?,
+            PeerMessage::MapReport { descriptor, leader } => oracle.map_reported(descriptor, leader, replicas, host),
+            PeerMessage::MapKnows { range, epoch } => oracle.map_knows(range, epoch, replicas),
             PeerMessage::SnapshotChunk(chunk) => {
-                let amnesia = self.introductions.amnesia(chunk.header.descriptor.id);
-                self.snapshots.receive(from, chunk, amnesia, &mut self.replicas, &mut self.host)
+                let amnesia = introductions.amnesia(chunk.header.descriptor.id);
+                snapshots.receive(from, chunk, amnesia, replicas, host)?;
             }
-            PeerMessage::SnapshotAck(ack) => {
-                self.snapshots.acknowledged(from, ack, &mut self.host);
-                Ok(())
+            PeerMessage::SnapshotAck(ack) => snapshots.acknowledged(from, ack, host),
+            PeerMessage::HandOver { range, term, state } => {
+                if let Some(replica) = replicas.change(range) {
+                    replica.inherit(term, state);
+                }
             }
-            PeerMessage::HandOver { range, term, state } => self.replicas.with(range, &mut self.host, |replica, _| {
-                replica.inherit(term, state);
-                Ok(())
-            }),
             PeerMessage::WhoAreYou { nonce, incarnation } => {
-                self.introductions.asked_who(from, nonce, incarnation, &self.replicas, &mut self.host);
-                Ok(())
+                introductions.asked_who(from, nonce, incarnation, replicas, host)
             }
             PeerMessage::Introduction { nonce, introduction } => {
-                self.introductions.introduced(from, nonce, introduction, &mut self.replicas, &mut self.host)
+                introductions.introduced(from, nonce, introduction, replicas, host)?;
             }
             PeerMessage::Recognition { incarnation, recognition } => {
-                self.introductions.recognised(from, incarnation, recognition, &mut self.replicas, &mut self.host)
+                introductions.recognised(from, incarnation, recognition, replicas, host)?;
             }
-            PeerMessage::Sleep { range, term, index } => {
-                self.replicas.leader_sleeps(from, range, (term, index), &mut self.host);
-                Ok(())
+            PeerMessage::Sleep { range, term, index } => replicas.leader_sleeps(from, range, (term, index), host),
+            PeerMessage::Wake { range } => replicas.wake(range, host),
+            PeerMessage::Members(members) => introductions.adopt(members, replicas, host)?,
+            PeerMessage::Move(order) => _ = self.mover().begin(order),
+            PeerMessage::WhatDoYouHold => {
+                // A new learner may be ahead of the map.
+                let held = replicas.iter().map(Replica::id).filter(|range| !snapshots.is_arriving(*range));
+                host.out.messages.push((from, PeerMessage::Holding(held.collect())));
             }
-            PeerMessage::Wake { range } => {
-                self.replicas.wake(range, &mut self.host);
-                Ok(())
-            }
+            PeerMessage::Holding(held) => self.mover().judge_holding(from, &held),
+            PeerMessage::Removed { range, epoch } => self.mover().removed(range, epoch)?,
         }
+        Ok(())
+    }
+
+    fn heartbeat(&mut self, from: NodeId, heartbeat: &Heartbeat) {
+        self.introductions.heard_mark(from, heartbeat.mark, heartbeat.votes, &mut self.host);
+        self.peers.heartbeat(from, heartbeat, self.host.now);
+        if let Some(term) = heartbeat.oracle_term {
+            self.replicas.heard_oracle(term, from);
+        }
+        if heartbeat.members_version < self.host.members.version {
+            self.host.out.messages.push((from, PeerMessage::Members(self.host.members.clone())));
+        }
+    }
+
+    fn mover(&mut self) -> Mover<'_> {
+        let Store { replicas, peers, introductions, host, .. } = self;
+        Mover { replicas, peers, introductions, host }
     }
 
     fn raft_messages(&mut self, from: NodeId, incarnations: (u64, u64), envelopes: Vec<Envelope>) -> Result<()> {
@@ -312,9 +351,16 @@ impl Store {
                 self.upcall(upcall)?;
             }
             self.serve_stamps();
-            if self.replicas.is_settled() && self.host.out.upcalls.is_empty() {
+            let system = self.replicas.system().map(|system| &system.members);
+            if let Some(members) = system.filter(|members| members.version > self.host.members.version).cloned() {
+                self.introductions.adopt(members, &mut self.replicas, &mut self.host)?;
+            }
+            let me = self.host.options.node;
+            let own: Vec<_> = self.host.out.messages.extract_if(.., |(to, _)| *to == me).collect();
+            if own.is_empty() && self.replicas.is_settled() && self.host.out.upcalls.is_empty() {
                 return Ok(());
             }
+            own.into_iter().try_for_each(|(_, message)| self.receive(me, message))?;
         }
     }
 
@@ -339,8 +385,30 @@ impl Store {
             }
             Upcall::SystemApplied { target, range_id } => self.system_applied(target, range_id)?,
             Upcall::SnapshotWanted { range, to } => self.snapshots.wanted(range, to, &self.replicas, &mut self.host),
+            Upcall::Changed { range, change, epoch } => self.changed(range, change, epoch),
+            Upcall::MembersApplied { target, is_next } => {
+                // A change that came second is asked for again, and then judged by the list that came first.
+                let members = self.replicas.system().filter(|_| is_next).map(|system| system.members.clone());
+                let body = members.map_or(ResponseBody::Timeout { maybe_applied: false }, ResponseBody::Members);
+                self.host.out.reply(target, body, None);
+            }
         }
         Ok(())
+    }
+
+    /// Makes known a change of the replicas of a range that is led here.
+    fn changed(&mut self, range: RangeId, change: Change, epoch: u64) {
+        match change {
+            Change::Promote(node) => self.host.note(EventKind::ReplicaAdded, Some(range), Some(node)),
+            Change::Remove(node) => {
+                self.host.note(EventKind::ReplicaRemoved, Some(range), Some(node));
+                self.host.out.messages.push((node, PeerMessage::Removed { range, epoch }));
+            }
+            Change::Add(_) | Change::Demote(_) => {}
+        }
+        if let Some(replica) = self.replicas.get(range) {
+            self.oracle.report(replica, &self.replicas, &mut self.host);
+        }
     }
 
     fn effects(&mut self) -> Effects {
@@ -363,6 +431,7 @@ impl Store {
         for (node, message) in std::mem::take(&mut self.host.out.messages) {
             effects.messages.push((node, peer::encode(&message)));
         }
+        effects.members = std::mem::take(&mut self.host.out.members_changed).then(|| self.host.members.clone());
         effects.replies = std::mem::take(&mut self.host.out.replies);
         effects.jobs = std::mem::take(&mut self.host.out.jobs);
         effects.said = std::mem::take(&mut self.host.out.said);
@@ -399,18 +468,14 @@ fn load_states(engine: &dyn Engine) -> Result<BTreeMap<RangeId, ReplicaState>> {
     Ok(states)
 }
 
-/// The first ranges of a new cluster. Also after a crash before the first flush: the log, replayed, brings back the rest.
-fn bootstrap(options: &Options, engine: &dyn Engine, states: &mut BTreeMap<RangeId, ReplicaState>) -> Result<()> {
-    if !states.is_empty() {
-        return Ok(());
-    }
+/// The first ranges of a new cluster. They are flushed at once: later starts may know nothing of the founders.
+fn bootstrap(options: &Options, engine: &dyn Engine) -> Result<BTreeMap<RangeId, ReplicaState>> {
+    let states = admin::bootstrap(&options.nodes).map(ReplicaState::initial);
     let mut batch = WriteBatch::default();
-    for descriptor in admin::bootstrap(&options.nodes) {
-        let state = ReplicaState::initial(descriptor);
-        state.put(&mut batch)?;
-        states.insert(state.descriptor.id, state);
-    }
-    engine.write(&batch)
+    states.iter().try_for_each(|state| state.put(&mut batch))?;
+    engine.write(&batch)?;
+    engine.flush()?;
+    Ok(states.into_iter().map(|state| (state.descriptor.id, state)).collect())
 }
 
 fn replica_status(replica: &Replica, is_asleep: bool) -> ReplicaStatus {

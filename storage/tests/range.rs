@@ -8,6 +8,8 @@
 //!   memory holds
 //! - `copy nN`, `old nN`, `shorten nN`: copies a disk; puts the copy in its place; takes the log back to where it was then
 //! - `crash nN`, `start nN`, `wipe nN`, `pause nN MS`, `isolate nN`, `cut nA nB`, `heal`: faults
+//! - `join nN`, `drain nN`, `decommission nN`, `recommission nN`: changes of the members, which start a node that has joined;
+//!   `replicas`: the members, and who holds and leads each range
 //! - `status`: ranges, who leads them, and what each replica has applied
 
 use std::{collections::BTreeMap, error::Error, fmt::Write, path::Path, time::Duration};
@@ -16,7 +18,7 @@ use base::{NodeId, RangeId, Span, Timestamp};
 use bytes::Bytes;
 use goldenscript::{Command, Context, Runner};
 use storage::{
-    Descriptor, FenceOp,
+    Descriptor, FenceOp, MemberChange, Members,
     message::{ClientId, RequestBody, ResponseBody},
 };
 use test_each_file::test_each_path;
@@ -94,6 +96,18 @@ impl Script {
                 let range = RangeId(args.first().ok_or("which range?")?.trim_start_matches('r').parse()?);
                 RequestBody::TransferLeader { range, to: NodeId(node(args.get(1))?) }
             }
+            "join" | "drain" | "decommission" | "recommission" => {
+                let node = NodeId(node(args.first())?);
+                let change = match name {
+                    "join" => {
+                        MemberChange::Join { node, address: args.get(1).cloned().unwrap_or(node.to_string()), nonce: 0 }
+                    }
+                    "drain" => MemberChange::Drain(node),
+                    "decommission" => MemberChange::Decommission(node),
+                    _ => MemberChange::Recommission(node),
+                };
+                RequestBody::Members { change: Some(change) }
+            }
             "lookup" => RequestBody::Lookup { key: key()?, limit: 10 },
             _ => return Ok(None),
         }))
@@ -164,8 +178,24 @@ impl Script {
             ResponseBody::Timeout { maybe_applied } => {
                 format!("timeout{}", if maybe_applied { "; maybe applied" } else { "" })
             }
+            ResponseBody::Members(members) => {
+                self.world.welcome(&members);
+                show_members(&members)
+            }
             other => format!("{other:?}"),
         }
+    }
+
+    fn replicas(&self) -> String {
+        let mut rows: BTreeMap<RangeId, Vec<String>> = BTreeMap::new();
+        for (id, node) in &self.world.nodes {
+            for replica in node.store.iter().flat_map(|store| store.status()) {
+                let role = if replica.is_leader { " (leads)" } else { "" };
+                rows.entry(replica.range).or_default().push(format!("n{id}{role}"));
+            }
+        }
+        let rows = rows.into_iter().map(|(range, nodes)| format!("{range}: {}\n", nodes.join(", ")));
+        format!("{}\n{}", show_members(&self.world.members), rows.collect::<String>())
     }
 
     fn status(&self) -> String {
@@ -215,8 +245,10 @@ impl Runner for Script {
             words.push(word.to_owned());
         }
         args.reject_next()?;
-        if command.name == "status" {
-            return Ok(self.status());
+        match command.name.as_str() {
+            "status" => return Ok(self.status()),
+            "replicas" => return Ok(self.replicas()),
+            _ => {}
         }
         let Some(body) = self.request(&command.name, &words)? else {
             self.fault(&command.name, &words)?;
@@ -250,6 +282,10 @@ fn node(name: Option<&String>) -> Result<u64, Box<dyn Error>> {
 
 fn show_descriptor(descriptor: &Descriptor) -> String {
     format!("{} epoch {} {:?}", descriptor.id, descriptor.epoch, descriptor.span)
+}
+
+fn show_members(members: &Members) -> String {
+    list(members.nodes.iter().map(|(node, member)| format!("{node} {}", member.state.name())))
 }
 
 fn list(items: impl Iterator<Item = String>) -> String {

@@ -1,5 +1,7 @@
 //! Random faults against three stores with the toy evaluator, and a check of what clients saw: every list only grows,
-//! acknowledged items survive, reads are never stale, all replicas end up equal.
+//! acknowledged items survive, reads are never stale, all replicas end up equal. In [`moves`] members and replicas come and go.
+
+mod moves;
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -8,6 +10,7 @@ use bytes::Bytes;
 use storage::{
     ColumnFamily, Descriptor, Faults, Reader as _,
     message::{ClientId, RequestBody, ResponseBody},
+    store::audit::{self, Elections},
 };
 
 use crate::world::{
@@ -122,16 +125,23 @@ struct Outcome {
 }
 
 fn simulate(seed: u64, faults: Faults) -> Outcome {
-    let mut run = Run::new(seed, faults);
+    play(Run::new(seed, 3, faults), Run::nemesis, |_| {})
+}
+
+/// Runs clients beside the nemesis; then `repair` may do what an operator would, before everything is checked.
+fn play(mut run: Run, nemesis: fn(&mut Run), repair: fn(&mut Run)) -> Outcome {
     // Twenty seconds and more, by how long the nemesis takes.
     for _ in 0..2000 {
         if !run.world.fatal.is_empty() {
             break;
         }
-        run.nemesis();
-        run.clients();
-        run.world.run(Duration::from_millis(10));
+        if run.world.now >= run.next_fault {
+            run.next_fault = run.world.now + run.rng.between(100, 1500) * MILLI;
+            nemesis(&mut run);
+        }
+        run.work();
     }
+    repair(&mut run);
     run.finish();
     Outcome { problems: run.problems, acknowledged: run.acknowledged, trace: run.world.trace }
 }
@@ -154,6 +164,9 @@ struct Run {
     problems: Vec<String>,
     acknowledged: u64,
     finishing: bool,
+    elections: Elections,
+    /// The node whose machine is gone for good.
+    lost: Option<u64>,
 }
 
 #[derive(Default)]
@@ -185,12 +198,13 @@ fn key(number: u64) -> Bytes {
 }
 
 impl Run {
-    fn new(seed: u64, faults: Faults) -> Run {
+    fn new(seed: u64, founders: u64, faults: Faults) -> Run {
         let mut rng = Rng::new(seed.wrapping_mul(0x9e37_79b9));
         let small_log = rng.chance(1, 2);
         let liking = *rng.pick(&LIKINGS).expect("not empty");
-        let mut world = World::new(seed, 3, |options| {
+        let mut world = World::new(seed, founders, |options| {
             options.faults = faults;
+            options.dead_after = Duration::from_secs(3);
             options.sleep_after = Some(Duration::from_millis(100));
             if small_log {
                 options.log_bytes_max = 4 << 10;
@@ -213,23 +227,49 @@ impl Run {
             problems: Vec::new(),
             acknowledged: 0,
             finishing: false,
+            elections: Elections::default(),
+            lost: None,
         }
     }
 
-    fn nemesis(&mut self) {
-        if self.world.now < self.next_fault {
-            return;
+    /// Ten milliseconds of the clients' work.
+    fn work(&mut self) {
+        self.clients();
+        self.world.run(Duration::from_millis(10));
+        for (id, node) in &self.world.nodes {
+            for replica in node.store.iter().flat_map(|store| store.status()) {
+                self.world.fatal.extend(self.elections.observe(storage_node(*id), &replica));
+            }
         }
-        self.next_fault = self.world.now + self.rng.between(100, 1500) * MILLI;
-        let node = self.rng.between(1, 3);
+    }
+
+    fn any_node(&mut self) -> u64 {
+        self.rng.between(1, self.world.nodes.len() as u64)
+    }
+
+    fn start_all(&mut self) {
+        (1..=self.world.nodes.len() as u64)
+            .filter(|node| self.lost != Some(*node))
+            .for_each(|node| self.world.start(node));
+    }
+
+    /// Ends all faults that end.
+    fn calm(&mut self) {
+        self.world.heal();
+        self.world.weather = Weather { delay_ms: (1, 3), sync_ms: (1, 3), ..Weather::default() };
+        self.start_all();
+    }
+
+    fn nemesis(&mut self) {
+        let node = self.any_node();
         // Whatever a seed has a liking for happens every other time.
         let drawn = if self.rng.chance(1, 2) { self.liking } else { self.rng.below(18) };
         match drawn {
             0..=2 => self.world.crash(node),
-            3..=6 => (1..=3).for_each(|node| self.world.start(node)),
+            3..=6 => self.start_all(),
             7 => self.world.isolate(node),
             8 => {
-                let other = node % 3 + 1;
+                let other = node % self.world.nodes.len() as u64 + 1;
                 self.world.cut.insert((node, other));
             }
             9..=10 => self.world.heal(),
@@ -239,7 +279,7 @@ impl Run {
             }
             12 => self.world.weather = random_weather(&mut self.rng),
             13 => {
-                let to = storage_node(self.rng.between(1, 3));
+                let to = storage_node(self.any_node());
                 let range = RangeId(self.rng.between(1, 4));
                 self.world.request(node, ClientId(0), 0, 1000, RequestBody::TransferLeader { range, to });
             }
@@ -251,18 +291,19 @@ impl Run {
             }
             15 => self.wipe(node),
             _ => {
-                (1..=3).for_each(|node| self.world.crash(node));
-                (1..=3).for_each(|node| self.world.start(node));
+                (1..=self.world.nodes.len() as u64).for_each(|node| self.world.crash(node));
+                self.start_all();
             }
         }
     }
 
     /// A lost disk takes promises with it. Raft survives that only while everybody else has everything.
     fn wipe(&mut self, node: u64) {
-        self.world.heal();
-        self.world.weather = Weather { delay_ms: (1, 3), sync_ms: (1, 3), ..Weather::default() };
-        (1..=3).for_each(|node| self.world.start(node));
-        if self.world.run_until(Duration::from_secs(5), settled) {
+        self.calm();
+        if self.lost.is_none()
+            && self.world.members.staying() >= 3
+            && self.world.run_until(Duration::from_secs(5), settled)
+        {
             self.world.wipe(node);
             self.world.start(node);
             // Until it is up to date again, nothing else may go wrong.
@@ -276,9 +317,14 @@ impl Run {
     fn route(&mut self, key: &Bytes) -> (Descriptor, u64) {
         let known = self.routes.range(..=key.clone()).next_back().map(|(_, route)| route.clone());
         known.filter(|(descriptor, _)| descriptor.span.contains(key)).unwrap_or_else(|| {
-            let descriptor =
-                Descriptor { id: RangeId(2), epoch: 1, span: base::Span::new(vec![2], vec![]), replicas: Vec::new() };
-            (descriptor, self.rng.between(1, 3))
+            let descriptor = Descriptor {
+                id: RangeId(2),
+                epoch: 1,
+                span: base::Span::new(vec![2], vec![]),
+                replicas: Vec::new(),
+                learner: None,
+            };
+            (descriptor, self.any_node())
         })
     }
 
@@ -292,7 +338,10 @@ impl Run {
             let Some(client) = self.clients.get_mut(&id) else { continue };
             match &client.op {
                 // No answer: the outcome stays unknown.
-                Some(op) if now > op.sent + 4000 * MILLI => client.op = None,
+                Some(op) if now > op.sent + 4000 * MILLI => {
+                    client.op = None;
+                    self.routes.clear();
+                }
                 None if now >= client.idle_until => self.begin(id),
                 _ => {}
             }
@@ -328,7 +377,7 @@ impl Run {
                 let (range, epoch) = (descriptor.id, descriptor.epoch);
                 (to, RequestBody::Evaluate { range, epoch, command: toy.encode() })
             }
-            None => (hint.unwrap_or(self.rng.between(1, 3)), RequestBody::Stamp { count: 3 }),
+            None => (hint.unwrap_or(self.any_node()), RequestBody::Stamp { count: 3 }),
         };
         let Some(client) = self.clients.get_mut(&id) else { return };
         client.request += 1;
@@ -363,7 +412,7 @@ impl Run {
                     self.routes.insert(descriptor.span.start.clone(), (descriptor, node));
                 }
             }
-            ResponseBody::NotLeader { hint: None, .. } => hint = Some(self.rng.between(1, 3)),
+            ResponseBody::NotLeader { hint: None, .. } => hint = Some(self.any_node()),
             ResponseBody::Overloaded(_) => {}
             other => self.problems.push(format!("unexpected answer {other:?}")),
         }
@@ -379,14 +428,9 @@ impl Run {
             return;
         }
         self.finishing = true;
-        self.world.heal();
-        self.world.weather = Weather { delay_ms: (1, 3), sync_ms: (1, 3), ..Weather::default() };
-        (1..=3).for_each(|node| self.world.start(node));
-        for _ in 0..800 {
-            self.clients();
-            self.world.run(Duration::from_millis(10));
-        }
-        if !self.world.run_until(Duration::from_secs(20), settled) {
+        self.calm();
+        (0..800).for_each(|_| self.work());
+        if !self.world.run_until(Duration::from_secs(40), settled) {
             self.explain();
             return;
         }
@@ -396,18 +440,18 @@ impl Run {
 
     /// The state of the stores, for whoever looks into a failure.
     fn explain(&mut self) {
-        for store in (1..=3).filter_map(|node| self.world.store(node)) {
-            self.problems.push(format!("does not settle: {:?}, {:?}", store.status(), store.counters()));
+        self.problems.extend(audit::unhealed(&self.world.members, &self.world.holders()));
+        self.problems
+            .push(format!("does not settle: {:?}, lost {:?}, {:?}", self.world.members, self.lost, self.world.fatal));
+        for store in self.world.nodes.values().filter_map(|node| node.store.as_ref()) {
+            self.problems.push(format!("trusted: {}, {:?}", store.is_trusted(), store.counters()));
         }
     }
 
     fn check(&mut self) {
-        let contents: Vec<_> = (1..=3).map(|node| self.contents(node)).collect();
-        if contents[0] != contents[1] || contents[0] != contents[2] {
-            let sizes: Vec<_> = contents.iter().map(|lists| lists.values().map(Vec::len).collect::<Vec<_>>()).collect();
-            self.problems.push(format!("the replicas differ; lengths of their lists: {sizes:?}"));
-        }
-        let lists = &contents[0];
+        let holders = self.world.holders();
+        self.problems.extend(audit::divergence(&holders).expect("memory can be read"));
+        let lists: BTreeMap<Bytes, Vec<u64>> = holders.keys().flat_map(|node| self.contents(node.0)).collect();
         for list in lists.values() {
             let mut distinct = list.clone();
             distinct.sort_unstable();
@@ -464,16 +508,9 @@ fn random_weather(rng: &mut Rng) -> Weather {
     }
 }
 
-/// Every range has a leader, and all replicas have applied all that any of them has in its log.
+/// All members run and know each other, and every range is whole.
 fn settled(world: &World) -> bool {
-    let states: Vec<_> = (1..=3).filter_map(|node| world.store(node)).map(|store| store.status()).collect();
-    let applied = |state: &[storage::store::ReplicaStatus]| {
-        state.iter().map(|replica| (replica.range, replica.descriptor.clone(), replica.applied)).collect::<Vec<_>>()
-    };
-    states.len() == 3
-        && states.iter().flatten().all(|replica| replica.applied == replica.log_last)
-        && states.iter().all(|state| applied(state) == applied(&states[0]))
-        && states[0]
-            .iter()
-            .all(|replica| states.iter().flatten().any(|other| other.range == replica.range && other.is_leader))
+    let is_trusted = |node: base::NodeId| world.nodes.get(&node.0)?.store.as_ref().map(storage::Store::is_trusted);
+    world.members.current().all(|(node, _)| is_trusted(node) == Some(true))
+        && audit::unhealed(&world.members, &world.holders()).is_none()
 }

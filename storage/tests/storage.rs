@@ -2,6 +2,7 @@
 
 mod engine;
 mod nodes;
+mod placement;
 mod range;
 mod simulation;
 mod world;

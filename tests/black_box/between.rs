@@ -26,7 +26,7 @@ use crate::{
     web,
 };
 
-const CLUSTER: &str = "between";
+pub const CLUSTER: &str = "between";
 const MARKER: &str = "a-word-that-is-in-no-other-message";
 
 /// A process that ends with this one. Its address is on the first line that begins so.
@@ -52,6 +52,10 @@ impl Process {
     pub fn gateway(nodes: &str, security: &[&str]) -> Process {
         let arguments = ["gateway", "--sql-addr", "127.0.0.1:0", "--nodes", nodes, "--cluster", CLUSTER];
         Process::start(&[&arguments, security].concat(), "SQL: ")
+    }
+
+    pub fn has_ended(&mut self) -> bool {
+        self.0.try_wait().expect("a child").is_some()
     }
 
     pub fn url(&self) -> String {

@@ -45,7 +45,7 @@ async fn a_node_joins_once_by_its_token() {
     let token_1 = token(home.path(), "node-1", "60");
     let authority = authority(home.path());
     let address = authority.1.to_string();
-    let joining = ["--secrets", text(away.path()), "--authority", &address, "--join", &token_1];
+    let joining = ["--secrets", text(away.path()), "--authority", &address, "--token", &token_1];
     let node = Process::node(1, data.path(), &joining);
     assert!(is_answered(node.1, 1, &transport(home.path(), "gateway")).await);
     assert!(
@@ -59,7 +59,7 @@ async fn a_node_joins_once_by_its_token() {
 
     let other = directory();
     let with = |token: &str| {
-        refusal(data.path(), &["--secrets", text(other.path()), "--authority", &address, "--join", token])
+        refusal(data.path(), &["--secrets", text(other.path()), "--authority", &address, "--token", token])
     };
     assert!(with(&token_1).contains("used"), "{}", with(&token_1));
     assert!(with(&token(home.path(), "node-1", "0")).contains("expired"));
@@ -87,7 +87,8 @@ async fn a_gateway_joins_by_its_token_and_opens_what_others_have_sealed() {
     owner.batch_execute("CREATE TABLE t (a int); INSERT INTO t VALUES (1)").await.expect("a row");
     let (authority, token) = (authority(home.path()), token(home.path(), "gateway", "60"));
     let address = authority.1.to_string();
-    let second = Process::gateway(&nodes, &["--secrets", text(away.path()), "--authority", &address, "--join", &token]);
+    let second =
+        Process::gateway(&nodes, &["--secrets", text(away.path()), "--authority", &address, "--token", &token]);
     // The pass is made from the key at home: the gateway away has the same.
     let owner =
         sign_in::connect(&second.url(), "locus", &sign_in::owner_pass(home.path()), "").await.expect("a session");
@@ -248,7 +249,7 @@ async fn a_certificate_that_ends_soon_is_renewed_without_a_restart() {
     assert!(is_answered(here.1, 1, &transport(home.path(), "gateway")).await);
 
     // And elsewhere, by the authority.
-    let joining = ["--secrets", text(away.path()), "--authority", &address, "--join", &token];
+    let joining = ["--secrets", text(away.path()), "--authority", &address, "--token", &token];
     let there = Process::node(1, &data.path().join("there"), &joining);
     let first = std::fs::read(away.path().join("node-1.crt")).expect("a certificate");
     locus(&["cert", "rotate", "--secrets", text(home.path())]).expect("rotated");

@@ -11,6 +11,7 @@ mod fuzz;
 mod heavy;
 mod large;
 mod limits;
+mod members;
 mod otp;
 mod partition;
 mod psql;

@@ -6,7 +6,7 @@ use base::{NodeId, Rng};
 use sql::Database;
 use storage::{
     router::{Router, RouterOptions},
-    store,
+    store::{self, Joined},
 };
 use txn::TxnClient;
 
@@ -20,6 +20,7 @@ use super::{
     world::World,
 };
 
+/// The founders.
 pub const NODES: u64 = 3;
 pub const GATEWAYS: u32 = 3;
 
@@ -58,6 +59,8 @@ pub struct Cluster {
     /// Every life of a gateway has its own owner.
     next_owner: u64,
     owners: Vec<Owner>,
+    /// The operator's way to the nodes, over the links of the first gateway.
+    pub operator: Router,
 }
 
 impl Cluster {
@@ -66,7 +69,7 @@ impl Cluster {
         let ids: Vec<NodeId> = (1..=NODES).map(NodeId).collect();
         let close_after = CLOSE_AFTER[rng.below(2) as usize];
         let early_write_bytes = EARLY_WRITE_BYTES[rng.clone().below(3) as usize];
-        let node = |id: &NodeId| node(*id, &ids, options.planted, close_after, rng);
+        let node = |id: &NodeId| node(founder(*id, &ids), options.planted, close_after, rng);
         let nodes = ids.iter().map(node).collect();
         let tick = store::Options::new(ids[0], ids.clone()).tick;
         let mut world = World::new(nodes, tick, Network::new(rng.split()), Trace::new(options.keep_trace));
@@ -74,7 +77,10 @@ impl Cluster {
             world.start_node(*id);
         }
         let clock = world.runtime(WORLD, rng.split());
+        let operator =
+            Router::new(Arc::new(world.client(0, clock.clone())), clock.clone(), RouterOptions::new(addresses()));
         let mut cluster = Cluster {
+            operator,
             world,
             slots: (0..GATEWAYS).map(|_| Slot::default()).collect(),
             clock,
@@ -92,14 +98,26 @@ impl Cluster {
         cluster
     }
 
+    /// Starts the members that have no machine yet.
+    pub fn welcome(&mut self) {
+        let members = self.world.members.clone();
+        for (id, _) in members.current() {
+            if !self.world.nodes.contains_key(&id) {
+                let joined = Some(Joined { members: members.clone(), is_new: true });
+                let options = store::Options { joined, ..store::Options::new(id, Vec::new()) };
+                self.world.nodes.insert(id, node(options, self.planted, self.close_after, &mut self.rng));
+                self.world.start_node(id);
+            }
+        }
+    }
+
     pub fn start_gateway(&mut self, gateway: u32) {
         let owner = Owner(self.next_owner);
         self.next_owner += 1;
         self.owners[gateway as usize] = owner;
         let runtime = self.world.runtime(owner, self.rng.split());
-        let addresses: BTreeMap<NodeId, String> = (1..=NODES).map(|id| (NodeId(id), format!("n{id}"))).collect();
         let client = Arc::new(self.world.client(gateway, runtime.clone()));
-        let router = Router::new(client, runtime.clone(), RouterOptions::new(addresses));
+        let router = Router::new(client, runtime.clone(), RouterOptions::new(addresses()));
         let faults = Planted::in_coordinators(self.planted);
         let follower_reads_after = self.close_after + Duration::from_millis(1500);
         let early_write_bytes = self.early_write_bytes;
@@ -143,12 +161,11 @@ impl Cluster {
     /// Ends every fault: processes run, links work, disks are quick.
     pub fn heal(&mut self) {
         self.world.network.heal();
+        self.welcome();
         let ids: Vec<NodeId> = self.world.nodes.keys().copied().collect();
         for id in ids {
             self.world.resume_node(id);
-            if !self.world.nodes[&id].is_up() {
-                self.world.start_node(id);
-            }
+            self.world.start_node(id);
             if let Some(node) = self.world.nodes.get_mut(&id) {
                 node.slow_disk = Duration::ZERO;
             }
@@ -172,8 +189,17 @@ impl Cluster {
     }
 }
 
-fn node(id: NodeId, ids: &[NodeId], planted: Option<Planted>, close_after: Duration, rng: &mut Rng) -> SimNode {
-    let mut options = store::Options::new(id, ids.to_vec());
+fn addresses() -> BTreeMap<NodeId, String> {
+    (1..=NODES).map(NodeId).map(|id| (id, id.to_string())).collect()
+}
+
+fn founder(id: NodeId, ids: &[NodeId]) -> store::Options {
+    store::Options { addresses: addresses(), ..store::Options::new(id, ids.to_vec()) }
+}
+
+fn node(mut options: store::Options, planted: Option<Planted>, close_after: Duration, rng: &mut Rng) -> SimNode {
+    // Shorter than many faults: nodes that are taken for dead come back.
+    options.dead_after = Duration::from_secs(3);
     options.close_after = Some(close_after);
     // Small limits, so that splits, truncation and snapshots happen within a run.
     options.split_bytes = 256 << 10;

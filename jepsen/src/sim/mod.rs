@@ -4,6 +4,7 @@ pub mod cluster;
 pub mod executor;
 pub mod gateways;
 pub mod kv_append;
+mod membership;
 pub mod nemesis;
 pub mod network;
 pub mod node;

@@ -5,10 +5,11 @@ use std::{sync::Arc, time::Duration};
 use base::{Monotonic, NodeId, Rng, Runtime};
 
 use super::{
-    cluster::{Cluster, GATEWAYS, NODES},
+    cluster::{Cluster, GATEWAYS},
+    membership,
     network::{Endpoint, Weather},
-    node::{Harm, SimNode},
-    world::PAUSE,
+    node::Harm,
+    world::{PAUSE, World},
 };
 use crate::{
     nemesis::{Fault, Schedule},
@@ -73,14 +74,13 @@ impl Nemesis {
         for (_, repair) in due {
             match repair {
                 Repair::PowerLoss => {
-                    for id in (1..=NODES).map(NodeId) {
+                    for id in cluster.world.nodes.keys().copied().collect::<Vec<NodeId>>() {
                         cluster.world.crash_node(id);
                         self.repair_after(now, 100, 1500, Repair::Restart(id));
                         self.repairs.push((now, Repair::FastDisk(id)));
                     }
                 }
-                Repair::Restart(node) if !cluster.world.nodes[&node].is_up() => cluster.world.start_node(node),
-                Repair::Restart(_) => {}
+                Repair::Restart(node) => cluster.world.start_node(node),
                 Repair::RestartGateway(gateway) => cluster.start_gateway(gateway),
                 Repair::Resume(node) => cluster.world.resume_node(node),
                 Repair::FastDisk(node) => {
@@ -96,7 +96,8 @@ impl Nemesis {
     fn strike(&mut self, cluster: &mut Cluster, fault: Fault) {
         let now = cluster.world.now();
         cluster.world.trace.line(now, format_args!("fault: {fault:?}"));
-        let node = NodeId(self.rng.between(1, NODES));
+        cluster.welcome();
+        let node = NodeId(self.rng.between(1, cluster.world.nodes.len() as u64));
         let gateway = self.rng.below(u64::from(GATEWAYS)) as u32;
         match fault {
             Fault::Crash => {
@@ -164,16 +165,19 @@ impl Nemesis {
             Fault::OldCopy => self.forget(cluster, Harm::OldCopy, node),
             Fault::LostLogEnd => self.forget(cluster, Harm::LostLogEnd, node),
             Fault::LostDisk => self.forget(cluster, Harm::LostDisk, node),
+            Fault::Join | Fault::Decommission | Fault::ReplaceDead | Fault::MoveStorm | Fault::Strand => {
+                membership::strike(cluster, fault, node, &mut self.rng);
+            }
         }
     }
 
     /// One node has acknowledged what only another has as well, and forgets it while that one is away. Everything else waits
     /// meanwhile: no more than one copy of anything may be harmed at a time.
     fn forget(&mut self, cluster: &mut Cluster, harm: Harm, forgetful: NodeId) {
-        let mut others: Vec<NodeId> = (1..=NODES).map(NodeId).filter(|node| *node != forgetful).collect();
+        let mut others: Vec<NodeId> = cluster.world.members.others(forgetful).collect();
         self.rng.shuffle(&mut others);
         let (lagging, away) = (others[0], others[1]);
-        if !settle(cluster) {
+        if !settle(cluster) || !cluster.world.members.contains(forgetful) {
             return;
         }
         cluster.world.crash_node(forgetful);
@@ -254,11 +258,12 @@ impl Nemesis {
     }
 }
 
-/// Heals everything and waits until all nodes know each other and vote. False when that takes too long.
-fn settle(cluster: &mut Cluster) -> bool {
+/// Heals everything and waits until all members know each other and vote. False when that takes too long.
+pub(super) fn settle(cluster: &mut Cluster) -> bool {
     cluster.heal();
     let limit = cluster.world.now() + SETTLING;
-    while !cluster.world.nodes.values().all(SimNode::is_trusted) {
+    let is_trusted = |world: &World, id| world.nodes.get(&id).is_some_and(|node| node.is_trusted());
+    while !cluster.world.members.current().all(|(id, _)| is_trusted(&cluster.world, id)) {
         if cluster.world.now() >= limit || !cluster.world.fatal.is_empty() {
             return false;
         }

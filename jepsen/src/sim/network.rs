@@ -93,6 +93,15 @@ impl Network {
         *last
     }
 
+    pub fn is_cut(&self, from: Endpoint, to: Endpoint) -> bool {
+        self.cut.contains(&(from, to))
+    }
+
+    /// Mends both directions of one link.
+    pub fn mend(&mut self, a: Endpoint, b: Endpoint) {
+        self.cut.retain(|link| *link != (a, b) && *link != (b, a));
+    }
+
     /// Cuts the directed link.
     pub fn cut(&mut self, from: Endpoint, to: Endpoint) {
         self.cut.insert((from, to));

@@ -5,11 +5,11 @@ use std::{collections::VecDeque, sync::Arc, time::Duration};
 use base::{Monotonic, NodeId, Rng};
 use parking_lot::Mutex;
 use storage::{
-    EvaluateFactory, Reader,
+    EvaluateFactory, Members, Reader,
     engine::memory::MemoryEngine,
     log::LogStore,
     message::{Effects, Event},
-    store::{Options, Store},
+    store::{Joined, Options, Store},
     wal::{MemoryDisk, MemoryLog},
 };
 
@@ -49,6 +49,8 @@ pub struct SimNode {
     pub paused: Option<VecDeque<Event>>,
     /// The disk is slow: every sync takes so much longer.
     pub slow_disk: Duration,
+    /// The machine is gone, or decommissioned and switched off: it does not start again.
+    pub is_gone: bool,
     /// What was durable when the disk was copied.
     copy: Option<(MemoryEngine, MemoryDisk)>,
 }
@@ -69,6 +71,7 @@ impl SimNode {
             life: 0,
             paused: None,
             slow_disk: Duration::ZERO,
+            is_gone: false,
             copy: None,
         }
     }
@@ -120,6 +123,9 @@ impl SimNode {
             Harm::LostLogEnd => disk.lost = true,
             Harm::LostDisk => (self.engine, disk) = (Arc::default(), MemoryDisk::default()),
         }
+        if let Some(Joined { is_new, .. }) = &mut self.options.joined {
+            *is_new = false;
+        }
         self.disk = Arc::new(Mutex::new(disk));
         self.log = MemoryLog::new(self.disk.clone());
     }
@@ -127,6 +133,10 @@ impl SimNode {
     /// Whether the others know this node, and it votes.
     pub fn is_trusted(&self) -> bool {
         self.store.as_ref().is_some_and(Store::is_trusted)
+    }
+
+    pub fn members(&self) -> Option<&Members> {
+        self.store.as_ref().map(Store::members)
     }
 
     /// Feeds one event; `None` while the node is down.

@@ -29,6 +29,8 @@ pub enum Planted {
     LoseLocksOnTransfer,
     /// Transactions: nobody minds whether locks are given back before or after the next ones are taken.
     OvertakeReleases,
+    /// Storage: a replica that was removed and destroyed votes as an empty one.
+    RemovedVotes,
     /// Transactions: whoever finds an intent of a transaction that is gone commits it.
     ResolveOrphanAsCommitted,
     /// SQL: a block is run again though its client has seen what it did.
@@ -37,12 +39,16 @@ pub enum Planted {
     ReuseTimestamps,
     /// Storage: a leader answers reads after its lease.
     ServeAfterLease,
+    /// Storage: a snapshot lacks the last entry that it claims.
+    ShortSnapshot,
     /// SQL: a block is run again, and nobody compares the answers with those that its client has.
     SkipComparison,
     /// Transactions: a new leader grants advisory locks before their holders have come back.
     SkipGrace,
     /// Transactions: moving forward in time, nobody checks that what was read still holds.
     SkipRefresh,
+    /// Storage: followers keep the voters with which they began.
+    StaleConfiguration,
     /// Storage: followers answer reads of the past from whatever they have applied.
     StaleFollower,
     /// Storage: nodes believe that their disks hold all that they ever promised.
@@ -50,7 +56,7 @@ pub enum Planted {
 }
 
 impl Planted {
-    pub const ALL: [Planted; 22] = [
+    pub const ALL: [Planted; 25] = [
         Planted::AckBeforeFsync,
         Planted::AckBeforeQuorum,
         Planted::ApplyTwice,
@@ -64,13 +70,16 @@ impl Planted {
         Planted::LoseLocks,
         Planted::LoseLocksOnTransfer,
         Planted::OvertakeReleases,
+        Planted::RemovedVotes,
         Planted::ResolveOrphanAsCommitted,
         Planted::RetryAfterHandedOut,
         Planted::ReuseTimestamps,
         Planted::ServeAfterLease,
+        Planted::ShortSnapshot,
         Planted::SkipComparison,
         Planted::SkipGrace,
         Planted::SkipRefresh,
+        Planted::StaleConfiguration,
         Planted::StaleFollower,
         Planted::TrustOwnMemory,
     ];
@@ -91,13 +100,16 @@ impl Planted {
             Planted::LoseLocks => "lose-locks",
             Planted::LoseLocksOnTransfer => "lose-locks-on-transfer",
             Planted::OvertakeReleases => "overtake-releases",
+            Planted::RemovedVotes => "removed-votes",
             Planted::ResolveOrphanAsCommitted => "resolve-orphan-as-committed",
             Planted::RetryAfterHandedOut => "retry-after-handed-out",
             Planted::ReuseTimestamps => "reuse-timestamps-after-failover",
             Planted::ServeAfterLease => "serve-after-lease",
+            Planted::ShortSnapshot => "short-snapshot",
             Planted::SkipComparison => "skip-comparison",
             Planted::SkipGrace => "skip-grace",
             Planted::SkipRefresh => "skip-refresh",
+            Planted::StaleConfiguration => "stale-configuration",
             Planted::StaleFollower => "stale-follower",
             Planted::TrustOwnMemory => "trust-own-memory",
         }
@@ -112,6 +124,9 @@ impl Planted {
             reuse_timestamps_after_failover: is(Planted::ReuseTimestamps),
             apply_twice: is(Planted::ApplyTwice),
             stale_follower: is(Planted::StaleFollower),
+            removed_votes: is(Planted::RemovedVotes),
+            short_snapshot: is(Planted::ShortSnapshot),
+            stale_configuration: is(Planted::StaleConfiguration),
             trust_own_memory: is(Planted::TrustOwnMemory),
         }
     }

@@ -9,13 +9,15 @@ use std::{
     time::Duration,
 };
 
-use base::{BoxFuture, Monotonic, NodeId, Rng};
+use base::{BoxFuture, Monotonic, Rng};
 use parking_lot::Mutex;
+use storage::store::audit;
 
 use super::{
     cluster::{Cluster, ClusterOptions},
     gateways::Gateway,
     kv_append::KvAppend,
+    membership,
     nemesis::Nemesis,
     planted::Planted,
 };
@@ -87,8 +89,8 @@ impl Report {
 /// How long a healed cluster gets to answer again.
 const RECOVERY: Duration = Duration::from_secs(60);
 
-/// How long the replicas of a healed cluster may differ: a follower may need a snapshot.
-const SETTLING: Duration = Duration::from_secs(10);
+/// How long the replicas of a healed cluster may differ: followers may need snapshots, and ranges may have to move.
+const SETTLING: Duration = Duration::from_secs(40);
 
 /// The longest pause of a client between two operations.
 const THINK: Duration = Duration::from_millis(20);
@@ -225,6 +227,7 @@ fn finish(
     busy: &AtomicU32,
 ) -> Vec<String> {
     cluster.heal();
+    membership::make_whole(cluster);
     let limit = cluster.world.now() + RECOVERY;
     cluster.world.run_until(limit, || busy.load(Ordering::Relaxed) == 0);
     if busy.load(Ordering::Relaxed) > 0 {
@@ -245,13 +248,14 @@ fn finish(
     failures
 }
 
-/// Waits until all replicas hold the same, within reason.
-fn settle(cluster: &mut Cluster) -> Vec<Anomaly> {
+/// Waits until every range has its replicas and they hold the same, within reason.
+fn settle(cluster: &mut Cluster) -> Option<Anomaly> {
     let limit = cluster.world.now() + SETTLING;
     loop {
+        cluster.welcome();
         let differing = divergence(cluster);
         // Once a node has stopped, time stands still.
-        if differing.is_empty() || cluster.world.now() >= limit || !cluster.world.fatal.is_empty() {
+        if differing.is_none() || cluster.world.now() >= limit || !cluster.world.fatal.is_empty() {
             return differing;
         }
         let next = cluster.world.now() + Duration::from_millis(500);
@@ -259,39 +263,12 @@ fn settle(cluster: &mut Cluster) -> Vec<Anomaly> {
     }
 }
 
-/// After a quiet time all replicas must hold the same data.
-fn divergence(cluster: &Cluster) -> Vec<Anomaly> {
-    use storage::ColumnFamily;
-    let mut anomalies = Vec::new();
-    for cf in [ColumnFamily::Data, ColumnFamily::Intent] {
-        let contents: Vec<(NodeId, BTreeMap<Vec<u8>, Vec<u8>>)> =
-            cluster.world.nodes.values().map(|node| (node.id, contents(node.reader(), cf))).collect();
-        for pair in contents.windows(2) {
-            let ((a, left), (b, right)) = (&pair[0], &pair[1]);
-            let differing = left.iter().find(|(key, value)| right.get(*key) != Some(value)).map(|(key, _)| key);
-            let differing = differing.or_else(|| right.keys().find(|key| !left.contains_key(*key)));
-            if let Some(key) = differing {
-                let text = format!("{a} and {b} differ in {} at key {}", cf.name(), key.escape_ascii());
-                anomalies.push(Anomaly::new(Kind::Divergence, text));
-            }
-        }
-    }
-    anomalies
-}
-
-fn contents(reader: &dyn storage::Reader, cf: storage::ColumnFamily) -> BTreeMap<Vec<u8>, Vec<u8>> {
-    let mut contents = BTreeMap::new();
-    let Ok(mut cursor) = reader.cursor(cf, b"", b"") else { return contents };
-    if cursor.seek(b"").is_err() {
-        return contents;
-    }
-    while let Some(key) = cursor.key() {
-        contents.insert(key.to_vec(), cursor.value().to_vec());
-        if cursor.next().is_err() {
-            break;
-        }
-    }
-    contents
+fn divergence(cluster: &Cluster) -> Option<Anomaly> {
+    let holders = cluster.world.holders();
+    let differing = || audit::divergence(&holders).unwrap_or_else(|error| Some(error.to_string()));
+    audit::unhealed(&cluster.world.members, &holders)
+        .or_else(differing)
+        .map(|text| Anomaly::new(Kind::Divergence, text))
 }
 
 impl Cluster {

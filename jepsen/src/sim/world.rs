@@ -7,12 +7,15 @@ use bytes::Bytes;
 use futures::channel::oneshot;
 use parking_lot::Mutex;
 use storage::{
+    Members,
     job::{Done, Job},
     message::{ClientId, Effects, Event, Reply, Request, RequestBody, Response, ResponseBody},
     router::{CallError, NodeClient},
+    store::audit::{Elections, Holder},
 };
 
 use super::{
+    cluster::GATEWAYS,
     executor::{Executor, Owner, SimRuntime},
     network::{Endpoint, Network},
     node::SimNode,
@@ -68,6 +71,8 @@ struct Calls {
     next: u64,
     waiting: BTreeMap<u64, oneshot::Sender<ResponseBody>>,
     outbox: Vec<(u64, u32, NodeId, Request)>,
+    /// The newest members that a node has told each gateway, with their version.
+    members: BTreeMap<u32, (u64, Arc<BTreeMap<NodeId, String>>)>,
 }
 
 /// A gateway's way to the nodes, through the simulated network.
@@ -103,6 +108,10 @@ impl NodeClient for SimClient {
             }
         })
     }
+
+    fn nodes(&self) -> Option<Arc<BTreeMap<NodeId, String>>> {
+        self.calls.lock().members.get(&self.gateway).map(|(_, nodes)| nodes.clone())
+    }
 }
 
 pub struct World {
@@ -118,11 +127,17 @@ pub struct World {
     /// How much happened, for the report.
     pub events: u64,
     pub fatal: Vec<String>,
+    /// The newest list that any node has had.
+    pub members: Members,
+    elections: Elections,
 }
 
 impl World {
     pub fn new(nodes: Vec<SimNode>, tick: Duration, network: Network, trace: Trace) -> World {
+        let founders: Vec<NodeId> = nodes.iter().map(|node| node.id).collect();
         World {
+            members: Members::founding(&founders, &BTreeMap::new()),
+            elections: Elections::default(),
             executor: Executor::new(),
             network,
             nodes: nodes.into_iter().map(|node| (node.id, node)).collect(),
@@ -149,9 +164,17 @@ impl World {
         self.executor.runtime(owner, rng)
     }
 
+    /// The members that run.
+    pub fn holders(&self) -> BTreeMap<NodeId, Holder<'_>> {
+        let running = self.nodes.values().filter(|node| node.is_up() && self.members.contains(node.id));
+        running.map(|node| (node.id, Holder { replicas: node.status(), reader: node.reader() })).collect()
+    }
+
+    /// Starts a node, unless it runs, is gone, or is decommissioned.
     pub fn start_node(&mut self, id: NodeId) {
         let now = self.now();
-        let Some(node) = self.nodes.get_mut(&id) else { return };
+        let may_start = |node: &&mut SimNode| !node.is_up() && !node.is_gone && self.members.contains(id);
+        let Some(node) = self.nodes.get_mut(&id).filter(may_start) else { return };
         if let Err(error) = node.start(now) {
             self.fatal.push(format!("{id} does not start: {error}"));
             return;
@@ -243,6 +266,7 @@ impl World {
                     // A stopped process gets no pile of ticks when it goes on.
                     if self.nodes[&node].paused.is_none() {
                         self.step(node, Event::Tick);
+                        self.audit(node);
                     }
                 }
             }
@@ -286,6 +310,22 @@ impl World {
         }
     }
 
+    /// Checks a node's replicas against Raft's promises, and tells the members to the gateways that it reaches.
+    fn audit(&mut self, id: NodeId) {
+        let node = &self.nodes[&id];
+        self.fatal.extend(node.status().iter().filter_map(|replica| self.elections.observe(id, replica)));
+        let Some(members) = node.members().filter(|members| members.version > 0) else { return };
+        let told = &mut self.calls.lock().members;
+        for gateway in
+            (0..GATEWAYS).filter(|gateway| !self.network.is_cut(Endpoint::Node(id), Endpoint::Gateway(*gateway)))
+        {
+            if told.get(&gateway).is_none_or(|(version, _)| *version < members.version) {
+                let nodes = members.current().map(|(node, member)| (node, member.address.clone())).collect();
+                told.insert(gateway, (members.version, Arc::new(nodes)));
+            }
+        }
+    }
+
     fn lives(&self, node: NodeId, life: u64) -> bool {
         self.nodes.get(&node).is_some_and(|node| node.is_up() && node.life == life)
     }
@@ -323,6 +363,9 @@ impl World {
         let life = node.life;
         if let Some(reason) = effects.fatal {
             self.fatal.push(format!("{id}: {reason}"));
+        }
+        if let Some(members) = effects.members.filter(|members| members.version > self.members.version) {
+            self.members = members;
         }
         if !effects.log.is_empty() {
             let at = now + node.sync_duration();

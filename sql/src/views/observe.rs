@@ -140,6 +140,8 @@ impl SystemViews {
                             "leader"
                         } else if votes {
                             "follower"
+                        } else if range.is_some_and(|range| range.descriptor.is_held_by(node.id)) {
+                            "learner"
                         } else {
                             "removed"
                         }),

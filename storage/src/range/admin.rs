@@ -7,6 +7,7 @@ use crate::{
     engine::{ColumnFamily, Engine},
     error::Result,
     evaluate::Evaluate,
+    members::Members,
     range::{Descriptor, FIRST_USER_RANGE, SYSTEM_END, SYSTEM_RANGE},
 };
 
@@ -17,6 +18,7 @@ pub fn bootstrap(nodes: &[NodeId]) -> [Descriptor; 2] {
         epoch: 1,
         span: Span::new(Bytes::from_static(start), Bytes::from_static(end)),
         replicas: nodes.to_vec(),
+        learner: None,
     };
     [descriptor(SYSTEM_RANGE, &[], SYSTEM_END), descriptor(FIRST_USER_RANGE, SYSTEM_END, &[])]
 }
@@ -32,10 +34,10 @@ pub fn split(range: &Descriptor, key: &Bytes, child: RangeId) -> Option<(Descrip
     Some((left, right))
 }
 
-/// The node that should lead, when it can.
-pub fn preferred_leader(range: &Descriptor) -> Option<NodeId> {
-    let count = range.replicas.len() as u64;
-    range.replicas.get(range.id.0.checked_rem(count)? as usize).copied()
+/// The node that should lead, when it can: the active voters take turns by the id of the range.
+pub fn preferred_leader(range: &Descriptor, members: &Members) -> Option<NodeId> {
+    let active = || range.replicas.iter().copied().filter(|node| members.is_active(*node));
+    active().nth(range.id.0.checked_rem(active().count() as u64)? as usize)
 }
 
 /// Bytes of a range in the families that grow.
@@ -126,7 +128,8 @@ mod tests {
     #[test]
     fn leaders_are_spread() {
         let nodes = [NodeId(1), NodeId(2), NodeId(3)];
-        let leader = |id| preferred_leader(&Descriptor { id: RangeId(id), ..bootstrap(&nodes)[1].clone() });
+        let members = Members::founding(&nodes, &Default::default());
+        let leader = |id| preferred_leader(&Descriptor { id: RangeId(id), ..bootstrap(&nodes)[1].clone() }, &members);
         assert_eq!((leader(3), leader(4), leader(5)), (Some(NodeId(1)), Some(NodeId(2)), Some(NodeId(3))));
     }
 

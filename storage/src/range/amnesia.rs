@@ -19,27 +19,30 @@ pub(super) struct Voter {
     quiet_until: Monotonic,
     /// The stage in the table above.
     amnesia: Option<u64>,
+    /// An earlier replica of the range has destroyed its log here, and no snapshot has come since: see `range::tombstone`.
+    is_buried: bool,
 }
 
 impl Voter {
-    pub(super) fn new(amnesia: Option<u64>, options: &Options, now: Monotonic) -> Voter {
-        let mut voter = Voter { quiet_until: now, amnesia };
-        voter.keep_quiet(options, now);
-        voter
+    pub(super) fn new(amnesia: Option<u64>, is_buried: bool, options: &Options, now: Monotonic) -> Voter {
+        Voter { quiet_until: now + options.election_timeout(), amnesia, is_buried }
     }
 
     pub(super) fn may_vote(&self, now: Monotonic) -> bool {
-        !self.is_quiet(now) && self.remembers()
+        !self.is_quiet(now) && self.remembers() && !self.is_buried
+    }
+
+    pub(super) fn is_buried(&self) -> bool {
+        self.is_buried
     }
 
     pub(super) fn is_quiet(&self, now: Monotonic) -> bool {
         now < self.quiet_until
     }
 
-    pub(super) fn keep_quiet(&mut self, options: &Options, now: Monotonic) {
-        if options.nodes.len() > 1 {
-            self.quiet_until = now + options.election_timeout();
-        }
+    /// A snapshot has replaced the replica, which may have echoed a leader's stamp just before.
+    pub(super) fn restored(&mut self, options: &Options, now: Monotonic) {
+        (self.quiet_until, self.is_buried) = (now + options.election_timeout(), false);
     }
 
     pub(super) fn set_quiet_until(&mut self, until: Monotonic) {

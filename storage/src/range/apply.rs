@@ -7,7 +7,7 @@
 
 use base::{NodeId, RangeId, Span};
 use bytes::Bytes;
-use raft::eraftpb::Entry;
+use raft::eraftpb::{Entry, EntryType};
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -16,7 +16,7 @@ use crate::{
     keys,
     oracle::SystemCommand,
     range::{
-        Descriptor,
+        Change, Descriptor,
         log::{INITIAL_INDEX, INITIAL_TERM},
         machine::Author,
         replica::Replica,
@@ -45,11 +45,23 @@ pub enum Body {
     },
     /// Only in the system range.
     System(SystemCommand),
+    Change(Change),
 }
 
 impl Proposal {
     pub fn encode(&self) -> Result<Vec<u8>> {
         postcard::to_stdvec(self).map_err(|error| Error::Refused(format!("proposal: {error}")))
+    }
+
+    /// The bytes of the proposal in an entry; empty in the first entry of a leader.
+    pub(super) fn bytes_of(entry: &Entry) -> &Bytes {
+        if entry.get_entry_type() == EntryType::EntryNormal { &entry.data } else { &entry.context }
+    }
+
+    /// The epoch from which an entry gives `node` a replica, if it is such an entry.
+    pub(super) fn adds(entry: &Entry, node: NodeId) -> Option<u64> {
+        let proposal = Proposal::decode(&entry.context).ok()?;
+        (proposal.body == Body::Change(Change::Add(node))).then_some(proposal.epoch + 1)
     }
 
     pub fn decode(bytes: &[u8]) -> Result<Proposal> {
@@ -95,6 +107,15 @@ pub enum Applied {
     /// Proposed in another epoch: nothing was changed.
     Rejected(Span),
     Split(Descriptor),
+    /// A change of the replicas has begun `epoch`.
+    Changed {
+        change: Change,
+        epoch: u64,
+    },
+    /// False: another list of members has come first.
+    Members {
+        is_next: bool,
+    },
 }
 
 impl Replica {
@@ -141,6 +162,13 @@ impl Replica {
                 cx.out.upcalls.push_back(Upcall::Split(Box::new(SplitApplied { child, heritage, campaign, target })));
                 self.resume(cx)
             }
+            Applied::Changed { change, epoch } => self.finish_change(id, change, epoch, cx),
+            Applied::Members { is_next } => {
+                if let Some(target) = id.and_then(|id| self.end_internal(id, cx)) {
+                    cx.out.upcalls.push_back(Upcall::MembersApplied { target, is_next });
+                }
+                Ok(())
+            }
             Applied::Done | Applied::RangeId(_) if self.system().is_some() => {
                 let range_id = if let Applied::RangeId(id) = applied { Some(id) } else { None };
                 match id {
@@ -156,5 +184,23 @@ impl Replica {
             Applied::Done | Applied::RangeId(_) => id.map_or(Ok(()), |id| self.end_command(id, None, cx)),
             Applied::Rejected(span) => id.map_or(Ok(()), |id| self.end_command(id, Some(span), cx)),
         }
+    }
+
+    /// Switches `raft` to the configuration that the descriptor has now.
+    fn finish_change(&mut self, id: Option<u64>, change: Change, epoch: u64, cx: &mut Context<'_>) -> Result<()> {
+        if self.is_leader() || !cx.options.faults.stale_configuration {
+            self.raft.apply_change(change)?;
+        }
+        if let Some(id) = id {
+            self.end_internal(id, cx);
+        }
+        if !self.is_leader() {
+            return Ok(());
+        }
+        cx.out.count("replica_changes");
+        cx.out.upcalls.push_back(Upcall::Changed { range: self.id, change, epoch });
+        self.raft.broadcast_commit();
+        // Proposed by an earlier leader, and committed by this one.
+        if change == Change::Demote(cx.options.node) { self.step_down(cx) } else { self.resume(cx) }
     }
 }

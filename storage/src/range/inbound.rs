@@ -66,6 +66,9 @@ impl Replica {
                 if message.term >= self.term() {
                     self.contact = Some((NodeId(message.from), message.term));
                     self.raft.ask_for_snapshot(message, cx);
+                } else if self.voter.is_buried() {
+                    // It may have reached this term on its own, unheard of by the range that takes it back.
+                    self.raft.tell_term(message, cx);
                 }
                 false
             }
@@ -130,7 +133,7 @@ impl Replica {
         let Some(restore) = self.restore.take_if(is_durable) else { return Ok(false) };
         let (leader, term) = restore.sender();
         self.rebuild(restore.into_state(), cx)?;
-        self.voter.keep_quiet(cx.options, cx.now);
+        self.voter.restored(cx.options, cx.now);
         if self.is_system() {
             self.machine.reload_system(&**cx.engine)?;
         }
@@ -169,7 +172,7 @@ fn parse(bytes: &Bytes, from: NodeId, to: NodeId) -> Option<Message> {
     );
     let addressed = message.from == from.0 && message.to == to.0 && message.term > 0;
     let in_order = message.entries.iter().zip(1..).all(|(entry, offset)| {
-        entry.get_entry_type() == EntryType::EntryNormal
+        matches!(entry.get_entry_type(), EntryType::EntryNormal | EntryType::EntryConfChange)
             && Some(entry.index) == message.index.checked_add(offset)
             && entry.term <= message.term
     });

@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use base::{Monotonic, RangeId};
+use base::{Monotonic, RangeId, Span};
 use bytes::Bytes;
 
 use crate::{
     evaluate::{Access, Token},
     oracle::SystemCommand,
-    range::{latch::Latches, lease::Lease},
+    range::{Change, latch::Latches, lease::Lease},
     store::output::Target,
 };
 
@@ -25,6 +25,10 @@ pub struct Leading {
     /// Hold their latches and are to be evaluated.
     pub(super) runnable: VecDeque<Token>,
     pub(super) proposed: usize,
+    /// The request of the last change of the replicas.
+    change: Option<Token>,
+    /// The epoch and the commit index at the last look at the learner.
+    pub(super) learner_goal: Option<(u64, u64)>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,8 +50,16 @@ pub(super) struct Pending {
 
 pub(super) enum Work {
     Command(Bytes),
-    Split { key: Bytes, child: RangeId },
+    Split {
+        key: Bytes,
+        child: RangeId,
+    },
     System(SystemCommand),
+    /// Decided on in `epoch`.
+    Change {
+        change: Change,
+        epoch: u64,
+    },
 }
 
 pub(super) enum Stage {
@@ -73,6 +85,8 @@ impl Leading {
             deadlines: BTreeSet::new(),
             runnable: VecDeque::new(),
             proposed: 0,
+            change: None,
+            learner_goal: None,
         }
     }
 
@@ -87,6 +101,24 @@ impl Leading {
         }
         self.proposed += usize::from(matches!(pending.stage, Stage::Proposed { .. }));
         self.requests.insert(token, pending);
+    }
+
+    /// Queues work on the range itself behind a latch on all of `span`: nothing may be in flight that was evaluated in the epoch
+    /// which it ends.
+    pub(super) fn queue_exclusive(&mut self, target: Target, work: Work, span: Span) {
+        let (token, accesses) = (self.token(), vec![Access { span, exclusive: true }]);
+        if matches!(work, Work::Change { .. }) {
+            self.change = Some(token);
+        }
+        let deadline = Monotonic(u64::MAX);
+        self.insert(token, Pending { target, deadline, work, accesses: accesses.clone(), stage: Stage::Latching });
+        if self.latches.acquire(token, accesses) {
+            self.runnable.push_back(token);
+        }
+    }
+
+    pub(super) fn is_changing(&self) -> bool {
+        self.change.is_some_and(|token| self.requests.contains_key(&token))
     }
 
     pub(super) fn remove(&mut self, token: Token) -> Option<Pending> {

@@ -5,7 +5,6 @@
 
 use std::{cell::Cell, collections::VecDeque};
 
-use base::NodeId;
 use bytes::Bytes;
 use protobuf::Message as _;
 use raft::{
@@ -16,6 +15,7 @@ use raft::{
 use crate::{
     error::{Error, Result},
     log::{HardState, LogState},
+    range::Descriptor,
 };
 
 /// Where the log of every range begins: as if one entry of term 1 had been committed and truncated. So an initialised
@@ -31,7 +31,7 @@ pub struct Log {
     entries: VecDeque<Entry>,
     bytes: u64,
     /// Empty: not initialised yet, the members are not known.
-    voters: Vec<u64>,
+    configuration: ConfState,
     /// A follower that needs entries which are gone; `raft` asks through `&self`.
     snapshot_wanted: Cell<Option<u64>>,
 }
@@ -66,8 +66,14 @@ impl Log {
         self.hard_state = hard_state;
     }
 
-    pub fn set_voters(&mut self, voters: &[NodeId]) {
-        self.voters = voters.iter().map(|node| node.0).collect();
+    pub fn set_configuration(&mut self, descriptor: &Descriptor) {
+        self.configuration.set_voters(descriptor.replicas.iter().map(|node| node.0).collect());
+        self.configuration.set_learners(descriptor.learner.iter().map(|learner| learner.node().0).collect());
+    }
+
+    /// The entries after `index`.
+    pub fn after(&self, index: u64) -> impl Iterator<Item = &Entry> {
+        self.entries.iter().skip(index.saturating_sub(self.truncated_index) as usize)
     }
 
     pub fn last(&self) -> u64 {
@@ -165,9 +171,7 @@ impl raft::Storage for Log {
         hard_state.term = self.hard_state.term;
         hard_state.vote = self.hard_state.vote;
         hard_state.commit = self.hard_state.commit;
-        let mut conf_state = ConfState::default();
-        conf_state.set_voters(self.voters.clone());
-        Ok(RaftState::new(hard_state, conf_state))
+        Ok(RaftState::new(hard_state, self.configuration.clone()))
     }
 
     fn entries(

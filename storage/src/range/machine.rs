@@ -11,10 +11,12 @@ use crate::{
     engine::{Engine, WriteBatch},
     error::{Error, Result},
     job::{Finished, Priority},
+    keys,
     oracle::SystemState,
     range::{
         admin,
         apply::{Applied, Body, Proposal, ReplicaState},
+        tombstone::Tombstone,
     },
     store::output::Context,
 };
@@ -114,8 +116,9 @@ impl StateMachine {
         let mut finished = Vec::new();
         for entry in entries {
             self.initialized_state()?.advance(entry);
-            if !entry.data.is_empty() {
-                let proposal = Proposal::decode(&entry.data)?;
+            let bytes = Proposal::bytes_of(entry);
+            if !bytes.is_empty() {
+                let proposal = Proposal::decode(bytes)?;
                 let applied = self.apply_body(proposal.epoch, proposal.body, entry.index, &mut batch, cx)?;
                 finished.push((Author { node: proposal.proposer, term: entry.term, id: proposal.id }, applied));
             }
@@ -138,7 +141,7 @@ impl StateMachine {
         let state = self.initialized_state()?;
         let stale = epoch != state.descriptor.epoch;
         match body {
-            Body::Write(_) | Body::Split { .. } if stale => {
+            Body::Write(_) | Body::Split { .. } | Body::Change(_) if stale => {
                 cx.out.count("entries_rejected");
                 Ok(Applied::Rejected(state.descriptor.span.clone()))
             }
@@ -154,8 +157,20 @@ impl StateMachine {
                     return Ok(Applied::Rejected(state.descriptor.span.clone()));
                 };
                 state.descriptor = left;
-                ReplicaState::initial(right.clone()).put(batch)?;
+                // The child may have come and gone on this node while its parent lagged.
+                if Tombstone::exists(child, &**cx.engine)? {
+                    keys::clear(&right.span, batch);
+                } else {
+                    ReplicaState::initial(right.clone()).put(batch)?;
+                }
                 Ok(Applied::Split(right))
+            }
+            Body::Change(change) => {
+                let Some(changed) = state.descriptor.changed(change) else {
+                    return Ok(Applied::Rejected(state.descriptor.span.clone()));
+                };
+                state.descriptor = changed;
+                Ok(Applied::Changed { change, epoch: state.descriptor.epoch })
             }
             Body::System(command) => {
                 let misplaced = || Error::Corrupt(format!("a command of the system range in the log of {range}"));
@@ -215,6 +230,6 @@ enum OnlyWrite {
 
 impl WriteHead {
     fn of(entry: &Entry) -> Option<WriteHead> {
-        postcard::from_bytes(&entry.data).ok()
+        postcard::from_bytes(Proposal::bytes_of(entry)).ok()
     }
 }

@@ -146,20 +146,7 @@ impl Replica {
     pub fn split_at(&mut self, target: Target, key: Bytes, child: RangeId, cx: &mut Context<'_>) -> Result<bool> {
         let Some(span) = self.descriptor().map(|descriptor| descriptor.span.clone()) else { return Ok(false) };
         let Some(leading) = &mut self.leading else { return Ok(false) };
-        // Nothing may be in flight that was evaluated against the undivided range.
-        let accesses = vec![Access { span, exclusive: true }];
-        let token = leading.token();
-        let pending = Pending {
-            target,
-            deadline: Monotonic(u64::MAX),
-            work: Work::Split { key, child },
-            accesses: accesses.clone(),
-            stage: Stage::Latching,
-        };
-        leading.insert(token, pending);
-        if leading.latches.acquire(token, accesses) {
-            leading.runnable.push_back(token);
-        }
+        leading.queue_exclusive(target, Work::Split { key, child }, span);
         self.resume(cx)?;
         Ok(true)
     }
@@ -223,6 +210,15 @@ impl Replica {
                 }
                 Ok(())
             }
+            Work::Change { change, epoch } => {
+                if self.descriptor().is_some_and(|descriptor| descriptor.epoch == *epoch) {
+                    let body = Body::Change(*change);
+                    self.propose(token, pending, body, Bytes::new(), cx);
+                } else {
+                    self.release(token);
+                }
+                Ok(())
+            }
             Work::System(command) => {
                 let body = Body::System(command.clone());
                 self.propose(token, pending, body, Bytes::new(), cx);
@@ -240,8 +236,8 @@ impl Replica {
             return Ok(true);
         }
         let (proposer, id, epoch) = (cx.options.node, leading.token(), state.descriptor.epoch);
-        let data = Proposal { proposer, id, epoch, body: Body::Write(batch) }.encode()?;
-        Ok(self.raft.propose(data).is_ok())
+        let proposal = Proposal { proposer, id, epoch, body: Body::Write(batch) };
+        Ok(self.raft.propose(&proposal.body, proposal.encode()?).is_ok())
     }
 
     fn execute(
@@ -385,7 +381,7 @@ impl Replica {
                 "a write of {} bytes, where {PROPOSAL_BYTES_MAX} are possible",
                 data.len()
             )),
-            Ok(data) => match self.raft.propose(data) {
+            Ok(data) => match self.raft.propose(&proposal.body, data) {
                 Ok(()) => {
                     cx.out.count("proposals");
                     if cx.options.faults.ack_before_quorum && matches!(pending.work, Work::Command(_)) {
@@ -429,13 +425,13 @@ impl Replica {
         self.resume(cx)
     }
 
-    /// Whether the token names a split or a command of the system range.
+    /// Whether the token names a split, a change or a command of the system range.
     pub(super) fn is_internal(&self, token: Token) -> bool {
         let pending = self.leading.as_ref().and_then(|leading| leading.requests.get(&token));
         pending.is_some_and(|pending| !matches!(pending.work, Work::Command(_)))
     }
 
-    /// Ends a split or a command of the system range; who waits for it.
+    /// Ends a split, a change or a command of the system range; who waits for it.
     pub(super) fn end_internal(&mut self, token: Token, _cx: &mut Context<'_>) -> Option<Target> {
         let pending = self.leading.as_mut()?.remove(token)?;
         self.release(token);

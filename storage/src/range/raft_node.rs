@@ -10,14 +10,20 @@ use bytes::Bytes;
 use protobuf::Message as _;
 use raft::{
     RawNode, StateRole,
-    eraftpb::{Entry, Message, MessageType},
+    eraftpb::{ConfChange, ConfChangeType, Entry, Message, MessageType},
 };
 
 use crate::{
     error::{Error, Result},
     log::{HardState, LogRecord, LogState},
     peer::{Closed, Envelope},
-    range::{apply::ReplicaState, lease::Echo, log::Log, outbound::cut},
+    range::{
+        Change,
+        apply::{Body, ReplicaState},
+        lease::Echo,
+        log::Log,
+        outbound::cut,
+    },
     slog_adapter,
     store::{Options, output::Context},
 };
@@ -172,6 +178,11 @@ impl RaftNode {
     }
 
     pub(super) fn campaign(&mut self, options: &Options) {
+        // A sole voter wins at once, and `raft` requires the whole log of a new leader to be durable.
+        let raft = &self.raw.raft;
+        if raft.prs().is_singleton() && raft.raft_log.persisted < self.last_index() {
+            return;
+        }
         let _ = self.raw.campaign();
         self.pin(options);
     }
@@ -198,8 +209,24 @@ impl RaftNode {
         raft.set_randomized_election_timeout(options.election_ticks + (hash % options.election_ticks as u64) as usize);
     }
 
-    pub(super) fn propose(&mut self, data: Vec<u8>) -> raft::Result<()> {
-        self.raw.propose(Vec::new(), data)
+    /// Proposes `data`, the encoded proposal of `body`. A change of the replicas becomes an entry of `raft`'s own kind, with the
+    /// proposal as its context: only for such an entry does `raft` keep a replica from campaigning between commit and application.
+    pub(super) fn propose(&mut self, body: &Body, data: Vec<u8>) -> raft::Result<()> {
+        match body {
+            // `raft` would put an empty entry in its place, and say nothing.
+            Body::Change(_) if self.raw.raft.has_pending_conf() => Err(raft::Error::ProposalDropped),
+            Body::Change(change) => self.raw.propose_conf_change(data, conf_change(*change)),
+            _ => self.raw.propose(Vec::new(), data),
+        }
+    }
+
+    pub(super) fn apply_change(&mut self, change: Change) -> Result<()> {
+        let applied = self.raw.apply_conf_change(&conf_change(change));
+        applied.map(drop).map_err(|error| Error::Corrupt(format!("{}: {change:?}: {error}", self.id)))
+    }
+
+    pub(super) fn vote(&self) -> u64 {
+        self.raw.raft.vote
     }
 
     pub(super) fn transfer_leader(&mut self, to: NodeId) {
@@ -365,6 +392,14 @@ impl RaftNode {
         }
     }
 
+    /// Tells the sender of a message that its term is over.
+    pub(super) fn tell_term(&mut self, message: &Message, cx: &mut Context<'_>) {
+        let mut response = Message::default();
+        response.set_msg_type(MessageType::MsgAppendResponse);
+        (response.from, response.to, response.term) = (self.node.0, message.from, self.term());
+        self.send(response, None, cx);
+    }
+
     /// Limits a heartbeat to the log here: a leader that remembers more of it (a lost disk) must not commit what is missing.
     pub(super) fn limit_commit(&mut self, heartbeat: &mut Message, cx: &mut Context<'_>) {
         let last = self.last_index();
@@ -449,8 +484,20 @@ fn align(log: &mut Log, range: RangeId, state: &ReplicaState) -> Option<LogRecor
     let mut hard_state = log.hard_state();
     hard_state.commit = hard_state.commit.max(index).min(log.last());
     log.set_hard_state(hard_state);
-    log.set_voters(&state.descriptor.replicas);
+    log.set_configuration(&state.descriptor);
     record
+}
+
+fn conf_change(change: Change) -> ConfChange {
+    let (kind, node) = match change {
+        Change::Add(node) | Change::Demote(node) => (ConfChangeType::AddLearnerNode, node),
+        Change::Promote(node) => (ConfChangeType::AddNode, node),
+        Change::Remove(node) => (ConfChangeType::RemoveNode, node),
+    };
+    let mut change = ConfChange::default();
+    change.set_change_type(kind);
+    change.set_node_id(node.0);
+    change
 }
 
 fn raw_node(options: &Options, log: Log, state: Option<&ReplicaState>) -> Result<RawNode<Log>> {

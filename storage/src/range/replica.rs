@@ -14,32 +14,34 @@
 //!
 //! A replica is *uninitialised* while it does not know its range: another node's leader contacted it before the split
 //! that creates it was applied here, or instead of it (the parent came by snapshot). It remembers its vote, votes, asks
-//! for a snapshot, and does nothing else.
+//! for a snapshot, and does nothing else. A new learner begins the same way. Where the range has a tombstone, it does not vote.
 
 use base::{Monotonic, NodeId, RangeId, Rng, Timestamp};
 use bytes::Bytes;
 use raft::StateRole;
 
 use crate::{
-    engine::Engine,
     error::Result,
     evaluate::Evaluate,
+    incarnation::Floor,
     log::{LogRecord, LogState},
     message::ResponseBody,
     oracle::SystemState,
     peer::Closed,
     range::{
-        Descriptor, SYSTEM_RANGE,
+        Change, Descriptor, SYSTEM_RANGE,
         amnesia::Voter,
-        apply::ReplicaState,
+        apply::{Proposal, ReplicaState},
         closed::Closing,
         heat::{Heat, HeatCounter},
         heritage::Heritage,
-        leading::{Leading, Phase},
+        leading::{Leading, Phase, Work},
         log::Log,
         machine::StateMachine,
+        membership,
         raft_node::RaftNode,
         snapshot::{Outgoing, Restore},
+        tombstone::Tombstone,
     },
     store::{
         Options,
@@ -62,6 +64,8 @@ pub struct Replica {
     pub(super) closing: Closing,
     /// Counted while it leads.
     pub(super) heat: HeatCounter,
+    /// The latest epoch in which, as others say, the range had no replica on this node.
+    removed_in: Option<u64>,
 }
 
 /// What a replica starts from.
@@ -73,6 +77,7 @@ pub struct Origin {
     pub system: Option<SystemState>,
     pub rng: Rng,
     pub amnesia: Option<u64>,
+    pub has_tombstone: bool,
 }
 
 impl Replica {
@@ -87,10 +92,11 @@ impl Replica {
         now: Monotonic,
     ) -> Result<(Replica, Option<LogRecord>)> {
         let (raft, record) = RaftNode::open(origin.id, &origin.log, origin.state.as_ref(), sequence, options)?;
+        let is_buried = origin.has_tombstone && origin.state.is_none();
         let replica = Replica {
             id: origin.id,
             raft,
-            voter: Voter::new(origin.amnesia, options, now),
+            voter: Voter::new(origin.amnesia, is_buried, options, now),
             machine: StateMachine::new(origin.id, origin.state, origin.system, origin.rng),
             contact: None,
             restore: None,
@@ -99,6 +105,7 @@ impl Replica {
             heritage: Heritage::default(),
             closing: Closing::default(),
             heat: HeatCounter::default(),
+            removed_in: None,
         };
         Ok((replica, record))
     }
@@ -148,7 +155,7 @@ impl Replica {
         if !self.machine.is_initialized() || self.restore.is_some() {
             return Ok(());
         }
-        if self.is_leader() || self.voter.may_vote(cx.now) {
+        if self.is_leader() || (self.voter.may_vote(cx.now) && !self.is_sole_voter(cx.options.node)) {
             self.raft.tick(cx.options);
         }
         self.observe_role(cx)?;
@@ -157,8 +164,10 @@ impl Replica {
 
     /// Begins an election (pre-vote first), unless it leads already.
     pub fn campaign(&mut self, cx: &mut Context<'_>) -> Result<()> {
-        let may = self.voter.may_vote(cx.now);
-        if self.machine.is_initialized() && self.restore.is_none() && !self.is_leader() && may {
+        let me = cx.options.node;
+        // A sole voter has promised no lease to anybody.
+        let may = self.voter.may_vote(cx.now) || (self.is_sole_voter(me) && self.voter.remembers());
+        if self.is_voter(me) && self.restore.is_none() && !self.is_leader() && may {
             self.raft.campaign(cx.options);
         }
         self.observe_role(cx)
@@ -171,6 +180,9 @@ impl Replica {
         }
         if self.restore.is_some() {
             return Ok(false);
+        }
+        if self.leading.as_ref().is_some_and(|leading| !leading.runnable.is_empty()) {
+            self.resume(cx)?;
         }
         let closed = self.closing.promise(self.leading_term());
         let Some(committed) = self.raft.take_ready(closed, cx)? else { return Ok(false) };
@@ -234,7 +246,7 @@ impl Replica {
     /// Hands leadership to another replica. The lease ends at once and for this term: `raft` lets the others vote for it
     /// in spite of the lease, and nobody knows when the order arrives.
     pub fn transfer_leader(&mut self, to: NodeId, target: Target, cx: &mut Context<'_>) {
-        let known = self.descriptor().is_some_and(|descriptor| descriptor.replicas.contains(&to));
+        let known = self.descriptor().is_none_or(|descriptor| descriptor.replicas.contains(&to));
         let body = match self.leading.as_mut() {
             _ if !known => ResponseBody::Refused(format!("{to} holds no replica of {}", self.id)),
             Some(_) if to == cx.options.node => ResponseBody::Done,
@@ -369,9 +381,12 @@ impl Replica {
     }
 
     /// Freezes the range as it is now.
-    pub fn snapshot(&self, id: u64, to: NodeId, engine: &dyn Engine, now: Monotonic) -> Option<Outgoing> {
-        let state = self.machine.state().filter(|_| self.is_leader() && !self.machine.has_backlog())?;
-        Some(Outgoing::new(id, to, state, self.term(), engine, now))
+    pub fn snapshot(&self, id: u64, to: NodeId, cx: &Context<'_>) -> Option<Outgoing> {
+        let mut state = self.machine.state().filter(|_| self.is_leader() && !self.machine.has_backlog())?.clone();
+        if let Some(next) = self.log().after(state.applied_index).next().filter(|_| cx.options.faults.short_snapshot) {
+            state.advance(next);
+        }
+        Some(Outgoing::new(id, to, &state, self.term(), &**cx.engine, cx.now))
     }
 
     pub(super) fn leading_term(&self) -> Option<u64> {
@@ -384,5 +399,82 @@ impl Replica {
 
     pub(super) fn is_system(&self) -> bool {
         self.id == SYSTEM_RANGE
+    }
+}
+
+/// Changes of the replicas, by the decisions of `range::membership`.
+impl Replica {
+    pub fn is_voter(&self, me: NodeId) -> bool {
+        self.descriptor().is_some_and(|descriptor| descriptor.replicas.contains(&me))
+    }
+
+    pub fn is_sole_voter(&self, me: NodeId) -> bool {
+        self.descriptor().is_some_and(|descriptor| descriptor.replicas == [me])
+    }
+
+    /// Returns true if the replica on `node` takes entries as they come; leaders only.
+    pub fn is_followed_by(&self, node: NodeId) -> bool {
+        self.raft.is_followed_by(node)
+    }
+
+    /// Returns true for a leader with no change under way. It serves, so it has committed an entry of its own term: no change
+    /// of an earlier leader can still take effect.
+    pub fn may_change(&self, now: Monotonic, options: &Options) -> bool {
+        self.serves_until(now, options).is_some() && self.leading.as_ref().is_some_and(|leading| !leading.is_changing())
+    }
+
+    /// Has a change proposed as soon as the requests before it have ended. [`Replica::may_change`] must hold.
+    pub fn queue_change(&mut self, change: Change) {
+        if let (Some(leading), Some(state)) = (&mut self.leading, self.machine.state()) {
+            let Descriptor { epoch, span, .. } = state.descriptor.clone();
+            leading.queue_exclusive(Target::Nobody, Work::Change { change, epoch }, span);
+        }
+    }
+
+    /// Returns true if the learner has all that was committed at the last call: under load it never has the very last entry.
+    /// That includes the entry which added it.
+    pub fn time_learner(&mut self) -> bool {
+        let (Some(leading), Some(state)) = (&mut self.leading, self.machine.state()) else { return false };
+        let goal = leading.learner_goal.replace((state.descriptor.epoch, self.raft.committed_index()));
+        let matched = state.descriptor.learner.and_then(|learner| self.raft.matched(learner.node()));
+        goal.zip(matched).is_some_and(|((epoch, index), matched)| epoch == state.descriptor.epoch && matched >= index)
+    }
+
+    /// Notes that the range had no replica on this node in `epoch`.
+    pub fn note_removal(&mut self, epoch: u64, cx: &mut Context<'_>) -> Result<()> {
+        self.removed_in = self.removed_in.max(Some(epoch));
+        if self.is_leader() && self.removal(cx.options.node).is_some() { self.step_down(cx) } else { Ok(()) }
+    }
+
+    /// What is to stay of this replica, if it is removed and no job writes for it.
+    pub fn tombstone(&self, me: NodeId) -> Option<Tombstone> {
+        let epoch = self.removal(me).filter(|_| self.restore.is_none() && !self.machine.has_backlog())?;
+        // A vote that may be forgotten counts as given away.
+        let vote = if self.voter.remembers() { self.raft.vote() } else { me.0 };
+        self.leading.is_none().then_some(Tombstone { range: self.id, epoch, term: self.term(), vote })
+    }
+
+    /// Returns true for an uninitialised replica in the place of one that was destroyed.
+    pub fn is_buried(&self) -> bool {
+        self.voter.is_buried()
+    }
+
+    /// What this replica can tell a node that may have forgotten the range.
+    pub fn floor_for(&self, node: NodeId) -> Floor {
+        let term = self.term();
+        match (self.added(node), self.descriptor()) {
+            (Some(epoch), _) => Floor { term, epoch, is_stranger: false },
+            (None, Some(range)) => Floor { term, epoch: range.epoch, is_stranger: !range.is_held_by(node) },
+            (None, None) => Floor { term, ..Floor::default() },
+        }
+    }
+
+    fn removal(&self, me: NodeId) -> Option<u64> {
+        membership::removal(self.descriptor(), me, self.removed_in, || self.added(me))
+    }
+
+    /// The latest epoch from which an entry that is not applied yet gives `node` a replica.
+    fn added(&self, node: NodeId) -> Option<u64> {
+        self.log().after(self.applied_index()).filter_map(|entry| Proposal::adds(entry, node)).max()
     }
 }

@@ -211,11 +211,8 @@ impl Restore {
         cx: &mut Context<'_>,
     ) -> Result<Restore> {
         let mut batch = WriteBatch::default();
-        let old = old.map(|descriptor| descriptor.span.clone());
-        for span in old.iter().chain([&header.descriptor.span]).map(keys::replicated) {
-            for cf in ColumnFamily::ALL {
-                batch.delete_range(cf, span.start.clone(), span.end.clone());
-            }
+        for descriptor in old.into_iter().chain([&header.descriptor]) {
+            keys::clear(&descriptor.span, &mut batch);
         }
         let state =
             ReplicaState { descriptor: header.descriptor, applied_index: header.index, applied_term: header.term };

@@ -9,7 +9,11 @@ use super::{CallError, Inner};
 use crate::{
     error::{Error, Result},
     message::{RequestBody, ResponseBody},
+    range::Descriptor,
 };
+
+/// After so long without a word about a leader among the replicas, the map is asked whether the range has moved.
+const LOST_AFTER: Duration = Duration::from_millis(800);
 
 /// Pauses between attempts: exponential, with jitter.
 #[derive(Default)]
@@ -35,7 +39,12 @@ impl Backoff {
 pub struct Chase<'a> {
     router: &'a Inner,
     range: RangeId,
+    /// What the router believes of the range; `None`: it may lie on any node.
+    descriptor: Option<&'a Descriptor>,
     replicas: Vec<NodeId>,
+    /// When the chase began, a replica last named another as the leader, or the map was last asked.
+    guided_at: Monotonic,
+    lookup: Option<BoxFuture<'a, Option<Vec<Descriptor>>>>,
     body: RequestBody,
     deadline: Monotonic,
     in_flight: Vec<Flight<'a>>,
@@ -64,6 +73,8 @@ enum Next {
 
 enum Woken {
     Answer(NodeId, std::result::Result<ResponseBody, CallError>),
+    /// The map has these in the place of the descriptor.
+    Moved(Vec<Descriptor>),
     Timer,
 }
 
@@ -71,14 +82,17 @@ impl<'a> Chase<'a> {
     pub fn new(
         router: &'a Inner,
         range: RangeId,
-        replicas: &[NodeId],
+        descriptor: Option<&'a Descriptor>,
         body: RequestBody,
         deadline: Monotonic,
     ) -> Chase<'a> {
         Chase {
             router,
             range,
-            replicas: replicas.to_vec(),
+            descriptor,
+            replicas: descriptor.map_or_else(|| all_nodes(router), |descriptor| descriptor.replicas.clone()),
+            guided_at: router.runtime.now(),
+            lookup: None,
             body,
             deadline,
             in_flight: Vec::new(),
@@ -108,16 +122,31 @@ impl<'a> Chase<'a> {
             if left.is_zero() {
                 return Err(self.give_up());
             }
+            self.reorient();
             next = match self.wait(wait.min(left)).await {
                 Woken::Answer(node, answer) => match self.judge(node, answer) {
                     Ok(next) => next,
                     Err(verdict) => return *verdict,
                 },
+                Woken::Moved(current) => return Ok(ResponseBody::RangeChanged(current)),
                 Woken::Timer => match self.next_in_turn() {
                     Some(node) => Next::Send(node),
                     None => Next::Pause(self.router.options.hedge_after),
                 },
             };
+        }
+    }
+
+    /// None of the replicas may be left, and nodes that are gone tell nothing.
+    fn reorient(&mut self) {
+        let now = self.router.runtime.now();
+        if now.since(self.guided_at) < LOST_AFTER || self.lookup.is_some() {
+            return;
+        }
+        self.guided_at = now;
+        match self.descriptor {
+            Some(descriptor) => self.lookup = Some(self.router.successors(descriptor, self.deadline)),
+            None => self.replicas = all_nodes(self.router),
         }
     }
 
@@ -142,11 +171,17 @@ impl<'a> Chase<'a> {
     /// The next answer, or the end of the pause. The timer is made only when there is something to wait for.
     async fn wait(&mut self, pause: Duration) -> Woken {
         let mut timer: Option<BoxFuture<'static, ()>> = None;
-        let (in_flight, runtime) = (&mut self.in_flight, &self.router.runtime);
+        let (in_flight, lookup, runtime) = (&mut self.in_flight, &mut self.lookup, &self.router.runtime);
         poll_fn(|cx| {
             for i in 0..in_flight.len() {
                 if let Poll::Ready(answer) = in_flight[i].answer.poll_unpin(cx) {
                     return Poll::Ready(Woken::Answer(in_flight.remove(i).node, answer));
+                }
+            }
+            if let Some(Poll::Ready(found)) = lookup.as_mut().map(|lookup| lookup.poll_unpin(cx)) {
+                *lookup = None;
+                if let Some(current) = found {
+                    return Poll::Ready(Woken::Moved(current));
                 }
             }
             timer.get_or_insert_with(|| runtime.sleep(pause)).poll_unpin(cx).map(|()| Woken::Timer)
@@ -166,7 +201,11 @@ impl<'a> Chase<'a> {
                 self.maybe_applied |= maybe_applied;
                 self.reason = format!("{node} does not lead {}", self.range);
                 self.router.cache.lock().set_leader(self.range, hint);
-                Ok(self.follow(hint.filter(|hint| *hint != node && self.replicas.contains(hint))))
+                let hint = hint.filter(|hint| *hint != node && self.replicas.contains(hint));
+                if hint.is_some() && self.descriptor.is_some() {
+                    self.guided_at = self.router.runtime.now();
+                }
+                Ok(self.follow(hint))
             }
             Ok(ResponseBody::Timeout { maybe_applied }) => {
                 self.maybe_applied |= maybe_applied;
@@ -180,22 +219,30 @@ impl<'a> Chase<'a> {
             }
             Ok(ResponseBody::Refused(what)) => ended(Err(Error::Refused(what))),
             Ok(ResponseBody::TooLarge(what)) => ended(Err(Error::TooLarge(what))),
-            Ok(body) => {
-                if !matches!(body, ResponseBody::RangeChanged(_)) {
-                    self.router.cache.lock().set_leader(self.range, Some(node));
+            Ok(ResponseBody::RangeChanged(current)) => {
+                if !current.iter().any(|range| range.id == self.range && range.replicas.contains(&node)) {
+                    self.distrust(node);
                 }
+                ended(Ok(ResponseBody::RangeChanged(current)))
+            }
+            Ok(body) => {
+                self.router.cache.lock().set_leader(self.range, Some(node));
                 ended(Ok(body))
             }
             Err(error) => {
                 self.maybe_applied |= matches!(error, CallError::Lost(_));
-                let mut cache = self.router.cache.lock();
-                if cache.leader(self.range) == Some(node) {
-                    cache.set_leader(self.range, None);
-                }
-                drop(cache);
+                self.distrust(node);
                 self.reason = format!("{node}: {error}");
                 Ok(self.follow(None))
             }
+        }
+    }
+
+    /// Drops the belief that this node leads.
+    fn distrust(&self, node: NodeId) {
+        let mut cache = self.router.cache.lock();
+        if cache.leader(self.range) == Some(node) {
+            cache.set_leader(self.range, None);
         }
     }
 
@@ -242,4 +289,8 @@ impl<'a> Chase<'a> {
     fn give_up(&self) -> Error {
         Error::Unavailable { reason: self.reason.clone(), maybe_applied: self.is_ambiguous() }
     }
+}
+
+fn all_nodes(router: &Inner) -> Vec<NodeId> {
+    router.known_nodes().keys().copied().collect()
 }

@@ -22,7 +22,9 @@ use parking_lot::Mutex;
 use crate::{
     cluster::{Cluster, Evaluated, FenceOp, NodeStatus, RangeStatus, Route, Stamp},
     error::{Error, Result},
+    members::{MemberChange, Members},
     message::{RequestBody, ResponseBody},
+    placement::Move,
     range::{Descriptor, SYSTEM_RANGE},
 };
 
@@ -45,6 +47,11 @@ pub trait NodeClient: Send + Sync + 'static {
         body: RequestBody,
         timeout: Duration,
     ) -> BoxFuture<'_, std::result::Result<ResponseBody, CallError>>;
+
+    /// The members with their addresses, once a node has told them; until then [`RouterOptions::nodes`] count.
+    fn nodes(&self) -> Option<Arc<BTreeMap<NodeId, String>>> {
+        None
+    }
 }
 
 /// Why a call has no answer.
@@ -60,8 +67,8 @@ pub enum CallError {
 
 #[derive(Clone, Debug)]
 pub struct RouterOptions {
-    /// The nodes, with their addresses (for people; the client knows how to reach them).
-    pub nodes: BTreeMap<NodeId, String>,
+    /// The nodes to begin with, and their addresses (for people; the client knows how to reach them).
+    pub nodes: Arc<BTreeMap<NodeId, String>>,
     /// After so long without an answer the request is sent to another replica as well: its node may hang. Commands are
     /// idempotent, so a second execution does no harm.
     pub hedge_after: Duration,
@@ -76,7 +83,7 @@ pub struct RouterOptions {
 impl RouterOptions {
     pub fn new(nodes: BTreeMap<NodeId, String>) -> RouterOptions {
         RouterOptions {
-            nodes,
+            nodes: Arc::new(nodes),
             hedge_after: Duration::from_millis(400),
             resend_after: Duration::from_secs(2),
             cached_ranges_max: 100_000,
@@ -104,23 +111,50 @@ impl Router {
         let cache = Mutex::new(RangeCache::new(options.cached_ranges_max));
         Router { inner: Arc::new(Inner { client, runtime, options, cache, stamps: Mutex::default() }) }
     }
+
+    /// The members of the cluster, after a change if one is given.
+    pub async fn members(&self, change: Option<MemberChange>, deadline: Monotonic) -> Result<Members> {
+        match self.inner.ask_system(RequestBody::Members { change }, deadline).await? {
+            ResponseBody::Members(members) => Ok(members),
+            other => Err(unexpected(&other)),
+        }
+    }
+
+    /// Has the leader of a range begin a move. Placement takes over from there, and may undo it.
+    pub async fn begin_move(&self, order: Move, deadline: Monotonic) -> Result<()> {
+        match self.inner.ask_any(order.range, RequestBody::Move(order), deadline).await? {
+            ResponseBody::Done => Ok(()),
+            other => Err(unexpected(&other)),
+        }
+    }
 }
 
 impl Inner {
+    fn known_nodes(&self) -> Arc<BTreeMap<NodeId, String>> {
+        self.client.nodes().unwrap_or_else(|| self.options.nodes.clone())
+    }
+
     /// Has the leader of a range answer `body`.
-    async fn ask(
-        &self,
-        range: RangeId,
-        replicas: &[NodeId],
-        body: RequestBody,
-        deadline: Monotonic,
-    ) -> Result<ResponseBody> {
-        Chase::new(self, range, replicas, body, deadline).run().await
+    async fn ask(&self, range: &Descriptor, body: RequestBody, deadline: Monotonic) -> Result<ResponseBody> {
+        Chase::new(self, range.id, Some(range), body, deadline).run().await
+    }
+
+    /// The same for a range that may lie on any node.
+    async fn ask_any(&self, range: RangeId, body: RequestBody, deadline: Monotonic) -> Result<ResponseBody> {
+        Chase::new(self, range, None, body, deadline).run().await
     }
 
     async fn ask_system(&self, body: RequestBody, deadline: Monotonic) -> Result<ResponseBody> {
-        let replicas: Vec<NodeId> = self.options.nodes.keys().copied().collect();
-        self.ask(SYSTEM_RANGE, &replicas, body, deadline).await
+        self.ask_any(SYSTEM_RANGE, body, deadline).await
+    }
+
+    /// What the map has in the place of `stale`, once that is newer. Boxed, as a chase calls it and it chases.
+    fn successors<'a>(&'a self, stale: &'a Descriptor, deadline: Monotonic) -> BoxFuture<'a, Option<Vec<Descriptor>>> {
+        Box::pin(async move {
+            let mut found = self.look_up(&stale.span.start, LOOKUP_RANGES, deadline).await.ok()?;
+            found.retain(|range| range.epoch > stale.epoch && range.span.overlaps(&stale.span));
+            (!found.is_empty()).then_some(found)
+        })
     }
 
     async fn ask_stamp(&self, body: RequestBody, deadline: Monotonic) -> Result<Stamp> {
@@ -178,7 +212,7 @@ impl Inner {
 
     async fn evaluate(&self, descriptor: &Descriptor, command: Bytes, deadline: Monotonic) -> Result<Evaluated> {
         let body = RequestBody::Evaluate { range: descriptor.id, epoch: descriptor.epoch, command };
-        match self.ask(descriptor.id, &descriptor.replicas, body, deadline).await? {
+        match self.ask(descriptor, body, deadline).await? {
             ResponseBody::Evaluated { reply, replicated } => Ok(Evaluated { reply, replicated }),
             ResponseBody::RangeChanged(current) => {
                 self.heal(descriptor.id, &current);
@@ -217,12 +251,13 @@ impl Inner {
     async fn split(&self, key: &[u8], deadline: Monotonic) -> Result<()> {
         let mut backoff = Backoff::default();
         loop {
-            let Descriptor { id, span, replicas, .. } = self.locate(key, deadline).await?.descriptor;
-            if span.start == key {
+            let range = self.locate(key, deadline).await?.descriptor;
+            let id = range.id;
+            if range.span.start == key {
                 return Ok(());
             }
             let body = RequestBody::Split { range: id, key: Bytes::copy_from_slice(key) };
-            match self.ask(id, &replicas, body, deadline).await? {
+            match self.ask(&range, body, deadline).await? {
                 ResponseBody::Done => {
                     self.heal(id, &[]);
                     return Ok(());
@@ -238,8 +273,7 @@ impl Inner {
     }
 
     async fn transfer_leader(&self, range: RangeId, to: NodeId, deadline: Monotonic) -> Result<()> {
-        let replicas: Vec<NodeId> = self.options.nodes.keys().copied().collect();
-        match self.ask(range, &replicas, RequestBody::TransferLeader { range, to }, deadline).await? {
+        match self.ask_any(range, RequestBody::TransferLeader { range, to }, deadline).await? {
             ResponseBody::Done => {
                 self.cache.lock().set_leader(range, Some(to));
                 Ok(())
@@ -252,7 +286,7 @@ impl Inner {
     /// Asks every node the same; those that do not answer are left out.
     async fn ask_all(&self, body: RequestBody, deadline: Monotonic) -> Vec<(NodeId, Option<ResponseBody>)> {
         let timeout = deadline.since(self.runtime.now()).min(VIEW_TIMEOUT);
-        join_all(self.options.nodes.keys().map(|node| {
+        join_all(self.known_nodes().keys().map(|node| {
             let call = self.client.call(*node, body.clone(), timeout);
             let until = self.runtime.now() + timeout;
             async move { (*node, base::runtime::timeout_at(&*self.runtime, until, call).await.and_then(|r| r.ok())) }
@@ -297,7 +331,7 @@ impl Inner {
         let answers = self.ask_all(RequestBody::NodeStatus, deadline).await;
         let statuses = answers.into_iter().map(|(id, answer)| match answer {
             Some(ResponseBody::Node(status)) => status,
-            _ => NodeStatus::silent(id, self.options.nodes.get(&id).cloned().unwrap_or_default()),
+            _ => NodeStatus::silent(id, self.known_nodes().get(&id).cloned().unwrap_or_default()),
         });
         Ok(statuses.collect())
     }

@@ -187,7 +187,7 @@ fn deadline(ms: u64) -> Monotonic {
 
 fn descriptor(id: u64, epoch: u64, start: &str, end: &str) -> Descriptor {
     let span = Span::new(Bytes::copy_from_slice(start.as_bytes()), Bytes::copy_from_slice(end.as_bytes()));
-    Descriptor { id: RangeId(id), epoch, span, replicas: vec![NodeId(1), NodeId(2), NodeId(3)] }
+    Descriptor { id: RangeId(id), epoch, span, replicas: vec![NodeId(1), NodeId(2), NodeId(3)], learner: None }
 }
 
 fn not_leader(hint: Option<u64>) -> Answer {

@@ -1,19 +1,24 @@
 //! A gateway's connections to the nodes.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Weak},
+    time::Duration,
+};
 
 use base::{BoxFuture, NodeId};
 use parking_lot::Mutex;
-use tokio::{runtime::Handle, task::AbortHandle};
+use tokio::runtime::Handle;
 
 use super::{
     clients::{NotBegun, Pending, timeout_ms},
-    dial::{Dialer, Session},
+    dial::{self, Caller, Session, Sessions},
     frame::{self, Frame, Role},
     link::{Link, PushError},
     stream::Transport,
 };
 use crate::{
+    members::Members,
     message::{Request, RequestBody, ResponseBody},
     router::{CallError, NodeClient},
 };
@@ -22,16 +27,27 @@ use crate::{
 const TOO_LONG: &str = "one row, with what belongs to it, may have about 48 MB";
 
 /// Requests that a node has not taken off the connection yet.
-const BUFFERED_BYTES_MAX: usize = 128 << 20;
+pub(super) const BUFFERED_BYTES_MAX: usize = 128 << 20;
 
-/// [`NodeClient`] over TCP: one multiplexed connection to each node, kept alive in the background.
-pub struct TcpClient {
-    nodes: BTreeMap<NodeId, Arc<Node>>,
-    tasks: Vec<AbortHandle>,
+/// [`NodeClient`] over TCP: one multiplexed connection to each member, kept alive in the background. Nodes tell it who the members
+/// are.
+pub struct TcpClient(Arc<Shared>);
+
+struct Shared {
+    caller: Caller,
+    given: BTreeMap<NodeId, String>,
+    nodes: Sessions<Node>,
+    known: Mutex<Option<Known>>,
 }
 
-#[derive(Default)]
+/// The newest list of members that a node has told.
+struct Known {
+    version: u64,
+    addresses: Arc<BTreeMap<NodeId, String>>,
+}
+
 struct Node {
+    client: Weak<Shared>,
     connection: Mutex<Option<Connection>>,
 }
 
@@ -43,15 +59,26 @@ struct Connection {
 
 impl Session for Node {
     fn up(&self, link: Arc<Link>) {
+        let version = self.client.upgrade().and_then(|client| Some(client.known.lock().as_ref()?.version));
+        // If this fails the link closes, and the dialer begins again.
+        let _ = dial::send(&link, &Frame::Subscribe(version.unwrap_or(0)));
         *self.connection.lock() = Some(Connection { link, pending: Arc::default() });
     }
 
     fn received(&self, frame: Frame) {
-        if let Frame::Response(response) = frame {
-            let connection = self.connection.lock().clone();
-            if let Some(connection) = connection {
-                connection.pending.answer(response);
+        match frame {
+            Frame::Response(response) => {
+                let connection = self.connection.lock().clone();
+                if let Some(connection) = connection {
+                    connection.pending.answer(response);
+                }
             }
+            Frame::Members(members) => {
+                if let Some(client) = self.client.upgrade() {
+                    client.learn(&members);
+                }
+            }
+            _ => {}
         }
     }
 
@@ -64,44 +91,50 @@ impl Session for Node {
 }
 
 impl TcpClient {
-    /// Begins to connect to all nodes of the cluster.
+    /// Begins to connect to these nodes, and through them to all of the cluster.
     pub fn new(
         cluster: &str,
         addresses: &BTreeMap<NodeId, String>,
         transport: &Transport,
         tokio: &Handle,
     ) -> TcpClient {
-        let mut client = TcpClient { nodes: BTreeMap::new(), tasks: Vec::new() };
-        for (id, address) in addresses {
-            let node = Arc::new(Node::default());
-            let dialer = Dialer {
-                address: address.clone(),
-                node: *id,
-                cluster: cluster.to_owned(),
-                role: Role::Client,
-                transport: transport.clone(),
-                buffered_bytes_max: BUFFERED_BYTES_MAX,
-                tokio: tokio.clone(),
-            };
-            client.tasks.push(tokio.spawn(dialer.run(node.clone())).abort_handle());
-            client.nodes.insert(*id, node);
-        }
-        client
+        let (cluster, transport, tokio) = (cluster.to_owned(), transport.clone(), tokio.clone());
+        let caller = Caller { cluster, role: Role::Client, transport, buffered_bytes_max: BUFFERED_BYTES_MAX, tokio };
+        TcpClient::of(caller, addresses.clone())
+    }
+
+    pub(super) fn of(caller: Caller, given: BTreeMap<NodeId, String>) -> TcpClient {
+        let shared = Arc::new(Shared { caller, given, nodes: Sessions::default(), known: Mutex::default() });
+        shared.connect(&shared.given);
+        TcpClient(shared)
     }
 
     fn connection(&self, node: NodeId) -> Option<Connection> {
-        self.nodes.get(&node)?.connection.lock().clone()
+        self.0.nodes.get(node)?.connection.lock().clone()
     }
 }
 
-impl Drop for TcpClient {
+impl Shared {
+    fn learn(self: &Arc<Shared>, members: &Members) {
+        let mut known = self.known.lock();
+        if known.as_ref().is_none_or(|known| known.version < members.version) {
+            let addresses = Arc::new(dial::addresses(members, &self.given));
+            // The list may be an old one: a node that was given and is not on it may know better.
+            let unlisted = self.given.iter().filter(|(node, _)| members.state(**node).is_none());
+            self.connect(&unlisted.chain(&*addresses).map(|(node, address)| (*node, address.clone())).collect());
+            *known = Some(Known { version: members.version, addresses });
+        }
+    }
+
+    fn connect(self: &Arc<Shared>, addresses: &BTreeMap<NodeId, String>) {
+        self.nodes
+            .keep(addresses, &self.caller, || Node { client: Arc::downgrade(self), connection: Mutex::default() });
+    }
+}
+
+impl Drop for Shared {
     fn drop(&mut self) {
-        for task in &self.tasks {
-            task.abort();
-        }
-        for node in self.nodes.values() {
-            node.down();
-        }
+        self.nodes.close();
     }
 }
 
@@ -134,5 +167,9 @@ impl NodeClient for TcpClient {
         // If this fails the link closes, and with it the call.
         let _ = connection.link.flush();
         Box::pin(async move { call.wait().await.ok_or_else(|| CallError::Lost("the connection broke".into())) })
+    }
+
+    fn nodes(&self) -> Option<Arc<BTreeMap<NodeId, String>>> {
+        self.0.known.lock().as_ref().map(|known| known.addresses.clone())
     }
 }

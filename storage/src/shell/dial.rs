@@ -1,9 +1,10 @@
-//! Keeps one connection to a node alive: connects, introduces itself, listens, pings, and begins again when it breaks.
+//! Keeps one connection to each node alive: connects, introduces itself, listens, pings, and begins again when it breaks.
 
-use std::{io, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, io, sync::Arc, time::Duration};
 
 use base::{Monotonic, NodeId};
-use tokio::{runtime::Handle, time::timeout};
+use parking_lot::RwLock;
+use tokio::{runtime::Handle, task::AbortHandle, time::timeout};
 
 use super::{
     frame::{self, FRAME_BYTES_MAX, Frame, FrameReader, HELLO_BYTES_MAX, Hello, PROTOCOL_VERSION, Role},
@@ -11,6 +12,7 @@ use super::{
     runtime::monotonic_now,
     stream::{self, Peer, Stream, Transport},
 };
+use crate::members::Members;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 const PING_INTERVAL: Duration = Duration::from_millis(500);
@@ -22,16 +24,38 @@ const REMIND_AFTER: Duration = Duration::from_secs(60);
 const BACKOFF_FIRST: Duration = Duration::from_millis(20);
 const BACKOFF_LAST: Duration = Duration::from_millis(500);
 
-pub struct Dialer {
-    pub address: String,
-    /// Who must answer there.
-    pub node: NodeId,
+/// Who this process is to the nodes that it connects to.
+#[derive(Clone)]
+pub struct Caller {
     pub cluster: String,
     pub role: Role,
     pub transport: Transport,
     pub buffered_bytes_max: usize,
     pub tokio: Handle,
 }
+
+/// A session with each of a changing set of nodes, and the task that keeps it connected.
+pub struct Sessions<S>(RwLock<BTreeMap<NodeId, (Arc<S>, AbortHandle)>>);
+
+struct Dialer {
+    address: String,
+    /// Who must answer there.
+    node: NodeId,
+    caller: Caller,
+}
+
+/// A connection on which both sides have said who they are.
+pub struct Greeted {
+    pub node: NodeId,
+    pub reader: FrameReader,
+    pub connection: CloseOnDrop,
+    peer: Peer,
+}
+
+/// The reason that the other side gave for not talking to this process.
+#[derive(Debug, thiserror::Error)]
+#[error("rejected: {0}")]
+struct Rejected(String);
 
 /// A node that cannot be reached, and what was said about it.
 #[derive(Default)]
@@ -45,17 +69,89 @@ pub trait Session: Send + Sync + 'static {
     fn up(&self, link: Arc<Link>);
     fn received(&self, frame: Frame);
     fn down(&self);
+    fn rejected(&self, _reason: &str) {}
+}
+
+impl<S> Default for Sessions<S> {
+    fn default() -> Sessions<S> {
+        Sessions(RwLock::default())
+    }
+}
+
+impl<S: Session> Sessions<S> {
+    pub fn get(&self, node: NodeId) -> Option<Arc<S>> {
+        self.0.read().get(&node).map(|(session, _)| session.clone())
+    }
+
+    /// Connects to those of the nodes that are new, and hangs up on all others.
+    pub fn keep(&self, addresses: &BTreeMap<NodeId, String>, caller: &Caller, new: impl Fn() -> S) {
+        let mut sessions = self.0.write();
+        for (node, address) in addresses {
+            sessions.entry(*node).or_insert_with(|| {
+                let dialer = Dialer { address: address.clone(), node: *node, caller: caller.clone() };
+                let session = Arc::new(new());
+                (session.clone(), caller.tokio.spawn(dialer.run(session)).abort_handle())
+            });
+        }
+        let gone: Vec<_> = sessions.extract_if(.., |node, _| !addresses.contains_key(node)).collect();
+        drop(sessions);
+        gone.into_iter().for_each(hang_up);
+    }
+
+    pub fn close(&self) {
+        let all = std::mem::take(&mut *self.0.write());
+        all.into_iter().for_each(hang_up);
+    }
+}
+
+fn hang_up<S: Session>((_, (session, task)): (NodeId, (Arc<S>, AbortHandle))) {
+    task.abort();
+    session.down();
+}
+
+/// Where the members are. An address that this process was `given` wins: it may reach a node by another way than others do.
+pub fn addresses(members: &Members, given: &BTreeMap<NodeId, String>) -> BTreeMap<NodeId, String> {
+    let all = members.current().map(|(node, member)| (node, given.get(&node).unwrap_or(&member.address).clone()));
+    all.filter(|(_, address)| !address.is_empty()).collect()
+}
+
+impl Caller {
+    /// Connects to `node`, or to whichever node of the cluster answers at the address.
+    pub async fn connect(&self, address: &str, node: Option<NodeId>) -> io::Result<Greeted> {
+        timeout(CONNECT_TIMEOUT, self.greet(address, node))
+            .await
+            .unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
+    }
+
+    async fn greet(&self, address: &str, expected: Option<NodeId>) -> io::Result<Greeted> {
+        let Stream { read, write, peer } = stream::connect(address, expected, &self.transport).await?;
+        let connection = CloseOnDrop(Link::start(write, self.buffered_bytes_max, &self.tokio));
+        let mut reader = FrameReader::new(read);
+        let hello = Hello { version: PROTOCOL_VERSION, cluster: self.cluster.clone(), role: self.role };
+        send(&connection.0, &Frame::Hello(hello))?;
+        let mut frames = Vec::new();
+        reader.read(&mut frames, HELLO_BYTES_MAX).await?;
+        match frames.pop() {
+            Some(Frame::Hello(Hello { role: role @ Role::Node(node), .. }))
+                if expected.is_none_or(|expected| expected == node) && peer.may_be(role) =>
+            {
+                Ok(Greeted { node, reader, connection, peer })
+            }
+            Some(Frame::Hello(hello)) => Err(io::Error::other(format!("{:?} answers there", hello.role))),
+            Some(Frame::Reject(reason)) => Err(io::Error::other(Rejected(reason))),
+            _ => Err(io::ErrorKind::InvalidData.into()),
+        }
+    }
 }
 
 impl Dialer {
     /// Runs until the task is aborted.
-    pub async fn run(self, session: Arc<impl Session>) {
+    async fn run(self, session: Arc<impl Session>) {
         let mut backoff = BACKOFF_FIRST;
         let mut trouble = Trouble::default();
         loop {
-            match timeout(CONNECT_TIMEOUT, self.connect()).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
-            {
-                Ok((reader, connection, peer)) => {
+            match self.caller.connect(&self.address, Some(self.node)).await {
+                Ok(Greeted { reader, connection, peer, .. }) => {
                     tracing::debug!(node = %self.node, address = self.address, "connected");
                     (backoff, trouble) = (BACKOFF_FIRST, Trouble::default());
                     session.up(connection.0.clone());
@@ -67,7 +163,12 @@ impl Dialer {
                     session.down();
                     tracing::info!(node = %self.node, address = self.address, error = %ended, "connection lost");
                 }
-                Err(error) => self.tell(&error, &mut trouble),
+                Err(error) => {
+                    if let Some(Rejected(reason)) = error.get_ref().and_then(|error| error.downcast_ref()) {
+                        session.rejected(reason);
+                    }
+                    self.tell(&error, &mut trouble);
+                }
             }
             tokio::time::sleep(backoff).await;
             backoff = (backoff * 2).min(BACKOFF_LAST);
@@ -79,29 +180,13 @@ impl Dialer {
         let now = monotonic_now();
         let since = *trouble.since.get_or_insert(now);
         let (node, address) = (self.node, &self.address);
-        match advice(error, &self.transport) {
+        match advice(error, &self.caller.transport) {
             Some(advice) if now >= trouble.quiet_until && (is_refusal(error) || now.since(since) >= PATIENCE) => {
                 tracing::warn!(%node, address, "cannot connect: {error}. {advice}");
                 trouble.quiet_until = now + REMIND_AFTER;
             }
             _ if now == since => tracing::info!(%node, address, %error, "cannot connect; trying on"),
             _ => {}
-        }
-    }
-
-    async fn connect(&self) -> io::Result<(FrameReader, CloseOnDrop, Peer)> {
-        let Stream { read, write, peer } = stream::connect(&self.address, self.node, &self.transport).await?;
-        let connection = CloseOnDrop(Link::start(write, self.buffered_bytes_max, &self.tokio));
-        let mut reader = FrameReader::new(read);
-        let hello = Hello { version: PROTOCOL_VERSION, cluster: self.cluster.clone(), role: self.role };
-        send(&connection.0, &Frame::Hello(hello))?;
-        let mut frames = Vec::new();
-        reader.read(&mut frames, HELLO_BYTES_MAX).await?;
-        match frames.pop() {
-            Some(Frame::Hello(hello)) if hello.role == Role::Node(self.node) => Ok((reader, connection, peer)),
-            Some(Frame::Hello(hello)) => Err(io::Error::other(format!("{:?} answers there", hello.role))),
-            Some(Frame::Reject(reason)) => Err(io::Error::other(format!("rejected: {reason}"))),
-            _ => Err(io::ErrorKind::InvalidData.into()),
         }
     }
 
@@ -137,15 +222,16 @@ impl Dialer {
 }
 
 /// Whether somebody answers who will not talk to this process later either.
-fn is_refusal(error: &io::Error) -> bool {
+pub fn is_refusal(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::Other | io::ErrorKind::InvalidData)
 }
 
-fn advice(error: &io::Error, transport: &Transport) -> Option<&'static str> {
+pub fn advice(error: &io::Error, transport: &Transport) -> Option<&'static str> {
     use io::ErrorKind::{ConnectionRefused, ConnectionReset, InvalidData, Other, TimedOut, UnexpectedEof};
     let text = error.to_string();
     Some(match (error.kind(), transport) {
         (Other, _) if text.contains("belongs to cluster") => "Look at --cluster here and there",
+        (Other, _) if text.contains("decommissioned") => return None,
         (Other, _) => "Look at the list of nodes (--nodes, --peers) here and there",
         (ConnectionRefused, _) => "Nobody listens there: is the node running, and is this its address?",
         (TimedOut, _) => "Nobody answers there: is the machine up, is this its address, does a firewall drop packets?",

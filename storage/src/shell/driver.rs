@@ -19,6 +19,7 @@ use std::{
 
 use base::{Monotonic, NodeId};
 use parking_lot::{Condvar, Mutex};
+use tokio::sync::watch;
 
 use super::{
     clients::{Clients, overloaded},
@@ -31,6 +32,7 @@ use super::{
     runtime::{monotonic_now, wall_millis},
 };
 use crate::{
+    members::Members,
     message::{ClientId, Effects, Event, Level, Reply, Request, ResponseBody},
     store::Store,
 };
@@ -89,6 +91,8 @@ pub struct Driver {
     pub jobs: [JobQueue; 2],
     pub clients: Clients,
     pub peers: Peers,
+    /// The members as the core knows them.
+    pub members: watch::Sender<Members>,
     pub counters: Arc<Counters>,
     /// This node's address, for `NodeStatus`.
     pub address: Mutex<String>,
@@ -106,7 +110,7 @@ struct Worker {
 }
 
 impl Driver {
-    pub fn new(machine: Box<dyn Machine>, peers: Peers, requests_max: usize, counters: Arc<Counters>) -> Driver {
+    pub fn new(machine: Box<dyn Machine>, members: Members, requests_max: usize, counters: Arc<Counters>) -> Driver {
         Driver {
             mailbox: Mutex::default(),
             machine: Mutex::new(Some(machine)),
@@ -115,7 +119,8 @@ impl Driver {
             flush: FlushQueue::default(),
             jobs: Default::default(),
             clients: Clients::default(),
-            peers,
+            peers: Peers::default(),
+            members: watch::Sender::new(members),
             counters,
             address: Mutex::default(),
             gauges: Mutex::default(),
@@ -228,6 +233,9 @@ impl Driver {
         }
         if let Some(sequence) = effects.flush {
             self.flush.push(sequence);
+        }
+        if let Some(members) = effects.members {
+            self.members.send_replace(members);
         }
         for (node, message) in &effects.messages {
             self.peers.send(*node, message, outbox, &self.counters);

@@ -13,10 +13,13 @@ use bytes::{Buf, Bytes, BytesMut};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use tokio::io::{AsyncRead, AsyncReadExt};
 
-use crate::message::{Request, Response, ResponseBody};
+use crate::{
+    members::Members,
+    message::{Request, Response, ResponseBody},
+};
 
 /// The version of everything on the wire between our own processes.
-pub const PROTOCOL_VERSION: u16 = 2;
+pub const PROTOCOL_VERSION: u16 = 3;
 
 /// No frame is longer; who announces a longer one is disconnected.
 pub const FRAME_BYTES_MAX: usize = 64 << 20;
@@ -42,6 +45,8 @@ pub enum Role {
     Node(NodeId),
     /// A gateway; from here on it sends requests.
     Client,
+    /// A node that is no member yet; it may ask for nothing but its admission.
+    Joiner(NodeId),
 }
 
 #[derive(Debug)]
@@ -54,6 +59,9 @@ pub enum Frame {
     Response(Response),
     Ping,
     Pong,
+    /// A client wants to be told the members, now and when they change. It knows the list of this version.
+    Subscribe(u64),
+    Members(Members),
 }
 
 const HELLO: u8 = 1;
@@ -63,6 +71,8 @@ const REQUEST: u8 = 4;
 const RESPONSE: u8 = 5;
 const PING: u8 = 6;
 const PONG: u8 = 7;
+const SUBSCRIBE: u8 = 8;
+const MEMBERS: u8 = 9;
 
 /// Appends a frame; `false` (and nothing appended) when it would be too long.
 pub fn encode(buffer: &mut Vec<u8>, frame: &Frame) -> bool {
@@ -74,6 +84,8 @@ pub fn encode(buffer: &mut Vec<u8>, frame: &Frame) -> bool {
         Frame::Response(response) => encode_response(buffer, response),
         Frame::Ping => encode_bytes(buffer, PING, &[]),
         Frame::Pong => encode_bytes(buffer, PONG, &[]),
+        Frame::Subscribe(version) => encode_value(buffer, SUBSCRIBE, version),
+        Frame::Members(members) => encode_value(buffer, MEMBERS, members),
     }
 }
 
@@ -143,6 +155,8 @@ pub fn decode(buffer: &mut BytesMut, bytes_max: usize) -> io::Result<Option<Fram
     Ok(Some(match kind {
         HELLO => Frame::Hello(value(&payload)?),
         REJECT => Frame::Reject(value(&payload)?),
+        SUBSCRIBE => Frame::Subscribe(value(&payload)?),
+        MEMBERS => Frame::Members(value(&payload)?),
         PEER => Frame::Peer(payload),
         REQUEST => Frame::Request(value(&payload)?),
         RESPONSE => Frame::Response(value(&payload)?),

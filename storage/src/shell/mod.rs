@@ -32,6 +32,7 @@ mod frame;
 mod gauges;
 mod identity;
 mod jobs;
+mod join;
 mod link;
 mod peers;
 mod persist;
@@ -60,12 +61,13 @@ use tokio::{runtime::Handle, task::AbortHandle};
 pub use client::TcpClient;
 pub use clients::NodeHandle;
 pub use identity::create_private;
+pub use join::Join;
 pub use port::listen_on_lasting_port;
 pub use runtime::{TokioRuntime, monotonic_now, random_u64, wall_micros, worked};
 pub use stream::Transport;
 pub use tls::{Credentials, GATEWAY_NAME, PeerTls, Pem, fingerprint, node_name};
 
-use self::{counters::Counters, driver::Driver, gauges::Sampler, peers::Peers, server::Server};
+use self::{counters::Counters, dial::Caller, driver::Driver, frame::Role, gauges::Sampler, server::Server};
 use crate::{
     engine::{
         Engine,
@@ -76,7 +78,7 @@ use crate::{
     evaluate::EvaluateFactory,
     job::Priority,
     log::LogStore,
-    store::{Options, Store},
+    store::{Options, Store, has_joined},
     wal::{FileLog, FileLogOptions, MemoryLog},
 };
 
@@ -86,8 +88,10 @@ pub struct NodeOptions {
     /// Nodes and gateways of other clusters are refused.
     pub cluster: String,
     pub listen: SocketAddr,
-    /// The addresses of the other nodes (this one may be among them).
+    /// The addresses of the other founders (this one may be among them). They win over those in the list of members.
     pub peers: BTreeMap<NodeId, String>,
+    /// The node is no founder: it asks for admission, unless its disk says that it has been admitted.
+    pub join: Option<Join>,
     /// How this node and the others, and gateways, speak to each other.
     pub transport: Transport,
     /// Without one everything is kept in memory and lost at the end: for tests.
@@ -108,10 +112,11 @@ impl NodeOptions {
             id,
             cluster: "locus".into(),
             listen,
+            store: Options { addresses: peers.clone(), ..Options::new(id, nodes) },
             peers,
+            join: None,
             transport: Transport::Plain,
             data_dir: None,
-            store: Options::new(id, nodes),
             rocks: RocksOptions::default(),
             log: FileLogOptions::default(),
             requests_max: 65_536,
@@ -150,11 +155,19 @@ impl Node {
         let (engine, mut log) = open_storage(&options)?;
         let loaded = log.load()?;
         let rng = Rng::new(random_u64());
-        let store = Store::open(options.store.clone(), engine.clone(), loaded, factory, rng, monotonic_now())?;
-        let peers = Peers::new(options.store.nodes.iter().copied().filter(|node| *node != options.id));
-        let counters = Arc::new(Counters::default());
-        let driver = Arc::new(Driver::new(Box::new(store), peers, options.requests_max, counters));
-        *driver.address.lock() = options.peers.get(&options.id).cloned().unwrap_or_else(|| address.to_string());
+        let mut settings = options.store.clone();
+        if let Some(join) = &options.join {
+            settings.nodes.clear();
+            if !has_joined(&loaded)? {
+                let joined = tokio::task::block_in_place(|| tokio.block_on(join::join(join, &options, &tokio)))?;
+                settings.joined = Some(joined);
+            }
+        }
+        let store = Store::open(settings, engine.clone(), loaded, factory, rng, monotonic_now())?;
+        let (members, counters) = (store.members().clone(), Arc::new(Counters::default()));
+        let own = dial::addresses(&members, &options.peers).remove(&options.id);
+        let driver = Arc::new(Driver::new(Box::new(store), members, options.requests_max, counters));
+        *driver.address.lock() = own.unwrap_or_else(|| address.to_string());
         let mut node = Node { id: options.id, address, driver, engine: Some(engine), tasks: vec![], threads: vec![] };
         node.start_threads(log, &options)?;
         node.start_tasks(listener, &options, &tokio);
@@ -190,12 +203,19 @@ impl Node {
     }
 
     fn start_tasks(&mut self, listener: tokio::net::TcpListener, options: &NodeOptions, tokio: &Handle) {
-        let members = options.store.nodes.iter().copied().collect();
         let (cluster, transport) = (options.cluster.clone(), options.transport.clone());
-        let server = Server::new(self.id, cluster, members, transport, self.driver.clone(), tokio.clone());
-        let server = Arc::new(server);
-        self.tasks.push(tokio.spawn(server.run(listener)).abort_handle());
-        self.tasks.extend(self.driver.peers.dial(self.id, &options.cluster, &options.peers, &options.transport, tokio));
+        let server = Server::new(self.id, cluster.clone(), transport.clone(), self.driver.clone(), tokio.clone());
+        self.tasks.push(tokio.spawn(Arc::new(server).run(listener)).abort_handle());
+        let (role, buffered_bytes_max) = (Role::Node(self.id), peers::BUFFERED_BYTES_MAX);
+        let caller = Caller { cluster, role, transport, buffered_bytes_max, tokio: tokio.clone() };
+        let dialing = dial_members(self.id, options.peers.clone(), caller, self.driver.clone());
+        self.tasks.push(tokio.spawn(dialing).abort_handle());
+    }
+
+    /// Completes when the node learns that it is decommissioned. It is of no use from then on.
+    pub async fn decommissioned(&self) {
+        // The sender lives as long as `self`.
+        let _ = self.driver.peers.dismissed.subscribe().wait_for(|is_dismissed| *is_dismissed).await;
     }
 
     pub fn id(&self) -> NodeId {
@@ -226,6 +246,7 @@ impl Node {
             task.abort();
         }
         self.driver.stop_threads();
+        self.driver.peers.close();
         for thread in self.threads.drain(..) {
             // A thread that panicked has said so.
             let _ = thread.join();
@@ -237,6 +258,20 @@ impl Drop for Node {
     fn drop(&mut self) {
         self.stop();
         self.driver.drop_machine();
+    }
+}
+
+/// Keeps a connection to every other member, until the task is aborted.
+async fn dial_members(me: NodeId, given: BTreeMap<NodeId, String>, caller: Caller, driver: Arc<Driver>) {
+    let mut members = driver.members.subscribe();
+    loop {
+        let mut addresses = dial::addresses(&members.borrow_and_update(), &given);
+        addresses.remove(&me);
+        driver.peers.keep(me, &addresses, &caller);
+        // An abort does not interrupt this task between two awaits: the node may have closed its connections just before.
+        if driver.is_stopping() || members.changed().await.is_err() {
+            return driver.peers.close();
+        }
     }
 }
 

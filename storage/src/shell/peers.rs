@@ -5,27 +5,30 @@ use std::{collections::BTreeMap, sync::Arc};
 use base::NodeId;
 use bytes::Bytes;
 use parking_lot::Mutex;
-use tokio::{runtime::Handle, task::AbortHandle};
+use tokio::sync::watch;
 
 use super::{
     counters::Counters,
-    dial::{Dialer, Session},
-    frame::{self, Frame, Role},
+    dial::{Caller, Session, Sessions},
+    frame::{self, Frame},
     link::Link,
-    stream::Transport,
 };
+use crate::members;
 
 /// Messages for one node that its connection has not taken yet.
-const BUFFERED_BYTES_MAX: usize = 64 << 20;
+pub const BUFFERED_BYTES_MAX: usize = 64 << 20;
 
 #[derive(Default)]
 pub struct Peers {
-    peers: BTreeMap<NodeId, Arc<Peer>>,
+    sessions: Sessions<Peer>,
+    /// True once this node is known to be decommissioned.
+    pub dismissed: watch::Sender<bool>,
 }
 
-#[derive(Default)]
 struct Peer {
+    me: NodeId,
     link: Mutex<Option<Arc<Link>>>,
+    dismissed: watch::Sender<bool>,
 }
 
 impl Session for Peer {
@@ -39,39 +42,30 @@ impl Session for Peer {
         // Messages that were buffered go with the link: a stale one must not arrive after newer ones.
         *self.link.lock() = None;
     }
+
+    fn rejected(&self, reason: &str) {
+        if reason == members::decommissioned(self.me) {
+            self.dismissed.send_replace(true);
+        }
+    }
 }
 
 impl Peers {
-    pub fn new(nodes: impl IntoIterator<Item = NodeId>) -> Peers {
-        Peers { peers: nodes.into_iter().map(|node| (node, Arc::default())).collect() }
+    /// Keeps connections to exactly these nodes.
+    pub fn keep(&self, me: NodeId, addresses: &BTreeMap<NodeId, String>, caller: &Caller) {
+        self.sessions.keep(addresses, caller, || Peer {
+            me,
+            link: Mutex::default(),
+            dismissed: self.dismissed.clone(),
+        });
     }
 
-    /// Starts a task per peer.
-    pub fn dial(
-        &self,
-        node: NodeId,
-        cluster: &str,
-        addresses: &BTreeMap<NodeId, String>,
-        transport: &Transport,
-        tokio: &Handle,
-    ) -> Vec<AbortHandle> {
-        let dialers = self.peers.iter().filter_map(|(peer, session)| {
-            let dialer = Dialer {
-                address: addresses.get(peer)?.clone(),
-                node: *peer,
-                cluster: cluster.to_owned(),
-                role: Role::Node(node),
-                transport: transport.clone(),
-                buffered_bytes_max: BUFFERED_BYTES_MAX,
-                tokio: tokio.clone(),
-            };
-            Some(tokio.spawn(dialer.run(session.clone())).abort_handle())
-        });
-        dialers.collect()
+    pub fn close(&self) {
+        self.sessions.close();
     }
 
     pub fn send(&self, node: NodeId, message: &Bytes, outbox: &mut Vec<Arc<Link>>, counters: &Counters) {
-        let link = self.peers.get(&node).and_then(|peer| peer.link.lock().clone());
+        let link = self.sessions.get(node).and_then(|peer| peer.link.lock().clone());
         let sent = link.filter(|link| link.push(|buffer| frame::encode_peer(buffer, message)).is_ok());
         match sent {
             Some(link) => {

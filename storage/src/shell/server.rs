@@ -1,18 +1,13 @@
 //! The way in: connections of other nodes and of gateways.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    io,
-    net::SocketAddr,
-    sync::Arc,
-    time::Duration,
-};
+use std::{collections::BTreeMap, io, net::SocketAddr, sync::Arc, time::Duration};
 
 use base::NodeId;
 use parking_lot::Mutex;
 use tokio::{
     net::{TcpListener, TcpStream},
     runtime::Handle,
+    sync::watch,
     task::JoinSet,
     time::timeout,
 };
@@ -25,7 +20,10 @@ use super::{
     link::Link,
     stream::{self, Peer, Stream, Transport},
 };
-use crate::message::{ClientId, Event, Request, Response};
+use crate::{
+    members::{self, MemberChange, MemberState, Members},
+    message::{ClientId, Event, Request, RequestBody, Response},
+};
 
 const CONNECTIONS_MAX: usize = 4096;
 /// Who connects must say who he is within this time.
@@ -38,8 +36,6 @@ const BUFFERED_BYTES_MAX: usize = 128 << 20;
 pub struct Server {
     pub node: NodeId,
     pub cluster: String,
-    /// The nodes of the cluster. Others are refused.
-    pub members: BTreeSet<NodeId>,
     pub transport: Transport,
     pub driver: Arc<Driver>,
     pub tokio: Handle,
@@ -48,15 +44,8 @@ pub struct Server {
 }
 
 impl Server {
-    pub fn new(
-        node: NodeId,
-        cluster: String,
-        members: BTreeSet<NodeId>,
-        transport: Transport,
-        driver: Arc<Driver>,
-        tokio: Handle,
-    ) -> Server {
-        Server { node, cluster, members, transport, driver, tokio, streams: Mutex::default() }
+    pub fn new(node: NodeId, cluster: String, transport: Transport, driver: Arc<Driver>, tokio: Handle) -> Server {
+        Server { node, cluster, transport, driver, tokio, streams: Mutex::default() }
     }
 
     /// Accepts until the task is aborted; that ends all connections, too.
@@ -96,7 +85,7 @@ impl Server {
             result = async {
                 match role {
                     Role::Node(from) => self.serve_node(from, &mut reader, &link).await,
-                    Role::Client => self.serve_client(&mut reader, &link).await,
+                    Role::Client | Role::Joiner(_) => self.serve_client(role, &mut reader, &link).await,
                 }
             } => result,
             () = link.closed() => Err(io::ErrorKind::BrokenPipe.into()),
@@ -128,14 +117,24 @@ impl Server {
             return Some(format!("this node belongs to cluster {:?}, not {:?}", self.cluster, hello.cluster));
         }
         if let Role::Node(node) = hello.role
-            && !self.members.contains(&node)
+            && let Some(reason) = self.objection_to(node)
         {
-            return Some(format!("{node} is not a member of the cluster"));
+            return Some(reason);
         }
         if !peer.may_be(hello.role) {
             return Some(format!("the certificate is not that of {:?}", hello.role));
         }
         (hello.role == Role::Node(self.node)).then(|| format!("this node is {} itself", self.node))
+    }
+
+    /// An unknown node may have joined since this one last heard of the cluster; the core takes nothing from it but that news.
+    fn objection_to(&self, node: NodeId) -> Option<String> {
+        let members = self.driver.members.borrow();
+        match members.state(node) {
+            None if members.nodes.len() == 1 => Some(format!("{node} is not a member of the cluster")),
+            Some(MemberState::Decommissioned) => Some(members::decommissioned(node)),
+            _ => None,
+        }
     }
 
     async fn serve_node(&self, from: NodeId, reader: &mut FrameReader, link: &Arc<Link>) -> io::Result<()> {
@@ -148,6 +147,10 @@ impl Server {
         let mut frames = Vec::new();
         loop {
             read(reader, &mut frames).await?;
+            // It connects again, and is told why.
+            if let Some(reason) = self.objection_to(from) {
+                return Err(io::Error::other(reason));
+            }
             let pinged = frames.iter().any(|frame| matches!(frame, Frame::Ping));
             {
                 // What is left in an older stream must not mix with the messages of the new one.
@@ -168,22 +171,42 @@ impl Server {
         }
     }
 
-    async fn serve_client(&self, reader: &mut FrameReader, link: &Arc<Link>) -> io::Result<()> {
+    async fn serve_client(&self, role: Role, reader: &mut FrameReader, link: &Arc<Link>) -> io::Result<()> {
         let (client, connection) = self.driver.clients.register_connection(link.clone());
         let _gone = ReportGone { driver: &self.driver, client };
         let mut frames = Vec::new();
+        let mut subscription = None;
         loop {
             read(reader, &mut frames).await?;
             for frame in frames.drain(..) {
                 match frame {
-                    Frame::Request(request) => self.request(client, &connection, request),
+                    Frame::Request(request) if may_ask(role, &request.body) => {
+                        self.request(client, &connection, request)
+                    }
+                    Frame::Subscribe(version) => subscription = Some(self.subscribe(version)?),
                     Frame::Ping => send(link, &Frame::Pong)?,
                     _ => return Err(io::ErrorKind::InvalidData.into()),
                 }
             }
+            if let Some(members) = subscription.as_mut().filter(|members| members.has_changed().unwrap_or(false)) {
+                let members = members.borrow_and_update().clone();
+                send(link, &Frame::Members(members))?;
+            }
             self.driver.drive();
             link.flush()?;
         }
+    }
+
+    /// A sole founder that has lost its disk founds another cluster. Clients of the one that has grown must not take it for theirs.
+    fn subscribe(&self, known_version: u64) -> io::Result<watch::Receiver<Members>> {
+        let mut members = self.driver.members.subscribe();
+        if known_version > 0 && members.borrow().nodes.len() == 1 {
+            return Err(io::Error::other(
+                "the client knows of more members: a node that has lost its data must --join",
+            ));
+        }
+        members.mark_changed();
+        Ok(members)
     }
 
     fn request(&self, client: ClientId, connection: &Connection, request: Request) {
@@ -198,6 +221,14 @@ impl Server {
             connection.in_flight.fetch_sub(1, Relaxed);
             connection.send(&Response { id, body });
         }
+    }
+}
+
+/// A node joins under the id that its certificate names, and nobody joins for it.
+fn may_ask(role: Role, body: &RequestBody) -> bool {
+    match body {
+        RequestBody::Members { change: Some(MemberChange::Join { node, .. }) } => role == Role::Joiner(*node),
+        _ => role == Role::Client,
     }
 }
 

@@ -23,6 +23,7 @@ use super::{
     TcpClient,
     clients::NodeHandle,
     counters::Counters,
+    dial::Caller,
     driver::{Driver, Machine},
     frame::{self, FRAME_BYTES_MAX, Frame, Hello, PROTOCOL_VERSION, Role},
     peers::Peers,
@@ -87,7 +88,8 @@ fn record(key: &Bytes) -> LogRecord {
 }
 
 fn driver(machine: impl Machine + 'static, requests_max: usize) -> Arc<Driver> {
-    Arc::new(Driver::new(Box::new(machine), Peers::default(), requests_max, Arc::new(Counters::default())))
+    let members = crate::Members::founding(&[NodeId(1), NodeId(2)], &BTreeMap::new());
+    Arc::new(Driver::new(Box::new(machine), members, requests_max, Arc::new(Counters::default())))
 }
 
 /// A log of which every sync waits for a permit.
@@ -301,14 +303,7 @@ async fn serve(driver: Arc<Driver>) -> SocketAddr {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("bind");
     let address = listener.local_addr().expect("address");
     let tokio = tokio::runtime::Handle::current();
-    let server = Arc::new(Server::new(
-        NodeId(1),
-        "test".into(),
-        [NodeId(1), NodeId(2)].into(),
-        Transport::Plain,
-        driver,
-        tokio.clone(),
-    ));
+    let server = Arc::new(Server::new(NodeId(1), "test".into(), Transport::Plain, driver, tokio.clone()));
     drop(tokio.spawn(server.run(listener)));
     address
 }
@@ -407,9 +402,16 @@ impl Machine for Ear {
 async fn messages_of_a_peer_arrive_in_order() {
     let heard = Arc::new(Mutex::new(Vec::new()));
     let address = serve(driver(Ear(heard.clone()), 10)).await;
-    let peers = Peers::new([NodeId(1)]);
+    let peers = Peers::default();
     let addresses = BTreeMap::from([(NodeId(1), address.to_string())]);
-    let tasks = peers.dial(NodeId(2), "test", &addresses, &Transport::Plain, &tokio::runtime::Handle::current());
+    let caller = Caller {
+        cluster: "test".into(),
+        role: Role::Node(NodeId(2)),
+        transport: Transport::Plain,
+        buffered_bytes_max: 1 << 20,
+        tokio: tokio::runtime::Handle::current(),
+    };
+    peers.keep(NodeId(2), &addresses, &caller);
     let counters = Counters::default();
     let deadline = monotonic_now() + TIMEOUT;
     let mut number = 0u32;
@@ -426,7 +428,7 @@ async fn messages_of_a_peer_arrive_in_order() {
     }
     let heard = heard.lock();
     assert!(heard.windows(2).all(|pair| pair[0] < pair[1]));
-    tasks.iter().for_each(|task| task.abort());
+    peers.close();
 }
 
 proptest! {

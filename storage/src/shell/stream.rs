@@ -72,15 +72,15 @@ pub async fn accept(tcp: TcpStream, transport: &Transport) -> io::Result<Stream>
     }
 }
 
-/// The client's side of a new connection to a node.
-pub async fn connect(address: &str, node: NodeId, transport: &Transport) -> io::Result<Stream> {
+/// The client's side of a new connection to a node. If that is not named, the caller must ask [`Peer::may_be`].
+pub async fn connect(address: &str, node: Option<NodeId>, transport: &Transport) -> io::Result<Stream> {
     let tcp = TcpStream::connect(address).await?;
     tcp.set_nodelay(true)?;
     match transport {
         Transport::Plain => Ok(plain(tcp)),
         Transport::Tls(tls) => {
-            let name = PeerTls::server_name(node)?;
-            let stream = TlsConnector::from(tls.client()).connect(name, tcp).await?;
+            let (config, name) = tls.client(node)?;
+            let stream = TlsConnector::from(config).connect(name, tcp).await?;
             let shown = Shown::of(stream.get_ref().1.peer_certificates())?;
             encrypted(stream, tls, shown)
         }

@@ -8,10 +8,14 @@ use base::NodeId;
 use ring::digest;
 use tokio::sync::watch;
 use tokio_rustls::rustls::{
-    self, ClientConfig, RootCertStore, ServerConfig,
-    client::{Resumption, verify_server_name},
-    crypto::ring as provider,
-    pki_types::{CertificateDer, PrivateKeyDer, ServerName, pem::PemObject},
+    self, ClientConfig, DigitallySignedStruct, RootCertStore, ServerConfig, SignatureScheme,
+    client::{
+        Resumption,
+        danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier},
+        verify_server_cert_signed_by_trust_anchor, verify_server_name,
+    },
+    crypto::{self, WebPkiSupportedAlgorithms, ring as provider},
+    pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime, pem::PemObject},
     server::{NoServerSessionStorage, ParsedCertificate, WebPkiClientVerifier},
 };
 
@@ -26,6 +30,8 @@ pub struct PeerTls(Arc<watch::Sender<Arc<Credentials>>>);
 pub struct Credentials {
     server: Arc<ServerConfig>,
     client: Arc<ClientConfig>,
+    /// For a node whose id is not known before it has answered.
+    client_of_any: Arc<ClientConfig>,
     /// Fingerprints of certificates that no longer count, whatever their time says.
     revoked: BTreeSet<String>,
 }
@@ -79,16 +85,24 @@ impl Credentials {
         // A resumed session would not look at the certificate again: one that has ended would go on counting.
         server.session_storage = Arc::new(NoServerSessionStorage {});
         server.send_tls13_tickets = 0;
-        let mut client = ClientConfig::builder_with_provider(provider)
+        let mut client = ClientConfig::builder_with_provider(provider.clone())
             .with_protocol_versions(versions)
             .map_err(io::Error::other)?
-            .with_root_certificates(roots)
+            .with_root_certificates(roots.clone())
             .with_client_auth_cert(chain, key)
             .map_err(io::Error::other)?;
         client.resumption = Resumption::disabled();
+        let mut client_of_any = client.clone();
+        let verifier = AnyName { roots, algorithms: provider.signature_verification_algorithms };
+        client_of_any.dangerous().set_certificate_verifier(Arc::new(verifier));
         let revoked =
             pem.revoked.lines().filter_map(|line| line.split_whitespace().next().map(str::to_owned)).collect();
-        Ok(Credentials { server: Arc::new(server), client: Arc::new(client), revoked })
+        Ok(Credentials {
+            server: Arc::new(server),
+            client: Arc::new(client),
+            client_of_any: Arc::new(client_of_any),
+            revoked,
+        })
     }
 }
 
@@ -106,8 +120,12 @@ impl PeerTls {
         self.0.borrow().server.clone()
     }
 
-    pub(super) fn client(&self) -> Arc<ClientConfig> {
-        self.0.borrow().client.clone()
+    /// The settings for a connection to `node`, and the name to expect. Without a node the caller must check the name itself.
+    pub(super) fn client(&self, node: Option<NodeId>) -> io::Result<(Arc<ClientConfig>, ServerName<'static>)> {
+        let credentials = self.0.borrow();
+        let config = if node.is_some() { &credentials.client } else { &credentials.client_of_any };
+        let name = ServerName::try_from(node_name(node.unwrap_or(NodeId(0)))).map_err(io::Error::other)?;
+        Ok((config.clone(), name))
     }
 
     /// Completes when the certificate is revoked, at once if it is already.
@@ -119,10 +137,6 @@ impl PeerTls {
 
     pub(super) fn is_revoked(&self, shown: &Shown) -> bool {
         self.0.borrow().revoked.contains(&shown.fingerprint)
-    }
-
-    pub(super) fn server_name(node: NodeId) -> io::Result<ServerName<'static>> {
-        ServerName::try_from(node_name(node)).map_err(io::Error::other)
     }
 }
 
@@ -148,7 +162,7 @@ impl Shown {
     /// Whether it names this role.
     pub(super) fn is_for(&self, role: Role) -> bool {
         let name = match role {
-            Role::Node(node) => node_name(node),
+            Role::Node(node) | Role::Joiner(node) => node_name(node),
             Role::Client => GATEWAY_NAME.to_owned(),
         };
         let (Ok(certificate), Ok(name)) = (ParsedCertificate::try_from(&self.certificate), ServerName::try_from(name))
@@ -156,5 +170,49 @@ impl Shown {
             return false;
         };
         verify_server_name(&certificate, &name).is_ok()
+    }
+}
+
+/// Accepts any certificate of the cluster. Whose it is, is checked against the `Hello` that follows ([`Shown::is_for`]).
+#[derive(Debug)]
+struct AnyName {
+    roots: Arc<RootCertStore>,
+    algorithms: WebPkiSupportedAlgorithms,
+}
+
+impl ServerCertVerifier for AnyName {
+    fn verify_server_cert(
+        &self,
+        certificate: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        _: &ServerName<'_>,
+        _: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, rustls::Error> {
+        let certificate = ParsedCertificate::try_from(certificate)?;
+        verify_server_cert_signed_by_trust_anchor(&certificate, &self.roots, intermediates, now, self.algorithms.all)?;
+        Ok(ServerCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        crypto::verify_tls12_signature(message, certificate, signature, &self.algorithms)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        crypto::verify_tls13_signature(message, certificate, signature, &self.algorithms)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.algorithms.supported_schemes()
     }
 }

@@ -161,9 +161,9 @@ fn send_ask(id: u64, purpose: &Purpose, oracle: &mut OracleService, replicas: &m
         return;
     }
     let me = host.options.node;
-    let to: Vec<NodeId> = match replicas.oracle_hint().filter(|hint| *hint != me) {
+    let to: Vec<NodeId> = match replicas.oracle_hint(host).filter(|hint| *hint != me) {
         Some(leader) => vec![leader],
-        None => host.options.nodes.iter().copied().filter(|node| *node != me).collect(),
+        None => host.others(),
     };
     for node in to {
         host.out.messages.push((node, PeerMessage::Ask { id, body }));

@@ -36,6 +36,9 @@ pub enum EventKind {
     PromisesLost,
     /// It is up to date again, and votes.
     PromisesRestored,
+    /// Noted by the leader of `range`: the replica on `node` votes from now on.
+    ReplicaAdded,
+    ReplicaRemoved,
 }
 
 impl EventKind {
@@ -49,6 +52,8 @@ impl EventKind {
             EventKind::Split => "range split",
             EventKind::PromisesLost => "data lost",
             EventKind::PromisesRestored => "data restored",
+            EventKind::ReplicaAdded => "replica added",
+            EventKind::ReplicaRemoved => "replica removed",
         }
     }
 }

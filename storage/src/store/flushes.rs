@@ -6,6 +6,7 @@ use base::{Monotonic, RangeId};
 
 use crate::{
     error::Result,
+    range::Descriptor,
     store::{host::Host, peers::Peers, replicas::Replicas, snapshots::Snapshots},
 };
 
@@ -83,7 +84,7 @@ impl Flushes {
                 Ok(())
             })?;
         }
-        replicas.finish_restores(self.completed(), host)
+        replicas.flushed(self.completed(), host)
     }
 }
 
@@ -93,10 +94,10 @@ fn needed_from(range: RangeId, snapshots: &Snapshots, peers: &Peers, replicas: &
     let by_snapshots = snapshots.needed_from(range).unwrap_or(u64::MAX);
     // Bulk work fills the log between two flushes: what counts is how much of it a follower still needs.
     let too_far = replica.log().index_leaving(host.options.log_bytes_max);
-    let followers = replica.descriptor().into_iter().flat_map(|descriptor| &descriptor.replicas);
+    let followers = replica.descriptor().into_iter().flat_map(Descriptor::holders);
     let matched = followers
-        .filter(|node| **node != host.options.node && peers.is_live(**node, host))
-        .filter_map(|node| replica.matched(*node))
+        .filter(|node| *node != host.options.node && peers.is_live(*node, host))
+        .filter_map(|node| replica.matched(node))
         .filter(|matched| *matched >= too_far)
         .min()
         .unwrap_or(u64::MAX);

@@ -6,6 +6,7 @@ use base::{Monotonic, NodeId, RangeId, Rng};
 
 use crate::{
     engine::Engine,
+    members::Members,
     store::{
         Options,
         events::{EventKind, Events},
@@ -13,9 +14,11 @@ use crate::{
     },
 };
 
-/// The settings, engine and randomness of a node, with the time and the output of the current step. It decides nothing.
+/// The settings, members, engine and randomness of a node, with the time and the output of the current step. It decides nothing.
 pub(super) struct Host {
     pub(super) options: Options,
+    /// The newest list that this node knows.
+    pub(super) members: Members,
     pub(super) engine: Arc<dyn Engine>,
     pub(super) rng: Rng,
     pub(super) now: Monotonic,
@@ -26,9 +29,14 @@ pub(super) struct Host {
 }
 
 impl Host {
-    pub(super) fn new(options: Options, engine: Arc<dyn Engine>, rng: Rng, now: Monotonic) -> Host {
+    pub(super) fn new(options: Options, members: Members, engine: Arc<dyn Engine>, rng: Rng, now: Monotonic) -> Host {
         let out = Output { sequence: 1, ..Output::default() };
-        Host { options, engine, rng, now, wall_ms: 0, opened_at: now, out, events: Events::default() }
+        Host { options, members, engine, rng, now, wall_ms: 0, opened_at: now, out, events: Events::default() }
+    }
+
+    /// The other members.
+    pub(super) fn others(&self) -> Vec<NodeId> {
+        self.members.others(self.options.node).collect()
     }
 
     /// The context for a call of a replica.

@@ -1,4 +1,4 @@
-//! What happens as time passes: ticks, heartbeats, map reports, automatic splits, spreading of leaders, flushes and
+//! What happens as time passes: ticks, heartbeats, map reports, automatic splits, moves, spreading of leaders, flushes and
 //! truncation of the log.
 
 use std::time::Duration;
@@ -8,7 +8,7 @@ use base::RangeId;
 use crate::{
     error::Result,
     range::{SYSTEM_RANGE, admin, replica::Replica},
-    store::{Store, asks::Purpose, output::Target},
+    store::{Store, asks::Purpose, leaders::heirs, output::Target, schedule::Due},
 };
 
 /// How long an automatic split may take.
@@ -22,19 +22,21 @@ impl Store {
         for range in &ranges {
             self.replicas.with(*range, &mut self.host, |replica, cx| replica.tick(cx))?;
         }
-        self.introductions.tick(&self.replicas, &mut self.host);
+        self.introductions.tick(&mut self.replicas, &mut self.host)?;
         if due.early_campaigns {
-            self.placement.campaign_early(&ranges, &mut self.replicas, &mut self.host)?;
+            self.leaders.campaign_early(&ranges, &mut self.replicas, &mut self.host)?;
         }
         self.asks.tick(&mut self.oracle, &mut self.replicas, &mut self.host);
         self.oracle.expire(&self.replicas, &mut self.host);
         if due.heartbeats {
             self.peers.send_heartbeats(&self.introductions, &self.replicas, &mut self.host);
+            self.mover().end_moves();
         }
+        self.tick_placement(&due);
         if due.second {
-            self.oracle.report_map(&mut self.replicas, &mut self.host);
+            self.oracle.report_map(&self.replicas, &mut self.host);
             self.asks.ask_to_close(&mut self.oracle, &mut self.replicas, &mut self.host);
-            self.placement.spread_leaders(
+            self.leaders.spread_leaders(
                 &ranges,
                 &self.introductions,
                 &self.peers,
@@ -42,6 +44,7 @@ impl Store {
                 &mut self.host,
             )?;
             self.flushes.want_truncation(&self.replicas, &mut self.host);
+            self.peers.recall_silent(&mut self.host);
             self.peers.look_around(&mut self.host);
             self.replicas.sample_heat(self.host.wall_ms);
         }
@@ -50,6 +53,19 @@ impl Store {
         }
         self.snapshots.tick(self.schedule.is_second(self.host.now), &self.replicas, &mut self.host);
         Ok(())
+    }
+
+    /// Runs placement on the leader of the system range: once a second, and more often while ranges move.
+    fn tick_placement(&mut self, due: &Due) {
+        if self.oracle.leads_until(&self.replicas, &self.host).is_none() {
+            return;
+        }
+        if due.second || (due.heartbeats && self.are_ranges_moving) {
+            self.are_ranges_moving = self.mover().order_moves();
+        }
+        if due.second {
+            self.mover().review_nodes();
+        }
     }
 
     fn check_sizes(&mut self, ranges: &[RangeId]) -> Result<()> {
@@ -89,14 +105,13 @@ impl Store {
 
     /// Returns true for a leader for which housekeeping has nothing left to do.
     fn may_sleep(&self, replica: &Replica) -> bool {
-        let (me, range) = (self.host.options.node, replica.id());
         let Some(descriptor) = replica.descriptor() else { return false };
-        let is_to_move = |heir| self.host.options.spread_leaders && heir != me && self.peers.is_live(heir, &self.host);
-        range != SYSTEM_RANGE
+        replica.id() != SYSTEM_RANGE
             && replica.serves_until(self.host.now, &self.host.options).is_some()
             && replica.is_at_rest()
+            && descriptor.learner.is_none()
             && descriptor.replicas.iter().all(|node| self.introductions.votes(*node))
-            && !admin::preferred_leader(descriptor).is_some_and(is_to_move)
-            && self.replicas.cluster_map().is_some_and(|map| map.is_known(descriptor, me))
+            && !heirs(replica, &self.host).any(|heir| self.peers.is_live(heir, &self.host))
+            && self.oracle.is_reported(replica, &self.replicas, &self.host)
     }
 }

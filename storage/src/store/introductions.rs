@@ -16,13 +16,21 @@ use std::{collections::BTreeMap, time::Duration};
 use base::{Monotonic, NodeId, RangeId};
 
 use crate::{
-    error::{Error, Result},
-    incarnation::{Founder, Introduction, LogEnd, Mark, Memory, NODE_RECORD, Recognition, Standing},
+    error::Result,
+    incarnation::{Floor, Founder, Introduction, LogEnd, Mark, Memory, Recognition, Standing},
     log::Loaded,
+    members::Members,
     message::Level,
     peer::PeerMessage,
-    range::{amnesia::UNKNOWN, apply::ReplicaState, log::INITIAL_INDEX, replica::Replica},
-    store::{Options, events::EventKind, host::Host, replicas::Replicas},
+    range::{amnesia::UNKNOWN, apply::ReplicaState},
+    store::{
+        Options,
+        events::EventKind,
+        floors::Floors,
+        host::Host,
+        recall::{check_founders, members_of, recall},
+        replicas::Replicas,
+    },
 };
 
 /// How often a node that does not vote says why.
@@ -40,8 +48,8 @@ pub(super) struct Introductions {
     next_mark: Monotonic,
     next_nonce: u64,
     others: BTreeMap<NodeId, Other>,
-    /// Newcomers: the greatest term of each range anywhere, once all others have told theirs.
-    floors: Option<BTreeMap<RangeId, u64>>,
+    /// Newcomers: how far each range has come anywhere, once all others have told.
+    floors: Option<Floors>,
     next_complaint: Monotonic,
 }
 
@@ -67,7 +75,7 @@ struct Other {
 struct Known {
     member: bool,
     founder: Founder,
-    terms: Vec<(RangeId, u64)>,
+    floors: Vec<(RangeId, Floor)>,
 }
 
 impl Introductions {
@@ -78,32 +86,8 @@ impl Introductions {
         states: &BTreeMap<RangeId, ReplicaState>,
         nonce: u64,
     ) -> Result<Introductions> {
-        let record = loaded.ranges.remove(&NODE_RECORD).unwrap_or_default();
-        let (remembered, index) = Memory::load(&record)?;
-        let is_begun = states.values().any(|state| state.applied_index > INITIAL_INDEX);
-        let log_gone = (remembered.is_none() && loaded.ranges.is_empty() && is_begun).then(|| "it is empty".to_owned());
-        let lost = loaded.lost.take().or(log_gone);
-        let alone = options.nodes.len() == 1;
-        if let Some(lost) = lost.as_ref().filter(|_| alone && !options.accept_lost_writes) {
-            return Err(Error::Environment(format!(
-                "the log on this node's disk has lost its end ({lost}), and with it writes that were reported as done. There is no \
-                 other copy of them: this node does not start, lest it answers as if they had never been. Put the missing files \
-                 back, or restore a backup; --accept-lost-writes goes on without them"
-            )));
-        }
-        let is_empty = states.is_empty() && loaded.ranges.is_empty();
-        let mut memory =
-            remembered.unwrap_or_else(|| Memory::new(if is_empty { Standing::Founder } else { Standing::Member }));
-        if options.accept_lost_writes && !is_empty {
-            (memory.standing, memory.known) = (Standing::Member, BTreeMap::new());
-        } else if lost.is_some() && !alone {
-            memory.standing = Standing::Newcomer;
-            loaded.lost = lost;
-        }
-        if alone || options.faults.trust_own_memory {
-            memory.standing = Standing::Member;
-        }
-        let others = options.nodes.iter().filter(|node| **node != options.node);
+        let (memory, index) = recall(options, loaded, states)?;
+        let others = members_of(&memory, options).others(options.node).map(|node| (node, Other::default())).collect();
         Ok(Introductions {
             mark: memory.mark(),
             memory,
@@ -112,10 +96,44 @@ impl Introductions {
             durable: 0,
             next_mark: Monotonic::default(),
             next_nonce: nonce,
-            others: others.map(|node| (*node, Other::default())).collect(),
+            others,
             floors: None,
             next_complaint: Monotonic::default(),
         })
+    }
+
+    pub(super) fn members(&self, options: &Options) -> Members {
+        members_of(&self.memory, options)
+    }
+
+    /// Returns true if the node has joined, or has heard of a change of the members.
+    pub(super) fn remembers_members(&self) -> bool {
+        self.memory.members.is_some()
+    }
+
+    /// Takes up a list of members, if it is newer than the one here.
+    pub(super) fn adopt(&mut self, members: Members, replicas: &mut Replicas, host: &mut Host) -> Result<()> {
+        if members.version <= host.members.version {
+            return Ok(());
+        }
+        check_founders(&host.members, &members)?;
+        self.others.retain(|node, _| members.contains(*node));
+        for node in members.others(host.options.node) {
+            self.others.entry(node).or_default();
+        }
+        self.memory.members = Some(members.clone());
+        self.remember(host);
+        (host.members, host.out.members_changed) = (members, true);
+        // The preferred leaders may be others now.
+        let me = host.options.node;
+        replicas.wake_led_by(|leader| leader == me, host);
+        self.reconsider(replicas, host);
+        Ok(())
+    }
+
+    /// Returns false if a descriptor of this epoch may be older than what the node has forgotten of the range.
+    pub(super) fn is_news(&self, range: RangeId, epoch: u64) -> bool {
+        self.is_member() || self.floors.as_ref().is_some_and(|floors| floors.of(range).epoch <= epoch)
     }
 
     fn incarnation(&self) -> u64 {
@@ -126,7 +144,7 @@ impl Introductions {
     pub(super) fn amnesia(&self, range: RangeId) -> Option<u64> {
         match (self.memory.standing, &self.floors) {
             (Standing::Member, _) => None,
-            (Standing::Newcomer, Some(floors)) => Some(floors.get(&range).copied().unwrap_or(0)),
+            (Standing::Newcomer, Some(floors)) => Some(floors.of(range).term),
             _ => Some(UNKNOWN),
         }
     }
@@ -176,7 +194,7 @@ impl Introductions {
         host.out.log.extend(self.memory.records(self.index));
     }
 
-    pub(super) fn tick(&mut self, replicas: &Replicas, host: &mut Host) {
+    pub(super) fn tick(&mut self, replicas: &mut Replicas, host: &mut Host) -> Result<()> {
         let now = host.now;
         let alone = self.others.is_empty();
         if now >= self.next_mark && !alone {
@@ -196,7 +214,7 @@ impl Introductions {
         for node in unknown {
             self.ask_who(node, host);
         }
-        self.readmit(replicas, host);
+        self.readmit(replicas, host)
     }
 
     /// Asks, or repeats the question.
@@ -275,7 +293,7 @@ impl Introductions {
         self.mark = self.memory.mark();
         for (node, other) in &mut self.others {
             let Some(nonce) = other.asks.take() else { continue };
-            let logs = replicas.iter().map(|replica| LogEnd {
+            let logs = replicas.iter().filter(|replica| !replica.is_buried()).map(|replica| LogEnd {
                 range: replica.id(),
                 term: replica.term(),
                 last: replica.log().last(),
@@ -364,8 +382,9 @@ impl Introductions {
             Standing::Founder => Founder::Perhaps,
             _ => Founder::No,
         };
-        let terms = replicas.iter().map(|replica| (replica.id(), replica.term())).collect();
-        let recognition = Recognition::Known { member: self.is_member(), founder, terms };
+        let floors = replicas.iter().map(|replica| (replica.id(), replica.floor_for(node))).collect();
+        let recognition =
+            Recognition::Known { member: self.is_member(), founder, floors, members: host.members.clone() };
         host.out.messages.push((node, PeerMessage::Recognition { incarnation, recognition }));
     }
 
@@ -393,9 +412,10 @@ impl Introductions {
                 );
                 self.become_newcomer(replicas, host)
             }
-            Recognition::Known { member, founder, terms } => {
+            Recognition::Known { member, founder, floors, members } => {
+                self.adopt(members, replicas, host)?;
                 if let Some(other) = self.others.get_mut(&from) {
-                    other.recognition = Some(Known { member, founder, terms });
+                    other.recognition = Some(Known { member, founder, floors });
                 }
                 self.reconsider(replicas, host);
                 Ok(())
@@ -438,23 +458,13 @@ impl Introductions {
         }
     }
 
-    /// All others have recognised this newcomer. Whatever it has forgotten had an effect through a quorum, and one of those who
-    /// have kept their promises was in it: its term tells.
+    /// All others have recognised this newcomer. Whatever it has forgotten had an effect through a quorum, and another node was
+    /// in it. That may be any, as a quorum of three copies has two members: so all must have kept their promises.
     fn learn_floors(&mut self, replicas: &mut Replicas, host: &Host) {
-        let said = self.others.values().filter_map(|other| other.recognition.as_ref());
-        let members: Vec<&Known> = said.filter(|known| known.member).collect();
-        if members.len() < members_needed(host.options.nodes.len()) || self.floors.is_some() {
-            return;
+        let said = || self.others.values().filter_map(|other| other.recognition.as_ref());
+        if said().all(|known| known.member) && self.floors.is_none() {
+            self.floors = Some(Floors::learn(said().flat_map(|known| &known.floors), replicas, host));
         }
-        let mut floors: BTreeMap<RangeId, u64> = BTreeMap::new();
-        for (range, term) in members.into_iter().flat_map(|known| &known.terms) {
-            let floor = floors.entry(*range).or_default();
-            *floor = (*floor).max(*term);
-        }
-        for replica in replicas.change_all() {
-            replica.set_floor(floors.get(&replica.id()).copied().unwrap_or(0), &host.options);
-        }
-        self.floors = Some(floors);
     }
 
     /// All nodes have met on empty disks: the cluster begins.
@@ -467,14 +477,12 @@ impl Introductions {
         replicas.remember_promises();
     }
 
-    /// A newcomer votes again when it is up to date in every range that there was.
-    fn readmit(&mut self, replicas: &Replicas, host: &mut Host) {
+    /// A newcomer votes again when every range that there was is up to date here, or has a tombstone.
+    fn readmit(&mut self, replicas: &mut Replicas, host: &mut Host) -> Result<()> {
         if self.is_member() {
-            return;
+            return Ok(());
         }
-        let is_back = |range: &RangeId| replicas.get(*range).is_some_and(Replica::remembers_promises);
-        let floors = self.floors.as_ref();
-        if floors.is_some_and(|floors| floors.keys().all(is_back) && replicas.iter().all(Replica::remembers_promises)) {
+        if self.floors.as_ref().map_or(Ok(false), |floors| floors.settle(replicas, host))? {
             self.memory.standing = Standing::Member;
             self.remember(host);
             host.note(EventKind::PromisesRestored, None, None);
@@ -482,6 +490,7 @@ impl Introductions {
         } else if host.now >= self.next_complaint {
             self.complain(replicas, host);
         }
+        Ok(())
     }
 
     /// Tells operators whom or what a newcomer waits for.
@@ -514,21 +523,4 @@ impl Introductions {
         };
         host.out.say(Level::Warn, format!("{which}: {what}"));
     }
-}
-
-/// The log says itself that something is missing.
-pub(super) fn warn_of_lost_log(lost: &str, host: &mut Host) {
-    host.out.say(
-        Level::Warn,
-        format!(
-            "the log on this node's disk has lost its end ({lost}), and with it writes that were reported as done. This node \
-             does not vote until the others have brought it up to date. Leave the other nodes and their data as they are \
-             until then"
-        ),
-    );
-}
-
-/// How many nodes must have kept their promises, so that every quorum there ever was had one of them in it.
-fn members_needed(nodes: usize) -> usize {
-    nodes - nodes / 2
 }

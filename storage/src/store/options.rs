@@ -1,16 +1,26 @@
 //! What a node is told when it starts.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 use base::NodeId;
 
-use crate::error::{Error, Result};
+use crate::{
+    error::{Error, Result},
+    members::Members,
+};
 
 #[derive(Clone, Debug)]
 pub struct Options {
     pub node: NodeId,
-    /// The members of the cluster, this node among them: every range has a replica on each. The same on all nodes.
+    /// The founders of the cluster, this node among them, the same on each; empty on a node that joins. Without effect once the
+    /// node remembers a later list of members.
     pub nodes: Vec<NodeId>,
+    /// The addresses of the founders, for nodes that join later.
+    pub addresses: BTreeMap<NodeId, String>,
+    /// The answer of the cluster, at the start with which a node joins.
+    pub joined: Option<Joined>,
+    /// The replicas of a node that has been silent for so long are replaced.
+    pub dead_after: Duration,
     /// How often `Event::Tick` is sent. Ticks that come faster are not counted.
     pub tick: Duration,
     /// Without a leader's message for so many ticks (up to twice as many) a replica campaigns.
@@ -46,11 +56,21 @@ pub struct Options {
     pub faults: Faults,
 }
 
+#[derive(Clone, Debug)]
+pub struct Joined {
+    pub members: Members,
+    /// Whether this very process has made the node a member. If not, an earlier one may have promised something.
+    pub is_new: bool,
+}
+
 impl Options {
     pub fn new(node: NodeId, nodes: Vec<NodeId>) -> Options {
         Options {
             node,
             nodes,
+            addresses: BTreeMap::new(),
+            joined: None,
+            dead_after: Duration::from_secs(300),
             tick: Duration::from_millis(50),
             election_ticks: 20,
             heartbeat_ticks: 4,
@@ -78,11 +98,8 @@ impl Options {
         if self.node == NodeId(0) || distinct.first() == Some(&NodeId(0)) {
             return refuse("node ids begin at 1");
         }
-        if distinct.len() != self.nodes.len() || !distinct.contains(&self.node) {
+        if distinct.len() != self.nodes.len() || !(distinct.is_empty() || distinct.contains(&self.node)) {
             return refuse("the members must be distinct and include this node");
-        }
-        if distinct.len().is_multiple_of(2) {
-            return refuse("a cluster has an odd number of nodes: with two, the loss of either would stop both");
         }
         if self.heartbeat_ticks == 0 || self.election_ticks <= self.heartbeat_ticks + 3 {
             return refuse("the election timeout must be longer than the heartbeat interval by more than three ticks");
@@ -116,4 +133,10 @@ pub struct Faults {
     pub stale_follower: bool,
     /// Nodes believe that their disks hold all that they ever promised.
     pub trust_own_memory: bool,
+    /// Followers keep the configuration with which they began.
+    pub stale_configuration: bool,
+    /// Tombstones count for nothing: a removed replica votes as an empty one.
+    pub removed_votes: bool,
+    /// A snapshot claims one entry more than it holds.
+    pub short_snapshot: bool,
 }

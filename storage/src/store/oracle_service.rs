@@ -1,12 +1,12 @@
-//! The services of the system range's leader: timestamps, fences, range ids and the cluster's map. All need its lease.
+//! The services of the system range's leader: timestamps, fences, range ids, members and the cluster's map. All need its lease.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
-use base::{Monotonic, NodeId};
+use base::{Monotonic, NodeId, RangeId};
 
 use crate::{
     cluster::{FenceOp, Stamp},
-    map::ClusterMap,
+    members::MemberChange,
     message::ResponseBody,
     oracle::{Oracle, SystemCommand, SystemState, Waiting},
     peer::{Ask, PeerMessage},
@@ -22,6 +22,8 @@ const PATIENCE: Duration = Duration::from_secs(1);
 #[derive(Default)]
 pub(super) struct OracleService {
     oracle: Oracle,
+    /// Epoch and term in which the map is known to have a range that is led here.
+    reported: BTreeMap<RangeId, (u64, u64)>,
 }
 
 impl OracleService {
@@ -42,7 +44,7 @@ impl OracleService {
     }
 
     /// The system range's leader here, if it holds its lease; until when.
-    fn leads_until(&self, replicas: &Replicas, host: &Host) -> Option<Monotonic> {
+    pub(super) fn leads_until(&self, replicas: &Replicas, host: &Host) -> Option<Monotonic> {
         if !self.oracle.is_leading() {
             return None;
         }
@@ -91,7 +93,7 @@ impl OracleService {
     pub(super) fn fence(&mut self, target: Target, op: FenceOp, replicas: &mut Replicas, host: &mut Host) {
         let wall_ms = host.wall_ms;
         let leads = self.leads_until(replicas, host).is_some();
-        let hint = replicas.oracle_hint();
+        let hint = replicas.oracle_hint(host);
         if leads {
             // The age of the fence, for `CloseOlderThan`: a timestamp that is handed out to nobody.
             let at = replicas.system().and_then(|state| self.oracle.allocate(state, 1, wall_ms));
@@ -125,25 +127,45 @@ impl OracleService {
         }
     }
 
+    /// Answers with the members, once `change` is applied.
+    pub(super) fn members(
+        &self,
+        target: Target,
+        change: Option<MemberChange>,
+        replicas: &mut Replicas,
+        host: &mut Host,
+    ) {
+        if self.leads_until(replicas, host).is_none() {
+            let hint = replicas.oracle_hint(host);
+            return host.out.reply(target, ResponseBody::NotLeader { hint, maybe_applied: false }, None);
+        }
+        match change.map_or_else(|| Ok(host.members.clone()), |change| host.members.changed(&change)) {
+            Err(reason) => host.out.reply(target, ResponseBody::Refused(reason), None),
+            Ok(members) if members == host.members => host.out.reply(target, ResponseBody::Members(members), None),
+            Ok(members) => replicas.propose_system(target, SystemCommand::Members(members), host),
+        }
+    }
+
+    /// Returns true if the map has the range of this leader as it is.
+    pub(super) fn is_reported(&self, replica: &Replica, replicas: &Replicas, host: &Host) -> bool {
+        replica.descriptor().is_some_and(|descriptor| {
+            replicas.cluster_map().is_some_and(|map| map.is_known(descriptor, host.options.node))
+                || self.reported.get(&descriptor.id) == Some(&(descriptor.epoch, replica.term()))
+        })
+    }
+
     /// Tells the system range about the ranges that are led here and are not in the map as they are.
-    pub(super) fn report_map(&self, replicas: &mut Replicas, host: &mut Host) {
-        let node = host.options.node;
-        let Some(map) = replicas.cluster_map() else {
-            return;
-        };
-        let reports: Vec<Descriptor> = replicas
-            .awake()
-            .filter(|replica| replica.is_leader())
-            .filter_map(Replica::descriptor)
-            .filter(|descriptor| !map.is_known(descriptor, node))
-            .cloned()
-            .collect();
-        for descriptor in reports {
-            if self.oracle.is_leading() {
-                self.map_reported(descriptor, node, replicas, host);
-            } else if let Some(leader) = replicas.oracle_hint().filter(|leader| *leader != node) {
-                host.out.messages.push((leader, PeerMessage::MapReport { descriptor, leader: node }));
-            }
+    pub(super) fn report_map(&self, replicas: &Replicas, host: &mut Host) {
+        for replica in replicas.awake().filter(|replica| replica.is_leader()) {
+            self.report(replica, replicas, host);
+        }
+    }
+
+    pub(super) fn report(&self, replica: &Replica, replicas: &Replicas, host: &mut Host) {
+        if !self.is_reported(replica, replicas, host)
+            && let Some((oracle, descriptor)) = replicas.oracle_hint(host).zip(replica.descriptor().cloned())
+        {
+            host.out.messages.push((oracle, PeerMessage::MapReport { descriptor, leader: host.options.node }));
         }
     }
 
@@ -155,16 +177,24 @@ impl OracleService {
         replicas: &mut Replicas,
         host: &mut Host,
     ) {
-        let is_news = |map: &ClusterMap| !map.is_known(&descriptor, leader);
-        if self.leads_until(replicas, host).is_some() && replicas.cluster_map().is_some_and(is_news) {
+        let Some(map) = self.leads_until(replicas, host).and(replicas.cluster_map()) else { return };
+        if map.is_known(&descriptor, leader) {
+            host.out.messages.push((leader, PeerMessage::MapKnows { range: descriptor.id, epoch: descriptor.epoch }));
+        } else {
             replicas.propose_system(Target::Nobody, SystemCommand::Map { descriptor, leader }, host);
+        }
+    }
+
+    pub(super) fn map_knows(&mut self, range: RangeId, epoch: u64, replicas: &Replicas) {
+        if let Some(replica) = replicas.get(range) {
+            self.reported.insert(range, (epoch, replica.term()));
         }
     }
 }
 
 /// Tells those who wait for a timestamp that this node is not the oracle.
 fn dismiss(waiting: impl IntoIterator<Item = Waiting>, replicas: &Replicas, host: &mut Host) {
-    let hint = replicas.oracle_hint();
+    let hint = replicas.oracle_hint(host);
     for waiting in waiting {
         let body = ResponseBody::NotLeader { hint, maybe_applied: waiting.maybe_applied };
         host.out.reply(waiting.target, body, None);

@@ -16,7 +16,7 @@ use crate::{
     log::LogRecord,
     message::{ClientId, Level, Reply, Response, ResponseBody},
     peer::{Envelope, PeerMessage},
-    range::{Descriptor, panics, propose::refusal},
+    range::{Change, Descriptor, panics, propose::refusal},
     store::Options,
 };
 
@@ -53,6 +53,17 @@ pub enum Upcall {
         target: Target,
         range_id: Option<RangeId>,
     },
+    /// A change of the replicas was applied by the leader, and has begun `epoch`.
+    Changed {
+        range: RangeId,
+        change: Change,
+        epoch: u64,
+    },
+    /// A list of members was applied by its proposer; unless `is_next`, without effect.
+    MembersApplied {
+        target: Target,
+        is_next: bool,
+    },
     /// A follower needs entries that are gone.
     SnapshotWanted {
         range: RangeId,
@@ -82,6 +93,7 @@ pub struct Output {
     pub range_changed: Vec<(ClientId, u64, Span)>,
     pub upcalls: VecDeque<Upcall>,
     pub flush_wanted: bool,
+    pub members_changed: bool,
     pub said: Vec<(Level, String)>,
     pub counters: BTreeMap<&'static str, u64>,
 }

@@ -62,6 +62,14 @@ impl Quiescence {
         self.awake.insert(range, now).is_none() && self.asleep.values_mut().any(|ranges| ranges.remove(&range))
     }
 
+    /// Forgets a replica that is gone. Requests that are held for it are still returned by `end_renewal`.
+    pub(super) fn forget(&mut self, range: RangeId) {
+        self.awake.remove(&range);
+        for ranges in self.asleep.values_mut() {
+            ranges.remove(&range);
+        }
+    }
+
     pub(super) fn sleep(&mut self, range: RangeId, leader: NodeId) {
         if self.awake.remove(&range).is_some() {
             self.asleep.entry(leader).or_default().insert(range);

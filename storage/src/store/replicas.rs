@@ -14,7 +14,7 @@ use bytes::Bytes;
 use crate::{
     error::{Error, Result},
     evaluate::{Evaluate, EvaluateFactory},
-    log::LogState,
+    log::{LogRecord, LogState},
     map::{self, ClusterMap},
     message::{ClientId, Request, ResponseBody},
     oracle::{SystemCommand, SystemState},
@@ -24,9 +24,11 @@ use crate::{
         amnesia::UNKNOWN,
         apply::ReplicaState,
         replica::{Origin, Replica},
+        tombstone::Tombstone,
     },
     store::{
         events::EventKind,
+        graveyard::Graveyard,
         host::Host,
         output::{Context, SplitApplied, Target},
         quiescence::Quiescence,
@@ -44,11 +46,14 @@ pub(super) struct Replicas {
     unsynced: BTreeSet<RangeId>,
     quiescence: Quiescence,
     logs: LogSizes,
+    graveyard: Graveyard,
+    /// The latest term in which a node has said that it leads the system range.
+    oracle: Option<(u64, NodeId)>,
 }
 
-/// Creation.
+/// Creation and destruction.
 impl Replicas {
-    pub(super) fn new(factory: EvaluateFactory) -> Replicas {
+    pub(super) fn new(factory: EvaluateFactory, graveyard: Graveyard) -> Replicas {
         Replicas {
             factory,
             by_id: BTreeMap::new(),
@@ -57,6 +62,8 @@ impl Replicas {
             unsynced: BTreeSet::new(),
             quiescence: Quiescence::default(),
             logs: LogSizes::default(),
+            graveyard,
+            oracle: None,
         }
     }
 
@@ -64,7 +71,8 @@ impl Replicas {
         (self.factory)()
     }
 
-    pub(super) fn create(
+    /// Opens what the disk holds of a range. A log without a replica beside a tombstone is left from an interrupted destruction.
+    pub(super) fn open(
         &mut self,
         range: RangeId,
         state: Option<ReplicaState>,
@@ -72,9 +80,25 @@ impl Replicas {
         amnesia: Option<u64>,
         host: &mut Host,
     ) -> Result<()> {
+        if state.is_none() && self.graveyard.epoch(range).is_some() {
+            host.out.log.push(LogRecord::Remove { range });
+            return Ok(());
+        }
+        self.create(range, state, log, amnesia, host)
+    }
+
+    fn create(
+        &mut self,
+        range: RangeId,
+        state: Option<ReplicaState>,
+        mut log: LogState,
+        amnesia: Option<u64>,
+        host: &mut Host,
+    ) -> Result<()> {
+        self.graveyard.bequeath(range, &mut log);
         let system = if range == SYSTEM_RANGE { Some(SystemState::load(&*host.engine)?) } else { None };
-        let origin =
-            Origin { id: range, state, log, evaluator: self.new_evaluator(), system, rng: host.rng.split(), amnesia };
+        let (evaluator, has_tombstone) = (self.new_evaluator(), self.removed_in(range, host).is_some());
+        let origin = Origin { id: range, state, log, evaluator, system, rng: host.rng.split(), amnesia, has_tombstone };
         let (mut replica, record) = Replica::open(origin, host.out.sequence, &host.options, host.now)?;
         if let Some(floor) = amnesia.filter(|floor| *floor != UNKNOWN) {
             replica.set_floor(floor, &host.options);
@@ -86,6 +110,7 @@ impl Replicas {
     }
 
     /// Creates a replica after the start. It has promised nothing since; before, perhaps, if the node has `amnesia`.
+    /// Does nothing while the last replica of the range is being destroyed.
     pub(super) fn create_late(
         &mut self,
         range: RangeId,
@@ -93,6 +118,9 @@ impl Replicas {
         amnesia: Option<u64>,
         host: &mut Host,
     ) -> Result<()> {
+        if self.graveyard.is_burying(range) {
+            return Ok(());
+        }
         self.create(range, state, LogState::default(), amnesia, host)?;
         let until = if amnesia.is_some() { host.opened_at + host.options.election_timeout() } else { host.opened_at };
         if let Some(replica) = self.by_id.get_mut(&range) {
@@ -106,7 +134,10 @@ impl Replicas {
         let state = ReplicaState::initial(split.child);
         host.out.count("splits");
         host.note(EventKind::Split, Some(range), None);
+        host.out.reply(split.target, ResponseBody::Done, None);
         match self.by_id.get_mut(&range) {
+            // The split has dropped the child's keys.
+            _ if self.graveyard.epoch(range).is_some() => return Ok(()),
             Some(child) if child.descriptor().is_some() => {
                 return Err(Error::Corrupt(format!("{range} was created by a split and exists already")));
             }
@@ -118,12 +149,25 @@ impl Replicas {
         {
             child.inherit(child.term(), split.heritage);
         }
-        host.out.reply(split.target, ResponseBody::Done, None);
         if split.campaign {
             self.with(range, host, |child, cx| child.campaign(cx))?;
         }
         self.enlist(range, host);
         Ok(())
+    }
+
+    /// Destroys a replica that is removed from its range.
+    fn destroy(&mut self, tombstone: Tombstone, host: &mut Host) -> Result<()> {
+        let range = tombstone.range;
+        let span = self.by_id.remove(&range).and_then(|replica| Some(replica.descriptor()?.span.clone()));
+        if let Some(span) = &span {
+            self.by_start.remove(&span.start);
+            host.out.count("replicas_destroyed");
+        }
+        self.unsynced.remove(&range);
+        self.quiescence.forget(range);
+        self.logs.note(range, 0);
+        self.graveyard.bury(tombstone, span.as_ref(), host)
     }
 
     /// Registers a replica that is new, or has learned its span.
@@ -170,15 +214,32 @@ impl Replicas {
     }
 
     pub(super) fn system(&self) -> Option<&SystemState> {
-        self.get(SYSTEM_RANGE).and_then(Replica::system)
+        self.get(SYSTEM_RANGE).filter(|replica| replica.descriptor().is_some()).and_then(Replica::system)
     }
 
     pub(super) fn cluster_map(&self) -> Option<&ClusterMap> {
         self.system().map(|state| &state.map)
     }
 
-    pub(super) fn oracle_hint(&self) -> Option<NodeId> {
-        self.by_id.get(&SYSTEM_RANGE).and_then(Replica::leader_hint)
+    /// Who leads the system range: as its voter here knows, or else by the heartbeats of other nodes.
+    pub(super) fn oracle_hint(&self, host: &Host) -> Option<NodeId> {
+        let voter = self.get(SYSTEM_RANGE).filter(|replica| replica.is_voter(host.options.node));
+        let heard = self.oracle.filter(|(term, _)| voter.is_none_or(|voter| voter.term() < *term));
+        heard.map(|(_, node)| node).or_else(|| voter?.leader_hint())
+    }
+
+    pub(super) fn heard_oracle(&mut self, term: u64, node: NodeId) {
+        self.oracle = self.oracle.max(Some((term, node)));
+    }
+
+    /// The epoch of the range's tombstone.
+    fn removed_in(&self, range: RangeId, host: &Host) -> Option<u64> {
+        self.graveyard.epoch(range).filter(|_| !host.options.faults.removed_votes)
+    }
+
+    /// Returns true if the range has no replica here, and a durable tombstone of `epoch` or a later one.
+    pub(super) fn is_buried_since(&self, range: RangeId, epoch: u64) -> bool {
+        !self.contains(range) && !self.graveyard.is_burying(range) && self.graveyard.epoch(range) >= Some(epoch)
     }
 
     /// The first `limit` ranges that overlap `span`, with their leaders: the cluster's map, overruled by this node's replicas.
@@ -207,7 +268,9 @@ impl Replicas {
             .by_id
             .get(&wanted_here.id)
             .is_none_or(|replica| replica.wants_snapshot(header.index, header.leader_term));
-        let member = wanted_here.replicas.contains(&host.options.node);
+        let member = wanted_here.is_held_by(host.options.node)
+            && !self.graveyard.is_burying(wanted_here.id)
+            && self.removed_in(wanted_here.id, host) < Some(wanted_here.epoch);
         let start = &wanted_here.span.start;
         let before = self.by_start.range::<Bytes, _>(..start).next_back();
         let within = self.by_start.range::<Bytes, _>(start..).take_while(|(key, _)| wanted_here.span.contains(key));
@@ -257,13 +320,11 @@ impl Replicas {
         is_proposed
     }
 
-    /// The only member of its cluster need not wait for an election.
+    /// The only voter of a range need not wait for an election.
     pub(super) fn campaign_alone(&mut self, host: &mut Host) -> Result<()> {
-        if host.options.nodes.len() > 1 {
-            return Ok(());
-        }
         let dirty = self.dirty.iter().filter_map(|range| self.by_id.get(range));
-        let idle: Vec<RangeId> = dirty.filter(|replica| !replica.is_leader()).map(Replica::id).collect();
+        let is_idle = |replica: &&Replica| !replica.is_leader() && replica.is_sole_voter(host.options.node);
+        let idle: Vec<RangeId> = dirty.filter(is_idle).map(Replica::id).collect();
         idle.into_iter().try_for_each(|range| self.with(range, host, |replica, cx| replica.campaign(cx)))
     }
 
@@ -288,6 +349,9 @@ impl Replicas {
         let Some(range) = self.dirty.pop_first() else { return Ok(None) };
         let Some(replica) = self.by_id.get_mut(&range) else { return Ok(Some(range)) };
         while replica.process_ready(&mut host.context())? {}
+        if let Some(tombstone) = replica.tombstone(host.options.node) {
+            return self.destroy(tombstone, host).map(|()| Some(range));
+        }
         self.logs.note(range, replica.log().bytes());
         if replica.waits_for_disk() {
             self.unsynced.insert(range);
@@ -309,8 +373,9 @@ impl Replicas {
         }
     }
 
-    /// The flush with this number will cover the snapshots that are in the engine now.
+    /// The flush with this number will cover the snapshots and tombstones that are in the engine now.
     pub(super) fn flush_asked(&mut self, sequence: u64) {
+        self.graveyard.flush_asked(sequence);
         for range in &self.unsynced {
             if let Some(replica) = self.by_id.get_mut(range) {
                 replica.restore_flush_asked(sequence);
@@ -318,8 +383,9 @@ impl Replicas {
         }
     }
 
-    /// Replicas whose snapshot has become durable go on.
-    pub(super) fn finish_restores(&mut self, flushed: u64, host: &mut Host) -> Result<()> {
+    /// Replicas whose snapshot has become durable go on; those whose tombstone has, lose their log.
+    pub(super) fn flushed(&mut self, flushed: u64, host: &mut Host) -> Result<()> {
+        self.graveyard.flushed(flushed, host);
         let ranges: Vec<RangeId> = self.unsynced.iter().copied().collect();
         for range in ranges {
             let Some(replica) = self.by_id.get_mut(&range) else { continue };

@@ -11,6 +11,7 @@ use crate::{
     message::{ClientId, Request, RequestBody, ResponseBody},
     oracle::Waiting,
     peer::{Answer, PeerMessage},
+    placement::Move,
     range::{Descriptor, admin, panics, propose, replica::Replica},
     store::{Store, asks::Purpose, output::Target},
 };
@@ -46,31 +47,19 @@ impl Store {
                 );
             }
             RequestBody::Fence { op } => self.oracle.fence(target, op, &mut self.replicas, &mut self.host),
+            RequestBody::Members { change } => self.oracle.members(target, change, &mut self.replicas, &mut self.host),
+            RequestBody::Move(order) => self.begin_move(target, order),
+            RequestBody::Lookup { .. } if self.replicas.cluster_map().is_none() => {
+                let hint = self.replicas.oracle_hint(&self.host);
+                self.host.out.reply(target, ResponseBody::NotLeader { hint, maybe_applied: false }, None);
+            }
             RequestBody::Lookup { key, limit } => {
                 let found =
                     self.replicas.known_ranges(&Span::new(key, Bytes::new()), limit.clamp(1, LOOKUP_MAX) as usize);
                 self.host.out.reply(target, ResponseBody::Descriptors(found), None);
             }
             RequestBody::Split { range, key } => self.split(target, range, key, deadline)?,
-            RequestBody::TransferLeader { range, to } => {
-                if !self.peers.is_live(to, &self.host) {
-                    self.host.out.reply(
-                        target,
-                        ResponseBody::Refused(format!("{to} has not been heard of lately")),
-                        None,
-                    );
-                } else if !self.introductions.votes(to) {
-                    let reason = format!("{to} is being brought up to date and cannot lead yet");
-                    self.host.out.reply(target, ResponseBody::Refused(reason), None);
-                } else if self.replicas.contains(range) {
-                    self.replicas.with(range, &mut self.host, |replica, cx| {
-                        replica.transfer_leader(to, target, cx);
-                        Ok(())
-                    })?;
-                } else {
-                    self.host.out.range_changed(target, Span::all());
-                }
-            }
+            RequestBody::TransferLeader { range, to } => self.transfer_leader(target, range, to),
             RequestBody::LocalRanges => {
                 let ranges = self.local_ranges()?;
                 self.host.out.reply(target, ResponseBody::Ranges(ranges), None);
@@ -81,6 +70,33 @@ impl Store {
             }
         }
         Ok(())
+    }
+
+    fn transfer_leader(&mut self, target: Target, range: RangeId, to: NodeId) {
+        let refusal = if !self.peers.is_live(to, &self.host) {
+            ResponseBody::Refused(format!("{to} has not been heard of lately"))
+        } else if !self.introductions.votes(to) {
+            ResponseBody::Refused(format!("{to} is being brought up to date and cannot lead yet"))
+        } else if let Some(replica) = self.replicas.change(range) {
+            return replica.transfer_leader(to, target, &mut self.host.context());
+        } else if self.replicas.cluster_map().is_some_and(|map| map.descriptors().all(|known| known.id != range)) {
+            return self.host.out.range_changed(target, Span::all());
+        } else {
+            ResponseBody::NotLeader { hint: None, maybe_applied: false }
+        };
+        self.host.out.reply(target, refusal, None);
+    }
+
+    fn begin_move(&mut self, target: Target, order: Move) {
+        let replica = self.replicas.get(order.range);
+        let body = if replica.is_none_or(|replica| replica.serves_until(self.host.now, &self.host.options).is_none()) {
+            ResponseBody::NotLeader { hint: replica.and_then(Replica::leader_hint), maybe_applied: false }
+        } else if self.mover().begin(order) {
+            ResponseBody::Done
+        } else {
+            ResponseBody::Refused(format!("{} cannot make this move now", order.range))
+        };
+        self.host.out.reply(target, body, None);
     }
 
     /// Whether the range is here; otherwise answers what is.
@@ -183,9 +199,14 @@ impl Store {
     /// Answers the requests of this step whose route was wrong.
     pub(super) fn answer_range_changed(&mut self) {
         for (client, id, span) in std::mem::take(&mut self.host.out.range_changed) {
-            let known =
-                self.replicas.known_ranges(&span, LOOKUP_MAX as usize).into_iter().map(|(descriptor, _)| descriptor);
-            self.host.out.reply(Target::Client { client, id }, ResponseBody::RangeChanged(known.collect()), None);
+            let known = self.replicas.known_ranges(&span, LOOKUP_MAX as usize);
+            let body = if known.is_empty() {
+                // Nothing around these keys lies here: the router must ask the other replicas, or the map.
+                ResponseBody::NotLeader { hint: None, maybe_applied: false }
+            } else {
+                ResponseBody::RangeChanged(known.into_iter().map(|(descriptor, _)| descriptor).collect())
+            };
+            self.host.out.reply(Target::Client { client, id }, body, None);
         }
     }
 
@@ -225,8 +246,8 @@ impl Store {
     }
 
     fn followers(&self, replica: &Replica, descriptor: &Descriptor) -> Vec<Follower> {
-        let others = descriptor.replicas.iter().filter(|node| **node != self.host.options.node);
-        let follower = |node: &NodeId| Some(Follower { node: *node, matched_index: replica.matched(*node)? });
+        let others = descriptor.holders().filter(|node| *node != self.host.options.node);
+        let follower = |node| Some(Follower { node, matched_index: replica.matched(node)? });
         others.filter_map(follower).collect()
     }
 }

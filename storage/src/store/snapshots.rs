@@ -49,6 +49,10 @@ impl Snapshots {
         outgoing.chain(waiting).min()
     }
 
+    pub(super) fn is_arriving(&self, range: RangeId) -> bool {
+        self.staged.contains_key(&range)
+    }
+
     /// A follower needs entries that are gone.
     pub(super) fn wanted(&mut self, range: RangeId, to: NodeId, replicas: &Replicas, host: &mut Host) {
         let now = host.now;
@@ -58,7 +62,7 @@ impl Snapshots {
         self.next_id = self.next_id.wrapping_add(1);
         let id = self.next_id;
         let replica = replicas.get(range);
-        self.outgoing = replica.and_then(|replica| replica.snapshot(id, to, &*host.engine, now));
+        self.outgoing = replica.and_then(|replica| replica.snapshot(id, to, &host.context()));
         if let Some(outgoing) = &mut self.outgoing {
             host.out.count("snapshots_sent");
             outgoing.read_on(host.options.snapshot_chunk_bytes, &mut host.out);

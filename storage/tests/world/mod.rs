@@ -11,11 +11,12 @@ use std::{
 use base::{Monotonic, NodeId, Rng};
 use bytes::Bytes;
 use storage::{
-    Engine, Options, Store,
+    Engine, Members, Options, Store,
     engine::memory::MemoryEngine,
     job::Done,
     log::LogStore,
     message::{ClientId, Effects, Event, Request, RequestBody, ResponseBody},
+    store::{Joined, audit::Holder},
     wal::{MemoryDisk, MemoryLog},
 };
 
@@ -46,12 +47,16 @@ pub struct World {
     /// A rolling hash of everything that happened: equal for equal seeds.
     pub trace: u64,
     pub fatal: Vec<String>,
+    /// The newest list that any node has had.
+    pub members: Members,
 }
 
 pub struct Node {
     pub engine: Arc<MemoryEngine>,
     pub store: Option<Store>,
     pub starts: u64,
+    /// What it is told when it starts; `None`: it is a founder.
+    joined: Option<Joined>,
     /// What was on the disk when it was copied.
     copy: Option<(MemoryEngine, MemoryDisk)>,
     disk: Arc<parking_lot::Mutex<MemoryDisk>>,
@@ -71,11 +76,32 @@ enum Item {
     Request { to: u64, client: ClientId, request: Request },
 }
 
+impl Node {
+    fn new(joined: Option<Joined>, rng: &mut Rng) -> Node {
+        let disk = Arc::new(parking_lot::Mutex::new(MemoryDisk::default()));
+        Node {
+            engine: Arc::new(MemoryEngine::new()),
+            store: None,
+            starts: 0,
+            joined,
+            copy: None,
+            log: MemoryLog::new(disk.clone()),
+            disk,
+            appended: 0,
+            paused_until: 0,
+            origin: rng.below(1 << 40),
+            pace: rng.between(985, 1015),
+        }
+    }
+}
+
 impl World {
     pub fn new(seed: u64, count: u64, adjust: impl Fn(&mut Options)) -> World {
         let mut rng = Rng::new(seed);
         let nodes: Vec<NodeId> = (1..=count).map(NodeId).collect();
-        let mut options = Options::new(NodeId(1), nodes);
+        let addresses = nodes.iter().map(|node| (*node, node.to_string())).collect();
+        let members = Members::founding(&nodes, &addresses);
+        let mut options = Options { addresses, ..Options::new(NodeId(1), nodes) };
         adjust(&mut options);
         let mut world = World {
             now: MILLI,
@@ -89,22 +115,10 @@ impl World {
             options,
             trace: 0,
             fatal: Vec::new(),
+            members,
         };
         for id in 1..=count {
-            let disk = Arc::new(parking_lot::Mutex::new(MemoryDisk::default()));
-            let node = Node {
-                engine: Arc::new(MemoryEngine::new()),
-                store: None,
-                starts: 0,
-                copy: None,
-                log: MemoryLog::new(disk.clone()),
-                disk,
-                appended: 0,
-                paused_until: 0,
-                origin: rng.below(1 << 40),
-                pace: rng.between(985, 1015),
-            };
-            world.nodes.insert(id, node);
+            world.nodes.insert(id, Node::new(None, &mut rng));
             world.start(id);
         }
         world
@@ -114,9 +128,36 @@ impl World {
         self.nodes[&node].store.as_ref()
     }
 
+    /// Starts the members in this list that have no machine yet.
+    pub fn welcome(&mut self, members: &Members) {
+        for (node, _) in members.current() {
+            if !self.nodes.contains_key(&node.0) {
+                let joined = Joined { members: members.clone(), is_new: true };
+                self.nodes.insert(node.0, Node::new(Some(joined), &mut self.rng));
+                self.start(node.0);
+            }
+        }
+    }
+
+    /// The members that run.
+    pub fn holders(&self) -> BTreeMap<NodeId, Holder<'_>> {
+        let running = self.members.current().filter_map(|(id, _)| {
+            let node = self.nodes.get(&id.0)?;
+            Some((id, Holder { replicas: node.store.as_ref()?.status(), reader: &*node.engine }))
+        });
+        running.collect()
+    }
+
+    /// A decommissioned node stays down.
     pub fn start(&mut self, id: u64) {
         let rng = Rng::new(self.rng.next_u64());
-        let options = Options { node: NodeId(id), ..self.options.clone() };
+        if !self.members.contains(NodeId(id)) {
+            return;
+        }
+        let mut options = Options { node: NodeId(id), joined: self.nodes[&id].joined.clone(), ..self.options.clone() };
+        if options.joined.is_some() {
+            options.nodes.clear();
+        }
         let now = self.clock(id);
         let Some(node) = self.nodes.get_mut(&id).filter(|node| node.store.is_none()) else { return };
         node.log = MemoryLog::new(node.disk.clone());
@@ -149,6 +190,10 @@ impl World {
         let Some(node) = self.nodes.get_mut(&id) else { return };
         node.store = None;
         node.engine = Arc::new(MemoryEngine::new());
+        // One of several founders may come back as it was started; any other node must join again.
+        if node.joined.is_some() || self.members.founders.len() == 1 && self.members.version > 0 {
+            node.joined = Some(Joined { members: self.members.clone(), is_new: false });
+        }
         node.disk = Arc::new(parking_lot::Mutex::new(MemoryDisk::default()));
     }
 
@@ -244,7 +289,7 @@ impl World {
             Item::Tick { node, .. } | Item::Sync { node, .. } | Item::Flush { node, .. } => *node,
             Item::Deliver { to, .. } | Item::Request { to, .. } => *to,
         };
-        if self.nodes[&target].paused_until > self.now {
+        if self.nodes.get(&target).is_some_and(|node| node.paused_until > self.now) {
             // In order: items of a paused node keep theirs, since the sequence grows.
             let at = self.nodes[&target].paused_until;
             self.push(at, item);
@@ -285,6 +330,9 @@ impl World {
     }
 
     fn step(&mut self, id: u64, event: Event) {
+        if !self.nodes.contains_key(&id) {
+            return;
+        }
         let now = self.clock(id);
         // Wall clocks disagree by up to a second.
         let wall_ms = 1_700_000_000_000 + self.now / MILLI + id * 300;
@@ -306,6 +354,9 @@ impl World {
             self.fatal.push(format!("n{id}: {reason}"));
             self.nodes.get_mut(&id).unwrap().store = None;
             return;
+        }
+        if let Some(members) = effects.members.filter(|members| members.version > self.members.version) {
+            self.members = members;
         }
         let node = self.nodes.get_mut(&id).unwrap();
         let start = node.starts;

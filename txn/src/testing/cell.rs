@@ -103,6 +103,7 @@ impl Cell {
             epoch: 1,
             span: Span::new(SYSTEM_END, Bytes::new()),
             replicas: vec![NodeId(1)],
+            learner: None,
         };
         let first = Range { descriptor, evaluator: factory(), parked: BTreeMap::new() };
         let state = State {

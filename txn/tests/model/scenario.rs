@@ -107,7 +107,7 @@ impl Layout {
 }
 
 fn descriptor(id: u64, epoch: u64, start: Bytes, end: Bytes) -> Descriptor {
-    Descriptor { id: RangeId(id), epoch, span: Span { start, end }, replicas: vec![NodeId(1)] }
+    Descriptor { id: RangeId(id), epoch, span: Span { start, end }, replicas: vec![NodeId(1)], learner: None }
 }
 
 /// A planted mistake, to see that the model finds it.

@@ -147,7 +147,7 @@ impl Ranges {
 }
 
 fn descriptor(span: &Span) -> Descriptor {
-    Descriptor { id: RangeId(2), epoch: 1, span: span.clone(), replicas: Vec::new() }
+    Descriptor { id: RangeId(2), epoch: 1, span: span.clone(), replicas: Vec::new(), learner: None }
 }
 
 /// Programs: `has/x` keeps rows whose value contains x; `count` swallows rows and tells how many; `length` replaces values

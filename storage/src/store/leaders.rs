@@ -1,12 +1,13 @@
-//! The placement of leaders: each range is brought to its preferred leader, by an early campaign or by a transfer.
+//! The placement of leaders: each range is brought to its preferred leader, by an early campaign or by a transfer. Only active members
+//! are preferred, which is how a draining node loses its leaderships.
 
 use std::{collections::BTreeMap, time::Duration};
 
-use base::{Monotonic, RangeId};
+use base::{Monotonic, NodeId, RangeId};
 
 use crate::{
     error::Result,
-    range::admin,
+    range::{admin, replica::Replica},
     store::{host::Host, introductions::Introductions, output::Target, peers::Peers, replicas::Replicas},
 };
 
@@ -18,14 +19,14 @@ const SPREAD_AGAIN: Duration = Duration::from_secs(10);
 const HURRY_MAX: u64 = 5;
 
 #[derive(Default)]
-pub(super) struct Placement {
+pub(super) struct Leaders {
     /// The earliest moment for the next transfer of a range.
     spread_after: BTreeMap<RangeId, Monotonic>,
     /// How often this node has campaigned for a range without having waited for an election timeout.
     hurried: BTreeMap<RangeId, u64>,
 }
 
-impl Placement {
+impl Leaders {
     /// After a start nobody leads: the preferred leader of a range need not wait for an election timeout. A few attempts,
     /// since the others may have started a little later and keep quiet.
     pub(super) fn campaign_early(
@@ -37,7 +38,8 @@ impl Placement {
         let (now, node) = (host.now, host.options.node);
         for range in ranges {
             let Some(replica) = replicas.get(*range) else { continue };
-            let preferred = replica.descriptor().and_then(admin::preferred_leader) == Some(node);
+            let preferred =
+                replica.descriptor().and_then(|range| admin::preferred_leader(range, &host.members)) == Some(node);
             let attempts = self.hurried.entry(*range).or_default();
             if preferred && replica.is_leaderless(now) && *attempts < HURRY_MAX {
                 *attempts += 1;
@@ -56,20 +58,17 @@ impl Placement {
         replicas: &mut Replicas,
         host: &mut Host,
     ) -> Result<()> {
-        if !host.options.spread_leaders {
-            return Ok(());
-        }
         let now = host.now;
         for range in ranges {
             let heir = replicas.get(*range).and_then(|replica| {
                 let serves = replica.serves_until(host.now, &host.options).is_some();
                 let settled = replica.leading_since().is_some_and(|since| now.since(since) >= SPREAD_AFTER);
-                let heir = replica.descriptor().and_then(admin::preferred_leader)?;
-                let ready = heir != host.options.node
-                    && introductions.votes(heir)
-                    && peers.is_stable(heir, SPREAD_AFTER, host)
-                    && replica.is_caught_up(heir);
-                (serves && settled && ready).then_some(heir)
+                let is_ready = |heir: &NodeId| {
+                    introductions.votes(*heir)
+                        && peers.is_stable(*heir, SPREAD_AFTER, host)
+                        && replica.is_caught_up(*heir)
+                };
+                heirs(replica, host).filter(|_| serves && settled).find(is_ready)
             });
             let waits = self.spread_after.get(range).is_some_and(|after| now < *after);
             if let Some(heir) = heir.filter(|_| !waits) {
@@ -82,4 +81,15 @@ impl Placement {
         }
         Ok(())
     }
+}
+
+/// The nodes to which a leader would rather hand its range, the best first: the preferred one, and any active voter if this node is
+/// not active itself.
+pub(super) fn heirs(replica: &Replica, host: &Host) -> impl Iterator<Item = NodeId> {
+    let (me, members) = (host.options.node, &host.members);
+    let must_go = !members.is_active(me);
+    let range = replica.descriptor().filter(|_| must_go || host.options.spread_leaders);
+    let preferred = range.and_then(|range| admin::preferred_leader(range, members));
+    let voters = range.filter(|_| must_go).into_iter().flat_map(|range| range.replicas.iter().copied());
+    preferred.into_iter().chain(voters).filter(move |heir| *heir != me && members.is_active(*heir))
 }

@@ -1,0 +1,118 @@
+//! Decisions about the replicas of one range, pure: what its leader does about a move, and when a replica may be destroyed.
+//!
+//! Placement only begins moves. Whoever leads the range ends them, from what the descriptor says, so a move survives any crash.
+
+use base::NodeId;
+
+use crate::{
+    placement::Step,
+    range::{Change, Descriptor, Learner},
+};
+
+/// What a leader knows of another replica of its range, or of a node that may get one.
+#[derive(Clone, Copy, Debug)]
+pub struct Standing {
+    /// The node is alive and has kept its promises.
+    pub is_sound: bool,
+    /// The node is an active member: it may get replicas and leaderships.
+    pub is_active: bool,
+    /// The replica takes entries as they come.
+    pub follows: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Action {
+    Propose(Change),
+    /// A leader does not demote itself: it hands over, and its heir gets the order again.
+    HandOver(NodeId),
+}
+
+/// The first action of a move; `None` if the move does not fit the range, or would leave it with fewer voters than `copies` or
+/// without a working quorum.
+pub fn begin(
+    range: &Descriptor,
+    me: NodeId,
+    step: Step,
+    copies: usize,
+    standing: impl Fn(NodeId) -> Standing,
+) -> Option<Action> {
+    let works = |node| node == me || standing(node).works();
+    match step {
+        Step::Onto(node) => {
+            let is_fit = standing(node).is_sound && standing(node).is_active;
+            range.changed(Change::Add(node)).filter(|_| is_fit).map(|_| Action::Propose(Change::Add(node)))
+        }
+        Step::Off(node) => {
+            let rest = range
+                .changed(Change::Demote(node))
+                .filter(|rest| rest.replicas.len() >= copies && rest.has_quorum(works))?;
+            if node != me {
+                return Some(Action::Propose(Change::Demote(node)));
+            }
+            let heirs = rest.replicas.into_iter().filter(|heir| works(*heir));
+            heirs.max_by_key(|heir| standing(*heir).is_active).map(Action::HandOver)
+        }
+    }
+}
+
+/// The change that ends the move under way, when it is time for it.
+pub fn end(range: &Descriptor, has_caught_up: bool, standing: impl Fn(NodeId) -> Standing) -> Option<Change> {
+    match range.learner? {
+        Learner::Leaving(node) => Some(Change::Remove(node)),
+        Learner::Joining(node) if !standing(node).is_sound || !standing(node).is_active => Some(Change::Remove(node)),
+        Learner::Joining(node) => (has_caught_up && standing(node).follows).then_some(Change::Promote(node)),
+    }
+}
+
+/// The epoch in which the range is known to have no replica on `me`, if that is the newest that this replica knows of it.
+///
+/// `told` is such an epoch as others have reported it. `added` is the epoch from which the log, applied or not, gives this node a
+/// replica again: such a replica may have been promoted already, and its acknowledgements counted.
+pub fn removal(
+    own: Option<&Descriptor>,
+    me: NodeId,
+    told: Option<u64>,
+    added: impl FnOnce() -> Option<u64>,
+) -> Option<u64> {
+    let applied = own.filter(|own| !own.is_held_by(me)).map(|own| own.epoch);
+    let told = told.filter(|told| own.is_none_or(|own| own.epoch < *told));
+    applied.max(told).filter(|epoch| added().is_none_or(|added| added <= *epoch))
+}
+
+impl Standing {
+    fn works(self) -> bool {
+        self.is_sound && self.follows
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::range::admin::bootstrap;
+
+    fn on(nodes: &[u64]) -> Descriptor {
+        bootstrap(&nodes.iter().copied().map(NodeId).collect::<Vec<_>>())[1].clone()
+    }
+
+    #[test]
+    fn no_voter_leaves_that_the_quorum_needs() {
+        let without = |down: &'static [u64]| {
+            move |node: NodeId| Standing { is_sound: !down.contains(&node.0), is_active: true, follows: true }
+        };
+        let off = |nodes, node, down| begin(&on(nodes), NodeId(1), Step::Off(NodeId(node)), 3, without(down));
+        assert_eq!(off(&[1, 2, 3, 4], 3, &[3]), Some(Action::Propose(Change::Demote(NodeId(3)))));
+        assert_eq!(off(&[1, 2, 3, 4], 2, &[3, 4]), None);
+        assert_eq!(off(&[1, 2, 3, 4], 1, &[4]), Some(Action::HandOver(NodeId(3))));
+        assert_eq!(off(&[1, 2, 3], 3, &[]), None, "too few copies");
+    }
+
+    #[test]
+    fn only_the_newest_word_removes_a_replica() {
+        let (own, me) = (Descriptor { epoch: 5, ..on(&[1, 2, 3]) }, NodeId(3));
+        assert_eq!(removal(Some(&own), me, Some(4), || None), None, "from before it was added");
+        assert_eq!(removal(Some(&own), me, Some(7), || None), Some(7));
+        assert_eq!(removal(Some(&own), me, Some(7), || Some(8)), None, "added again, not applied yet");
+        assert_eq!(removal(Some(&own), me, Some(9), || Some(8)), Some(9));
+        assert_eq!(removal(Some(&own), NodeId(4), None, || None), Some(5), "it has applied its own removal");
+    }
+}

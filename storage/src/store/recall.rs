@@ -1,0 +1,109 @@
+//! What a node makes of its own record in the log when it starts: its standing, and the members of its cluster.
+
+use std::collections::BTreeMap;
+
+use base::RangeId;
+
+use crate::{
+    error::{Error, Result},
+    incarnation::{Memory, NODE_RECORD, Standing},
+    log::Loaded,
+    members::{self, MemberState, Members},
+    message::Level,
+    range::{apply::ReplicaState, log::INITIAL_INDEX},
+    store::{Options, host::Host},
+};
+
+/// Returns true if the log says who the members are, false if it is empty. A node that has founded a cluster cannot join another:
+/// its ranges have the same ids.
+pub fn has_joined(loaded: &Loaded) -> Result<bool> {
+    let record = loaded.ranges.get(&NODE_RECORD).map(Memory::load).transpose()?;
+    match record.and_then(|(memory, _)| memory) {
+        None => Ok(false),
+        Some(Memory { members: Some(_), .. }) => Ok(true),
+        Some(_) => Err(Error::Environment(
+            "this directory is that of a cluster's founder: start it without --join, or join with an empty one".into(),
+        )),
+    }
+}
+
+/// Takes the node's memory, and its index, out of what the log holds. `states` are those of the engine before anything is made.
+pub(super) fn recall(
+    options: &Options,
+    loaded: &mut Loaded,
+    states: &BTreeMap<RangeId, ReplicaState>,
+) -> Result<(Memory, u64)> {
+    let record = loaded.ranges.remove(&NODE_RECORD).unwrap_or_default();
+    let (remembered, index) = Memory::load(&record)?;
+    let is_begun = states.values().any(|state| state.applied_index > INITIAL_INDEX);
+    let log_gone = (remembered.is_none() && loaded.ranges.is_empty() && is_begun).then(|| "it is empty".to_owned());
+    let lost = loaded.lost.take().or(log_gone);
+    let is_empty = !is_begun && loaded.ranges.is_empty();
+    let mut memory = remembered.unwrap_or_else(|| Memory::new(first_standing(options, is_empty)));
+    memory.members = memory.members.or_else(|| Some(options.joined.as_ref()?.members.clone()));
+    let members = members_of(&memory, options);
+    match members.state(options.node) {
+        None => return Err(Error::Environment("this node knows no cluster: it must join one".into())),
+        Some(MemberState::Decommissioned) => return Err(Error::Environment(members::decommissioned(options.node))),
+        Some(_) if members.founders.len().is_multiple_of(2) => {
+            let reason = "at its founding a cluster has an odd number of nodes: with two, the loss of either would stop both";
+            return Err(Error::Refused(reason.into()));
+        }
+        Some(_) => {}
+    }
+    let alone = members.others(options.node).next().is_none();
+    if let Some(lost) = lost.as_ref().filter(|_| alone && !options.accept_lost_writes) {
+        return Err(Error::Environment(format!(
+            "the log on this node's disk has lost its end ({lost}), and with it writes that were reported as done. There is no \
+             other copy of them: this node does not start, lest it answers as if they had never been. Put the missing files \
+             back, or restore a backup; --accept-lost-writes goes on without them"
+        )));
+    }
+    if options.accept_lost_writes && !is_empty {
+        (memory.standing, memory.known) = (Standing::Member, BTreeMap::new());
+    } else if lost.is_some() && !alone {
+        memory.standing = Standing::Newcomer;
+        loaded.lost = lost;
+    }
+    if alone || options.faults.trust_own_memory {
+        memory.standing = Standing::Member;
+    }
+    Ok((memory, index))
+}
+
+/// The standing of a node that has no record of itself.
+fn first_standing(options: &Options, is_empty: bool) -> Standing {
+    match &options.joined {
+        Some(joined) if joined.is_new => Standing::Member,
+        Some(_) => Standing::Newcomer,
+        None if is_empty => Standing::Founder,
+        None => Standing::Member,
+    }
+}
+
+pub(super) fn members_of(memory: &Memory, options: &Options) -> Members {
+    memory.members.clone().unwrap_or_else(|| Members::founding(&options.nodes, &options.addresses))
+}
+
+/// A node that believes in other founders has made its first ranges with the wrong voters.
+pub(super) fn check_founders(own: &Members, heard: &Members) -> Result<()> {
+    if own.founders == heard.founders {
+        return Ok(());
+    }
+    Err(Error::Environment(format!(
+        "the cluster was founded by {:?}, and this node was started as one of {:?}. Start it on an empty directory, with --join",
+        heard.founders, own.founders
+    )))
+}
+
+/// The log says itself that something is missing.
+pub(super) fn warn_of_lost_log(lost: &str, host: &mut Host) {
+    host.out.say(
+        Level::Warn,
+        format!(
+            "the log on this node's disk has lost its end ({lost}), and with it writes that were reported as done. This node \
+             does not vote until the others have brought it up to date. Leave the other nodes and their data as they are \
+             until then"
+        ),
+    );
+}

@@ -1,0 +1,147 @@
+//! A cluster of real processes grows and shrinks under writes.
+
+use std::{
+    cell::Cell,
+    net::{SocketAddr, TcpListener},
+    process::{Command, Output, Stdio},
+};
+
+use serde_json::Value;
+
+use crate::{
+    between::{CLUSTER, Process},
+    common::{LOCUS, column, connect, eventually, one},
+};
+
+/// Where nodes keep their data and listen; node N has `addresses[N]`.
+struct Site {
+    directory: tempfile::TempDir,
+    addresses: Vec<SocketAddr>,
+    security: Vec<String>,
+}
+
+impl Site {
+    fn new(is_secure: bool) -> Site {
+        let directory = tempfile::tempdir().expect("a directory");
+        let listeners: Vec<TcpListener> =
+            (0..7).map(|_| storage::shell::listen_on_lasting_port([127, 0, 0, 1].into()).expect("a port")).collect();
+        let addresses = listeners.iter().map(|listener| listener.local_addr().expect("an address")).collect();
+        let secrets = format!("--secrets={}", directory.path().join("secrets").display());
+        Site { directory, addresses, security: if is_secure { vec![secrets] } else { Vec::new() } }
+    }
+
+    fn list(&self, ids: &[usize]) -> String {
+        ids.iter().map(|id| format!("{id}={}", self.addresses[*id])).collect::<Vec<_>>().join(",")
+    }
+
+    /// The command line of node `id` in the place of node `place`.
+    fn command(&self, id: usize, place: usize, cluster: &str, more: &[&str]) -> Vec<String> {
+        let data = self.directory.path().join(format!("node-{place}"));
+        let line =
+            format!("node --id {id} --listen {} --data {} --cluster {cluster}", self.addresses[place], data.display());
+        let security = self.security.first().map_or("--insecure", String::as_str);
+        line.split(' ').chain([security]).chain(more.iter().copied()).map(str::to_owned).collect()
+    }
+
+    fn start(&self, id: usize, more: &[&str]) -> Process {
+        Process::start(&self.command(id, id, CLUSTER, more).iter().map(String::as_str).collect::<Vec<_>>(), "node ")
+    }
+
+    fn join(&self, id: usize, contact: usize) -> Process {
+        self.start(id, &["--join", &self.addresses[contact].to_string()])
+    }
+
+    /// What a node says that is turned away.
+    async fn refusal(&self, id: usize, place: usize, cluster: &str, contact: usize) -> String {
+        let output = locus(self.command(id, place, cluster, &["--join", &self.addresses[contact].to_string()])).await;
+        assert!(!output.status.success());
+        String::from_utf8_lossy(&output.stderr).into_owned()
+    }
+
+    /// Runs `locus node …`, which knows of one node only.
+    async fn tool(&self, contact: usize, words: &str) -> Output {
+        let line = format!("node {words} --json --cluster {CLUSTER} --nodes {}", self.list(&[contact]));
+        locus(line.split(' ').map(str::to_owned).chain(self.security.clone()).collect()).await
+    }
+
+    /// The last line of the progress of an order that succeeds.
+    async fn order(&self, contact: usize, words: &str) -> Value {
+        let output = self.tool(contact, words).await;
+        assert!(output.status.success(), "{words}: {}", String::from_utf8_lossy(&output.stderr));
+        serde_json::from_str(String::from_utf8_lossy(&output.stdout).lines().last().expect("a line")).expect("JSON")
+    }
+
+    /// Waits until the members, in order, have numbers of replicas that are `wanted`.
+    async fn await_replicas(&self, contact: usize, wanted: impl Fn(&[u64]) -> bool) {
+        eventually("replicas move", async || {
+            let rows: Vec<Value> = serde_json::from_slice(&self.tool(contact, "ls").await.stdout).ok()?;
+            wanted(&rows.iter().filter_map(|row| row["replicas"].as_u64()).collect::<Vec<u64>>()).then_some(())
+        })
+        .await;
+    }
+}
+
+async fn locus(arguments: Vec<String>) -> Output {
+    let run = move || Command::new(LOCUS).args(arguments).stdin(Stdio::null()).output().expect("locus runs");
+    tokio::task::spawn_blocking(run).await.expect("no panic")
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn three_nodes_become_five_and_three_under_writes() {
+    let site = Site::new(false);
+    let founders = site.list(&[1, 2, 3]);
+    let mut nodes: Vec<Process> = (1..=3).map(|id| site.start(id, &["--peers", &founders])).collect();
+    // It knows only the nodes that will leave.
+    let gateway = Process::gateway(&site.list(&[1, 2]), &["--insecure"]);
+    let client = connect(&gateway.url()).await;
+    let schema = "CREATE TABLE t (k int PRIMARY KEY, v int); ALTER TABLE t SPLIT AT VALUES (1), (2), (3), (4), (5)";
+    for statement in schema.split(';') {
+        client.batch_execute(statement).await.expect("a table");
+    }
+    let (written, is_over) = (Cell::new(0), Cell::new(false));
+    let writer = async {
+        while !is_over.get() {
+            let row =
+                format!("INSERT INTO t VALUES ({}, 1) ON CONFLICT (k) DO UPDATE SET v = t.v + 1", written.get() % 6);
+            client.batch_execute(&row).await.expect("no write fails");
+            written.set(written.get() + 1);
+        }
+    };
+    let operator = async {
+        nodes.extend([site.join(4, 1), site.join(5, 4)]);
+        site.await_replicas(5, |counts| counts.len() == 5 && counts.iter().all(|count| count.abs_diff(counts[0]) <= 1))
+            .await;
+        assert_eq!(site.order(4, "drain 1").await["leaders"], 0);
+        assert_eq!(site.order(4, "decommission 1").await["state"], "decommissioned");
+        eventually("node 1 ends", async || nodes[0].has_ended().then_some(())).await;
+        // The second dies first.
+        drop(nodes.remove(1));
+        assert_eq!(site.order(5, "decommission 2").await["state"], "decommissioned");
+        is_over.set(true);
+    };
+    tokio::join!(writer, operator);
+    assert_eq!(column(&client, "SELECT node_id FROM locus.nodes WHERE is_live ORDER BY 1").await, ["3", "4", "5"]);
+    assert_eq!(column(&client, "SELECT DISTINCT replicas::text FROM locus.ranges").await, ["{3,4,5}"]);
+    let too_few = String::from_utf8_lossy(&site.tool(3, "decommission 3").await.stderr).into_owned();
+    assert!(too_few.contains("too few nodes would be left"), "{too_few}");
+    for (id, place, cluster, expected) in [
+        (2, 2, CLUSTER, "n2 was decommissioned"),
+        (4, 6, CLUSTER, "the id 4 is taken"),
+        (7, 0, "elsewhere", "belongs to cluster"),
+    ] {
+        let said = site.refusal(id, place, cluster, 3).await;
+        assert!(said.contains(expected), "{said}");
+    }
+    // The two that joined have everything, and find each other without being told.
+    nodes.clear();
+    nodes.extend([4, 5].map(|id| site.start(id, &[])));
+    assert_eq!(one(&client, "SELECT sum(v) FROM t").await, written.get().to_string());
+    assert!(written.get() > 20, "only {} writes", written.get());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn one_node_becomes_replicated_over_tls() {
+    let site = Site::new(true);
+    let _nodes = [site.start(1, &[]), site.join(2, 1), site.join(3, 2)];
+    site.await_replicas(3, |counts| counts == [2, 2, 2]).await;
+}
