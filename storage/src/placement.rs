@@ -147,7 +147,8 @@ impl<'a> Plan<'a> {
 
     /// Only sound ranges move for the sake of balance. Single copies stay together: spread out, they would be lost with any node.
     fn balance(&mut self, range: &Descriptor) -> Option<Step> {
-        let is_sound = range.replicas.iter().all(|node| self.view.health(*node) == Health::Live);
+        let is_live = |node: &NodeId| self.view.health(*node) == Health::Live;
+        let is_sound = range.replicas.len() == self.copies(range) && range.replicas.iter().all(is_live);
         let target = self.emptiest(range).filter(|_| is_sound && self.copies(range) > 1)?;
         let fullest = range.replicas.iter().map(|node| self.count(*node)).max()?;
         (fullest >= self.count(target) + 2).then(|| self.add(range, target))

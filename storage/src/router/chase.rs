@@ -12,8 +12,9 @@ use crate::{
     range::Descriptor,
 };
 
-/// After so long without a word about a leader among the replicas, the map is asked whether the range has moved.
-const LOST_AFTER: Duration = Duration::from_millis(800);
+/// After so many times `hedge_after` without a word about a leader among the replicas, the map is asked whether the range has
+/// moved. Two may pass while a request waits for a lock.
+const LOST_AFTER_HEDGES: u32 = 3;
 
 /// Pauses between attempts: exponential, with jitter.
 #[derive(Default)]
@@ -140,7 +141,7 @@ impl<'a> Chase<'a> {
     /// None of the replicas may be left, and nodes that are gone tell nothing.
     fn reorient(&mut self) {
         let now = self.router.runtime.now();
-        if now.since(self.guided_at) < LOST_AFTER || self.lookup.is_some() {
+        if now.since(self.guided_at) < self.router.options.hedge_after * LOST_AFTER_HEDGES || self.lookup.is_some() {
             return;
         }
         self.guided_at = now;

@@ -259,6 +259,19 @@ fn a_slow_answer_is_not_given_up() {
 }
 
 #[test]
+fn the_map_is_asked_when_no_replica_is_left() {
+    let moved = Descriptor { epoch: 99, replicas: vec![NodeId(4), NodeId(5), NodeId(6)], ..route().descriptor };
+    let found = ResponseBody::Descriptors(vec![(moved.clone(), None)]);
+    let bench = bench(move |_, _, body| match body {
+        RequestBody::Lookup { .. } => Some((1, Ok(found.clone()))),
+        _ => Some((1, not_leader(None))),
+    });
+    let result = bench.world.block_on(bench.router.evaluate(&route(), Bytes::new(), deadline(5000)));
+    assert!(matches!(&result, Err(Error::RangeChanged(current)) if *current == [moved]), "{result:?}");
+    assert!(bench.world.now() < 1500, "{} ms", bench.world.now());
+}
+
+#[test]
 fn a_swallowed_request_is_sent_again() {
     let mut swallowed = false;
     let bench = bench(move |_, node, _| match node.0 {

@@ -46,7 +46,8 @@ pub(super) fn recall(
         None => return Err(Error::Environment("this node knows no cluster: it must join one".into())),
         Some(MemberState::Decommissioned) => return Err(Error::Environment(members::decommissioned(options.node))),
         Some(_) if members.founders.len().is_multiple_of(2) => {
-            let reason = "at its founding a cluster has an odd number of nodes: with two, the loss of either would stop both";
+            let reason =
+                "at its founding a cluster has an odd number of nodes: with two, the loss of either would stop both";
             return Err(Error::Refused(reason.into()));
         }
         Some(_) => {}
