@@ -187,7 +187,7 @@ fn deadline(ms: u64) -> Monotonic {
 
 fn descriptor(id: u64, epoch: u64, start: &str, end: &str) -> Descriptor {
     let span = Span::new(Bytes::copy_from_slice(start.as_bytes()), Bytes::copy_from_slice(end.as_bytes()));
-    Descriptor { id: RangeId(id), epoch, span, replicas: vec![NodeId(1), NodeId(2), NodeId(3)] }
+    Descriptor { id: RangeId(id), epoch, span, replicas: vec![NodeId(1), NodeId(2), NodeId(3)], learner: None }
 }
 
 fn not_leader(hint: Option<u64>) -> Answer {
@@ -256,6 +256,19 @@ fn a_slow_answer_is_not_given_up() {
     let asked = bench.asked();
     assert!(asked.iter().filter(|(_, node)| *node == 1).count() <= 2, "{asked:?}");
     assert!(asked.len() <= 12, "{asked:?}");
+}
+
+#[test]
+fn the_map_is_asked_when_no_replica_is_left() {
+    let moved = Descriptor { epoch: 99, replicas: vec![NodeId(4), NodeId(5), NodeId(6)], ..route().descriptor };
+    let found = ResponseBody::Descriptors(vec![(moved.clone(), None)]);
+    let bench = bench(move |_, _, body| match body {
+        RequestBody::Lookup { .. } => Some((1, Ok(found.clone()))),
+        _ => Some((1, not_leader(None))),
+    });
+    let result = bench.world.block_on(bench.router.evaluate(&route(), Bytes::new(), deadline(5000)));
+    assert!(matches!(&result, Err(Error::RangeChanged(current)) if *current == [moved]), "{result:?}");
+    assert!(bench.world.now() < 1500, "{} ms", bench.world.now());
 }
 
 #[test]
