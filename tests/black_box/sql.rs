@@ -209,3 +209,14 @@ async fn data_is_there_after_kill_and_restart() {
     let server = Server::start_in(directory.path(), &[]);
     assert_eq!(one(&connect(&server.url).await, "SELECT count(*) FROM kept").await, "3");
 }
+
+#[tokio::test]
+async fn a_procedure_is_called_with_parameters() {
+    let client = connect(&shared().url).await;
+    let create = "CREATE PROCEDURE call_repeat(times int, INOUT word text) LANGUAGE plpgsql
+                  AS $$ BEGIN word := repeat(word, times); END $$";
+    client.batch_execute(create).await.unwrap();
+    let call = client.prepare("CALL call_repeat($1, word => $2)").await.unwrap();
+    assert_eq!(call.params(), [Type::INT4, Type::TEXT]);
+    assert_eq!(client.query_one(&call, &[&2i32, &"ab"]).await.unwrap().get::<_, &str>("word"), "abab");
+}

@@ -28,3 +28,24 @@ ANALYZE many;
 SELECT count(*) FROM many WHERE n NOT IN (SELECT -n FROM many);
 SELECT count(*) FROM many a, many b, LATERAL (VALUES (a.n), (-1)) x (n) WHERE b.n = x.n;
 SELECT count(*) FROM many a WHERE n < 9 OR EXISTS (SELECT FROM many b WHERE b.n % 7 + 5 = a.kind);
+
+-- In the conditions of RIGHT and FULL joins, in LIMIT, and as a row.
+CREATE TABLE lefts (id int, kind int);
+CREATE TABLE rights (id int, kind int);
+INSERT INTO lefts VALUES (1, 1), (2, 2), (NULL, NULL);
+INSERT INTO rights VALUES (1, 1), (2, 1), (3, 2);
+SELECT * FROM lefts l RIGHT JOIN rights r ON l.id = r.id AND r.kind IN (SELECT o.kind FROM rights o WHERE o.id <> l.id AND o.id > r.id) ORDER BY 3;
+SELECT * FROM lefts l FULL JOIN rights r ON l.id = r.id AND r.kind = (SELECT max(o.kind) FROM lefts o WHERE o.id <= l.id) ORDER BY 1, 3;
+SELECT id FROM rights ORDER BY id LIMIT (SELECT max(id) FROM lefts) OFFSET (SELECT 1);
+SELECT id, ARRAY(SELECT r.id FROM rights r WHERE r.id >= l.id ORDER BY 1 LIMIT (SELECT l.kind)) FROM lefts l ORDER BY id;
+SELECT id, (id, kind) = (SELECT * FROM rights r WHERE r.id = l.id) FROM lefts l ORDER BY id;
+
+-- A row of NULLs that an outer join has found is a row.
+SELECT r.id, l, to_json(l), (SELECT l::text) FROM rights r LEFT JOIN lefts l ON l.id IS NULL AND r.id = 1 ORDER BY 1;
+SELECT count(l.*), count(r.*) FROM (SELECT * FROM lefts) l FULL JOIN rights r USING (id);
+
+-- Functions that run statements, in LIMIT and in the filter of a window.
+CREATE FUNCTION next_of(n int) RETURNS int LANGUAGE plpgsql STABLE AS $$ BEGIN RETURN n + 1; END $$;
+SELECT id, count(*) FILTER (WHERE next_of(kind) = 2) OVER (), lag(id, 1, 0.5) OVER (ORDER BY id) FROM rights ORDER BY id LIMIT next_of(1);
+PREPARE median AS SELECT percentile_cont($1) WITHIN GROUP (ORDER BY id) FROM rights;
+EXECUTE median(0.5);

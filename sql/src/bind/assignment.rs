@@ -3,7 +3,6 @@
 use sqlparser::ast::{self, Spanned};
 
 use super::{
-    build::marked,
     call::plain_args,
     change::{is_default, is_generated},
     expr::ExprBinder,
@@ -13,10 +12,9 @@ use super::{
 use crate::{
     catalog::Identity,
     error::{Result, SqlError, SqlState},
-    expr::{Expr, functions::record},
+    expr::Expr,
     parse::Event,
-    plan::{ApplyKind, Plan, table_of},
-    types::DataType,
+    plan::table_of,
 };
 
 /// Returns the positions of the columns that are set, and their new values.
@@ -57,24 +55,14 @@ impl Assignments<'_, '_> {
                 Ok(values) => values,
                 Err(_) => return self.expressions.row_fields(call).and_then(|fields| self.each(names, fields)),
             },
-            ast::Expr::Subquery(query) => return self.subquery(query).and_then(|fields| self.each(names, fields)),
+            ast::Expr::Subquery(query) => {
+                return self.expressions.row_subquery(query).and_then(|fields| self.each(names, fields));
+            }
             other if names.len() == 1 => vec![other],
             _ => return Err(SqlError::unsupported("this source of a multiple-column assignment")),
         };
         must_match(names.len(), values.len())?;
         names.iter().zip(values).try_for_each(|(name, value)| self.one(name, value))
-    }
-
-    /// `SET (a, b) = (SELECT …)`: the subquery runs once for a row and gives a record.
-    fn subquery(&mut self, query: &ast::Query) -> Result<Vec<Expr>> {
-        let (plan, outputs) = self.expressions.subquery(query)?;
-        let plan = Plan::Project { expressions: vec![Expr::row(plan.columns())], input: Box::new(plan) };
-        let marker = self.expressions.collected.subquery(plan, ApplyKind::Scalar { ty: DataType::RECORD });
-        outputs
-            .iter()
-            .enumerate()
-            .map(|(at, output)| record::field(marked(marker, DataType::RECORD), at, output.ty))
-            .collect()
     }
 
     fn each(&mut self, names: &[ast::ObjectName], values: Vec<Expr>) -> Result<()> {

@@ -169,7 +169,13 @@ impl ExprBinder<'_> {
         }
         let args: Result<Vec<Expr>> =
             args.into_iter().zip(types).map(|(arg, ty)| cast::coerce(arg, *ty, -1, CastContext::Implicit)).collect();
-        self.collected.sequences.push(SequenceCall { function, args: args? });
+        let mut args = args?;
+        if function == SequenceFunction::Notify {
+            // Alone among them it takes NULL, for nothing.
+            let or_empty = |arg| Expr::Coalesce { args: vec![arg, super::build::text("")], ty: DataType::TEXT };
+            args = args.into_iter().map(or_empty).collect();
+        }
+        self.collected.sequences.push(SequenceCall { function, args });
         Ok(marked(Marker::Sequence(self.collected.sequences.len() - 1), function.returns()))
     }
 
@@ -190,6 +196,9 @@ impl ExprBinder<'_> {
         let values =
             ast::Function { args: ast::FunctionArguments::List(list), within_group: Vec::new(), ..call.clone() };
         let mut args = self.exprs_of(&plain_args(call)?)?;
+        for fraction in args.iter_mut().filter(|arg| arg.ty() == DataType::UNKNOWN) {
+            super::columns::coerce_in_place(fraction, DataType::FLOAT8, -1, CastContext::Implicit)?;
+        }
         args.push(self.aggregate_call(&values, None, "array_agg")?);
         function::call(name, schema, args)
     }

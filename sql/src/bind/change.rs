@@ -61,6 +61,20 @@ impl Overriding {
     }
 }
 
+/// The columns that an INSERT gives values to.
+#[derive(Clone, Copy)]
+pub(super) struct Listed<'i> {
+    /// None: the first ones of the table.
+    columns: &'i [ast::ObjectName],
+    overriding: Overriding,
+}
+
+impl Listed<'_> {
+    pub fn new(columns: &[ast::ObjectName]) -> Listed<'_> {
+        Listed { columns, overriding: Overriding::No }
+    }
+}
+
 impl Binder<'_> {
     pub(super) fn insert(&self, insert: &ast::Insert, ctes: Ctes) -> Result<Output> {
         let ast::TableObject::TableName(name) = &insert.table else {
@@ -89,15 +103,15 @@ impl Binder<'_> {
     /// Returns the places of `count` values: those that are listed, or else the first columns. `None`: the value is ignored.
     fn insert_places(
         &self,
-        insert: &ast::Insert,
+        listed: Listed<'_>,
         written: &Written,
         count: usize,
         at: Location,
     ) -> Result<Vec<Option<Place>>> {
         let (mut expressions, mut places) = (self.detached(), Vec::<Place>::new());
-        let unlisted = if insert.columns.is_empty() { count.min(written.named().columns().len()) } else { 0 };
-        for position in 0..unlisted.max(insert.columns.len()) {
-            let name = insert.columns.get(position);
+        let unlisted = if listed.columns.is_empty() { count.min(written.named().columns().len()) } else { 0 };
+        for position in 0..unlisted.max(listed.columns.len()) {
+            let name = listed.columns.get(position);
             let place = match name {
                 Some(name) => Place::bind(&mut expressions, written, name, Event::Insert)?,
                 None => Place::column(&expressions, written, position, Event::Insert)?,
@@ -113,7 +127,7 @@ impl Binder<'_> {
         if !expressions.collected.is_empty() {
             return Err(SqlError::unsupported("a subquery in the list of columns"));
         }
-        let counts = |place: &Place| !Overriding::of(insert).ignores(&written.table.columns()[place.position]);
+        let counts = |place: &Place| !listed.overriding.ignores(&written.table.columns()[place.position]);
         let message = match count.cmp(&places.len()) {
             Ordering::Equal => return Ok(places.into_iter().map(|place| Some(place).filter(counts)).collect()),
             Ordering::Greater => "INSERT has more expressions than target columns",
@@ -123,17 +137,18 @@ impl Binder<'_> {
     }
 
     fn insert_source(&self, query: &ast::Query, insert: &ast::Insert, written: &Written, ctes: &Ctes) -> Result<Plan> {
+        let listed = Listed { columns: &insert.columns, overriding: Overriding::of(insert) };
         let plain = query.with.is_none() && query.order_by.is_none() && query.limit_clause.is_none();
         if let (SetExpr::Values(values), true) = (&*query.body, plain)
             && !values.rows.iter().flat_map(|row| &row.content).any(super::field::is_star)
         {
-            return self.insert_values(values, insert, written, ctes);
+            return self.insert_values(values, listed, written, None, ctes);
         }
         let (mut plan, outputs) = self.query(query, None, ctes)?;
-        let places = self.insert_places(insert, written, outputs.len(), query.span().start)?;
+        let places = self.insert_places(listed, written, outputs.len(), query.span().start)?;
         for (index, (output, place)) in outputs.iter().zip(&places).enumerate() {
             let Some(place) = place else { continue };
-            Overriding::of(insert).check(table_of(&written.table), place.position)?;
+            listed.overriding.check(table_of(&written.table), place.position)?;
             if output.ty != place.ty || place.typmod != -1 {
                 // For the message.
                 place.coerce(Expr::null(output.ty))?;
@@ -143,11 +158,12 @@ impl Binder<'_> {
         self.completed(plan, written, &places)
     }
 
-    fn insert_values(
+    pub(super) fn insert_values(
         &self,
         values: &ast::Values,
-        insert: &ast::Insert,
+        listed: Listed<'_>,
         written: &Written,
+        up: Option<&Names<'_>>,
         ctes: &Ctes,
     ) -> Result<Plan> {
         let width = values.rows.first().map_or(0, |row| row.content.len());
@@ -156,35 +172,33 @@ impl Binder<'_> {
         }
         let last = values.rows.first().and_then(|row| row.content.last());
         let places =
-            self.insert_places(insert, written, width, last.map_or(Location::empty(), |expr| expr.span().start))?;
+            self.insert_places(listed, written, width, last.map_or(Location::empty(), |expr| expr.span().start))?;
         // A column that is DEFAULT in every row is as good as not listed.
         let has_value = |(index, place): &(usize, Place)| {
             !place.is_whole() || !values.rows.iter().all(|row| is_default(&row.content[*index]))
         };
-        let listed: Vec<(usize, Place)> = places
+        let given: Vec<(usize, Place)> = places
             .into_iter()
             .enumerate()
             .filter_map(|(index, place)| Some((index, place?)))
             .filter(has_value)
             .collect();
-        listed
-            .iter()
-            .try_for_each(|(_, place)| Overriding::of(insert).check(table_of(&written.table), place.position))?;
+        given.iter().try_for_each(|(_, place)| listed.overriding.check(table_of(&written.table), place.position))?;
         let mut expressions = self.detached();
-        expressions.ctes = ctes.clone();
+        (expressions.ctes, expressions.names.up) = (ctes.clone(), up);
         if values.rows.len() == 1 {
             expressions.clause = Clause::SingleRow;
         }
         let mut rows = Vec::with_capacity(values.rows.len());
         for row in &values.rows {
             rows.push(
-                listed
+                given
                     .iter()
                     .map(|(index, place)| expressions.value_for(place, written, &row.content[*index]))
                     .collect::<Result<_>>()?,
             );
         }
-        let (types, places): (_, Vec<_>) = listed.into_iter().map(|(_, place)| (place.ty, Some(place))).unzip();
+        let (types, places): (_, Vec<_>) = given.into_iter().map(|(_, place)| (place.ty, Some(place))).unzip();
         self.completed(values_plan(&mut expressions, rows, types)?, written, &places)
     }
 
@@ -370,7 +384,12 @@ impl Binder<'_> {
         Ok((written, item))
     }
 
-    fn restricted(&self, plan: Plan, selection: Option<&ast::Expr>, expressions: &mut ExprBinder<'_>) -> Result<Plan> {
+    pub(super) fn restricted(
+        &self,
+        plan: Plan,
+        selection: Option<&ast::Expr>,
+        expressions: &mut ExprBinder<'_>,
+    ) -> Result<Plan> {
         let Some(selection) = selection else { return Ok(plan) };
         let mut predicate =
             super::current::condition(expressions, selection).unwrap_or_else(|| expressions.condition(selection))?;
@@ -380,7 +399,7 @@ impl Binder<'_> {
 }
 
 /// The mark of the table that UPDATE or DELETE changes, the first of its scope.
-fn changed_mark(scope: &Scope) -> Result<Mark> {
+pub(super) fn changed_mark(scope: &Scope) -> Result<Mark> {
     let key = scope.tables.first().and_then(|table| table.key);
     key.map(|(_, mark)| mark).ok_or_else(|| SqlError::internal("a changed table without keys"))
 }

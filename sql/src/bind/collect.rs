@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::NODES_MAX;
+use super::{NODES_MAX, guard};
 use crate::{
     error::{Result, SqlError},
     expr::Expr,
@@ -63,19 +63,22 @@ pub(super) fn never_attached(mut expr: Expr) -> Expr {
 }
 
 /// A subquery to be applied.
+#[derive(Clone)]
 pub(super) struct Pending {
     pub plan: Plan,
     pub kind: ApplyKind,
     attached: bool,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Collected {
     pub aggregates: Vec<AggregateCall>,
     pub windows: Vec<WindowCall>,
     pub sets: Vec<SetFunction>,
     pub sequences: Vec<SequenceCall>,
     pub subqueries: Vec<Pending>,
+    /// Of the markers that are being attached, by slot.
+    guards: BTreeMap<usize, Expr>,
 }
 
 impl Collected {
@@ -95,6 +98,9 @@ impl Collected {
     /// Attaches the subqueries and sequence calls that the expressions need on top of `plan`, and makes their markers real.
     pub fn attach(&mut self, mut plan: Plan, exprs: &mut [&mut Expr]) -> Result<Plan> {
         let mut slots = BTreeMap::new();
+        if !self.is_empty() {
+            self.guards = guard::guards(exprs);
+        }
         for expr in exprs.iter() {
             plan = self.attach_one(plan, expr, &mut slots)?;
         }
@@ -113,9 +119,15 @@ impl Collected {
             if slots.len() >= NODES_MAX {
                 return Err(SqlError::too_deep());
             }
+            let mut guard = self.guards.remove(&slot);
+            if let Some(guard) = &mut guard {
+                plan = self.attach_one(plan, guard, slots)?;
+                resolve(guard, slots);
+            }
+            let guard = guard.filter(|guard| !guard.columns().into_iter().any(is_beyond_rows));
             match Marker::of(slot) {
                 Some(Marker::Subquery(index)) if !self.subqueries[index].attached => {
-                    plan = self.attach_subquery(plan, index, slots)?;
+                    plan = self.attach_subquery(plan, index, guard, slots)?;
                 }
                 Some(Marker::Sequence(index)) => {
                     let mut call = self.sequences[index].clone();
@@ -123,6 +135,7 @@ impl Collected {
                         plan = self.attach_one(plan, arg, slots)?;
                         resolve(arg, slots);
                     }
+                    guard.into_iter().for_each(|guard| guard::guard_call(&mut call, guard));
                     slots.insert(slot, plan.width());
                     plan = Plan::Sequence { input: Box::new(plan), calls: vec![call] };
                 }
@@ -132,7 +145,13 @@ impl Collected {
         Ok(plan)
     }
 
-    fn attach_subquery(&mut self, mut plan: Plan, index: usize, slots: &mut BTreeMap<usize, usize>) -> Result<Plan> {
+    fn attach_subquery(
+        &mut self,
+        mut plan: Plan,
+        index: usize,
+        guard: Option<Expr>,
+        slots: &mut BTreeMap<usize, usize>,
+    ) -> Result<Plan> {
         let pending = &mut self.subqueries[index];
         pending.attached = true;
         let subplan = std::mem::replace(&mut pending.plan, Plan::one_row());
@@ -143,6 +162,9 @@ impl Collected {
             resolve(comparison, slots);
             let width = plan.width();
             renumber(comparison, &mut |slot| (slot >= SUBPLAN_COLUMN).then(|| width + slot - SUBPLAN_COLUMN));
+        }
+        if let Some(guard) = guard {
+            kind = ApplyKind::Guarded { guard, kind: Box::new(kind) };
         }
         slots.insert(Marker::Subquery(index).slot(), plan.width());
         Ok(Plan::Apply { input: Box::new(plan), subplan: Box::new(subplan), kind })

@@ -317,7 +317,7 @@ impl<'b> ExprBinder<'b> {
             _ => {}
         }
         let name = operator_name(op);
-        let (a, b) = (self.operand(left)?, self.operand(right)?);
+        let (a, b) = self.operands(left, right)?;
         compare(&name, a, b).map_err(|error| self.at_literal(error, &[left, right], self.operator_position(left)))
     }
 

@@ -9,7 +9,7 @@ use super::{
     Binder,
     build::{common, compare},
     collect::lower_outer,
-    condition::apply_filtered,
+    condition::{apply_filtered, full_join, make_nullable, right_join},
     expr::{Clause, ExprBinder},
     scope::{Names, Scope, ScopeColumn, qualified},
     table_function::{calls_of, defined_columns},
@@ -299,14 +299,12 @@ impl Binder<'_> {
         let at = self.position(right.span().start);
         let (right, lateral) = self.factor(right, &left.scope, around)?;
         left.scope.check_aliases(&right.scope).map_err(|error| error.at(at))?;
+        let left = if kind.keeps_right() { make_nullable(left) } else { left };
+        let right = if kind.keeps_left() { make_nullable(right) } else { right };
         let shift = left.plan.width();
         let mut scope = left.scope.clone();
         let left_columns = scope.columns.len();
-        let left_tables = scope.tables.len();
         scope.append(right.scope, shift);
-        for (position, table) in scope.tables.iter_mut().enumerate() {
-            table.nullable |= if position < left_tables { kind.keeps_right() } else { kind.keeps_left() };
-        }
         let mut subqueries = None;
         let on = match constraint {
             ast::JoinConstraint::None => None,
@@ -355,7 +353,13 @@ impl Binder<'_> {
                 let plan = apply_filtered(left.plan, right.plan, (true, false), on, collected)?;
                 return Ok(Item { plan, scope });
             }
-            _ => return Err(SqlError::unsupported("a subquery in the condition of a RIGHT or FULL join").at(at)),
+            (JoinKind::Right, Some(on)) => {
+                return Ok(Item { plan: right_join(left.plan, right.plan, on, collected)?, scope });
+            }
+            (JoinKind::Full, Some(on)) => {
+                return Ok(Item { plan: full_join(left.plan, right.plan, on, collected)?, scope });
+            }
+            _ => return Err(SqlError::internal("subqueries of a join without a condition")),
         };
         let join = Join { kind, left: left.plan, right: right.plan, on: None, keys: Vec::new(), holds_left: false };
         let types = join.left.types().into_iter().chain(join.right.types());

@@ -24,7 +24,10 @@ mod expr;
 mod field;
 mod from;
 mod grouping;
+mod guard;
+mod limit;
 mod literal;
+mod merge;
 mod named;
 mod names;
 mod output;
@@ -78,7 +81,7 @@ pub use self::{
     current::{identifies_rows, identify_rows},
     domain::{domain_checks, result_checks},
     names::Variables,
-    routine::{Arguments, bind_argument, bind_call, body_text, result_columns},
+    routine::{Arguments, body_text, procedure_of, result_columns},
     show::{Subject, extension_of, show_expression, show_view},
     signature::instantiate,
     subscript::Subscripts,
@@ -121,13 +124,13 @@ pub struct Bound {
 pub fn is_plannable(statement: &ast::Statement) -> bool {
     use ast::Statement as S;
     match statement {
-        S::Query(_) | S::Insert(_) | S::Update(_) | S::Delete(_) => true,
+        S::Query(_) | S::Insert(_) | S::Update(_) | S::Delete(_) | S::Merge(_) => true,
         S::Explain { statement, .. } => is_plannable(statement),
         _ => false,
     }
 }
 
-/// Binds SELECT, VALUES, INSERT, UPDATE, DELETE or EXPLAIN of one of them.
+/// Binds a query, a change, EXPLAIN of one of them, or the arguments of CALL.
 pub fn bind_statement(
     statement: &ast::Statement,
     catalog: &dyn CatalogView,
@@ -398,6 +401,8 @@ impl<'a> Binder<'a> {
             ast::Statement::Insert(insert) => self.insert(insert, None),
             ast::Statement::Update(update) => self.update(update, None),
             ast::Statement::Delete(delete) => self.delete(delete, None),
+            ast::Statement::Merge(merge) => merge::bind(self, merge, &None),
+            ast::Statement::Call(call) => routine::call_statement(self, call),
             ast::Statement::Explain { statement, analyze, options, .. } => {
                 self.explain(statement, *analyze, options.as_deref().unwrap_or(&[]))
             }

@@ -5,7 +5,11 @@ use std::sync::Arc;
 
 use sqlparser::ast;
 
-use super::{call, expr::ExprBinder, scope::Found};
+use super::{
+    call,
+    expr::{Clause, ExprBinder},
+    scope::Found,
+};
 use crate::{
     catalog::Relation,
     error::{Result, SqlError, SqlState},
@@ -77,11 +81,33 @@ impl ExprBinder<'_> {
                 return Ok(Found { expr, typmod: -1, origin: None, table: None });
             }
         }
+        if let ([table, function], true) = (parts, found.is_err())
+            && let Some(expr) = self.computed_field(table, function)?
+        {
+            return Ok(Found { expr, typmod: -1, origin: None, table: None });
+        }
         let found = found.map_err(|error| error.at(at))?;
         let name = names.last().cloned().unwrap_or_default();
         self.binder.uses(found.origin);
         self.mention_slot(&found, &name, at);
         Ok(found)
+    }
+
+    /// `table.function`, which is `function(table)` where the table has no such column.
+    fn computed_field(&mut self, table: &ast::Ident, function: &ast::Ident) -> Result<Option<Expr>> {
+        // A text that is kept must name its functions so that they can be found in it, whatever the search path.
+        let is_kept = self.binder.is_definition.get()
+            || self.binder.on_behalf().is_some()
+            || matches!(self.clause, Clause::Check | Clause::When);
+        if is_kept || self.names.whole_row(&fold(table)).is_none() {
+            return Ok(None);
+        }
+        let row = ast::FunctionArg::Unnamed(ast::FunctionArgExpr::QualifiedWildcard(table.clone().into()));
+        match self.routine_call(&super::from::function_syntax(&function.clone().into(), &[row]), None, &fold(function))
+        {
+            Err(error) if error.state() == SqlState::UNDEFINED_FUNCTION => Ok(None),
+            found => found,
+        }
     }
 
     pub(super) fn variable(&self, names: &[String], is_column: bool) -> Result<Option<Expr>> {

@@ -20,6 +20,8 @@ pub(super) struct Place {
     name: String,
     pub ty: DataType,
     pub typmod: i32,
+    /// False where UPDATE names a column of a view that has no default of its own: DEFAULT is NULL there.
+    has_default: bool,
 }
 
 #[derive(Clone)]
@@ -32,9 +34,12 @@ impl Place {
     /// Returns the whole column at a position of the relation that the statement names.
     pub fn column(expressions: &ExprBinder<'_>, written: &Written, position: usize, event: Event) -> Result<Place> {
         let name = written.named().columns()[position].name.clone();
+        let has_default = event == Event::Insert
+            || written.named().view().is_none()
+            || written.named().columns()[position].default.is_some();
         let position = written.position(expressions.binder, position, event)?;
         let column = &written.table.columns()[position];
-        Ok(Place { position, steps: Vec::new(), name, ty: column.ty, typmod: column.typmod })
+        Ok(Place { position, steps: Vec::new(), name, ty: column.ty, typmod: column.typmod, has_default })
     }
 
     /// Binds a target as it was written.
@@ -105,6 +110,7 @@ impl Place {
     pub fn default(&self, expressions: &mut ExprBinder<'_>, written: &Written) -> Result<Expr> {
         let table = crate::plan::table_of(&written.table);
         let part = match self.steps.first() {
+            None if !self.has_default => return Ok(Expr::null(self.ty)),
             None => return expressions.binder.default(table, &table.columns[self.position], expressions),
             Some(Step::Field { .. }) => "a subfield",
             Some(Step::Subscripts(_)) => "an array element",

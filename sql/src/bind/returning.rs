@@ -47,15 +47,17 @@ impl Binder<'_> {
                 Some(Returning { expressions: change.source().columns(), subplan, checked })
             }
         };
-        let (Change::Insert(Insert { returning, .. })
+        if let Change::Insert(Insert { returning, .. })
         | Change::Update(Update { returning, .. })
-        | Change::Delete(Delete { returning, .. })) = &mut change;
-        *returning = bound;
+        | Change::Delete(Delete { returning, .. }) = &mut change
+        {
+            *returning = bound;
+        }
         Ok(Output { statement: Statement::Change(self.with_early_reads(change)?), columns: items.map(|_| columns) })
     }
 
     /// A statement must not see what it writes. So what its subplans read of its own table is read before the first row is written.
-    fn with_early_reads(&self, change: Change) -> Result<Box<Change>> {
+    pub(super) fn with_early_reads(&self, change: Change) -> Result<Box<Change>> {
         let (table, mut definitions) = (change.target().relation.id, Vec::new());
         let mut plan = Plan::Change(Box::new(change));
         plan.for_each_child_mut(&mut |child, is_subplan| {

@@ -6,7 +6,7 @@ use std::{rc::Rc, sync::Arc};
 use sqlparser::ast::{self, SetExpr};
 
 use super::{
-    Binder,
+    Binder, Output,
     expr::{Clause, ExprBinder},
     names::Variables,
     scope::{Names, Scope},
@@ -24,9 +24,9 @@ use crate::{
     },
     names::fold,
     parse,
-    plan::OutputColumn,
+    plan::{OutputColumn, Plan, Statement},
     plpgsql::syntax::Precedence,
-    types::{DataType, convert::CastContext, user::Kind},
+    types::{DataType, Value, convert::CastContext, user::Kind},
 };
 
 /// Functions that are replaced by their expressions within each other.
@@ -274,6 +274,9 @@ impl Binder<'_> {
         self.routines.borrow_mut().insert(routine.oid);
         self.needs.borrow_mut().routine(routine.oid);
         if let Some(expr) = self.inlined(routine, &args, ty) {
+            // An argument that the text does not use has told the type of a parameter all the same.
+            let unused = |arg: &&Expr| matches!(arg, Expr::Parameter { .. }) && !expr.any(&mut |part| part == *arg);
+            args.iter().filter(unused).for_each(|arg| self.note_parameters(arg));
             return Ok(expr);
         }
         let call = RoutineCall {
@@ -420,25 +423,38 @@ pub fn body_text(routine: &Routine) -> String {
     }
 }
 
-/// An argument of CALL: it looks at no row.
-pub fn bind_argument(syntax: &ast::Expr, catalog: &dyn CatalogView) -> Result<Expr> {
-    let binder = Binder::new(catalog, "", Vec::new());
+/// Binds CALL as a query of one row: the procedure (see [`procedure_of`]), then an argument for each of its parameters.
+pub(super) fn call_statement(binder: &Binder<'_>, call: &ast::Function) -> Result<Output> {
     let mut expressions = binder.detached();
-    let expr = expressions.expr(syntax)?;
-    match expressions.collected.is_empty() {
-        true => Ok(expr),
-        false => Err(SqlError::unsupported("a subquery or a sequence as an argument of CALL")),
+    let (names, args) = expressions.named_arguments(call)?;
+    if !expressions.collected.subqueries.is_empty() {
+        return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "cannot use subquery in CALL argument"));
     }
+    let (oid, mut row) = procedure_call(binder, &call.name, &names, args)?;
+    row.insert(0, Expr::constant(Value::Oid(oid), DataType::OID));
+    let input = Box::new(expressions.collected.attach(Plan::one_row(), &mut Vec::from_iter(&mut row))?);
+    let column = |expr: &Expr| OutputColumn { name: String::new(), ty: expr.ty(), typmod: -1, origin: Some((oid, 0)) };
+    let columns = Some(row.iter().map(column).collect());
+    Ok(Output { statement: Statement::Query(Plan::Project { input, expressions: row }), columns })
 }
 
-/// The procedure that CALL means, with an argument for each of its parameters.
-pub fn bind_call(
+/// Returns the procedure of a CALL that was bound to these columns, with the types that it has there.
+pub fn procedure_of(columns: Option<&[OutputColumn]>, catalog: &dyn CatalogView) -> Result<Arc<Routine>> {
+    let found = columns.and_then(<[_]>::split_first).and_then(|(first, args)| {
+        let types: Vec<DataType> = args.iter().map(|arg| arg.ty).collect();
+        Some(super::instantiate(&catalog.routine_by_oid(first.origin?.0)?, &types, catalog))
+    });
+    found.ok_or_else(|| SqlError::new(SqlState::UNDEFINED_FUNCTION, "the procedure does not exist any more"))
+}
+
+/// The OID of the procedure that CALL means, and an argument for each of its parameters.
+fn procedure_call(
+    binder: &Binder<'_>,
     name: &ast::ObjectName,
     names: &[Option<String>],
     args: Vec<Expr>,
-    catalog: &dyn CatalogView,
-) -> Result<(Arc<Routine>, Vec<Expr>)> {
-    let (schema, name) = super::scope::qualified(name)?;
+) -> Result<(u32, Vec<Expr>)> {
+    let (catalog, (schema, name)) = (binder.catalog, super::scope::qualified(name)?);
     let types: Vec<DataType> = args.iter().map(Expr::ty).collect();
     let routines = catalog.routines(schema.as_deref(), &name);
     let fitting: Vec<(&Arc<Routine>, Vec<DataType>)> =
@@ -459,9 +475,10 @@ pub fn bind_call(
         let message = format!("{} is not a procedure", routine.signature());
         return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message).hint("To call a function, use SELECT."));
     }
-
-    let binder = Binder::new(catalog, "", Vec::new());
-    let args = binder.complete(routine, names.to_vec(), args, declared)?;
-    let types: Vec<DataType> = args.iter().map(Expr::ty).collect();
-    Ok((super::instantiate(routine, &types, catalog), args))
+    binder.routines.borrow_mut().insert(routine.oid);
+    binder.needs.borrow_mut().routine(routine.oid);
+    if schema.is_some() {
+        binder.needs.borrow_mut().schema(routine.schema_oid);
+    }
+    Ok((routine.oid, binder.complete(routine, names.to_vec(), args, declared)?))
 }

@@ -32,6 +32,8 @@ pub(super) struct ScopeTable {
     pub key: Option<(usize, Mark)>,
     /// An outer join may put NULLs in the place of its rows.
     pub nullable: bool,
+    /// Where a column stands that is NULL only then, if the table has none of its own.
+    pub witness: Option<usize>,
     /// A function that gives no rows but values: its name stands for the value.
     pub is_value: bool,
 }
@@ -95,6 +97,7 @@ impl Scope {
                 relation: None,
                 key: None,
                 nullable: false,
+                witness: None,
                 is_value: false,
             }],
             columns: columns
@@ -152,6 +155,7 @@ impl Scope {
         }
         for table in &mut other.tables {
             table.key = table.key.map(|(slot, mark)| (slot + shift, mark));
+            table.witness = table.witness.map(|slot| slot + shift);
         }
         self.columns.append(&mut other.columns);
         self.tables.append(&mut other.tables);
@@ -279,7 +283,12 @@ impl<'n> Names<'n> {
                 {
                     return Some(value.clone());
                 }
-                let is_padding = Expr::And(fields.iter().map(|field| Expr::IsNull(Box::new(field.clone()))).collect());
+                let told_by = match names.scope.tables[index].witness {
+                    Some(slot) if depth == 0 => vec![Expr::Column { slot, ty: DataType::BOOL }],
+                    Some(slot) => vec![Expr::Outer { depth, slot, ty: DataType::BOOL }],
+                    None => fields.clone(),
+                };
+                let is_padding = Expr::And(told_by.into_iter().map(|field| Expr::IsNull(Box::new(field))).collect());
                 let row = Expr::Row { fields, row_type: Arc::new(RowType(row_type)) };
                 let relation = names.scope.tables[index].relation.as_deref();
                 let row = match relation.and_then(row_type_of) {
@@ -289,7 +298,7 @@ impl<'n> Names<'n> {
                 if !names.scope.tables[index].nullable {
                     return Some(row);
                 }
-                // The row that an outer join did not find is NULL. A row of nothing but NULLs cannot be told from it.
+                // The row that an outer join did not find is NULL.
                 let ty = row.ty();
                 return Some(Expr::Case {
                     branches: vec![(is_padding, Expr::null(ty))],

@@ -17,7 +17,7 @@ use super::{
 };
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::{Expr, cast},
+    expr::Expr,
     names::fold,
     parse::{depth::LEVELS_MAX, walk},
     plan::{OutputColumn, Plan, RowLock, SetOp, SortKey, Statement},
@@ -125,6 +125,16 @@ impl Binder<'_> {
         if recursive && let Some((plan, columns)) = self.recursive(&cte.query, id, &name, &rename, up, ctes)? {
             return Ok((CteEnv { name, id, columns, up: ctes.clone() }, plan));
         }
+        if matches!(&*cte.query.body, SetExpr::Merge(_)) {
+            return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "MERGE not supported in WITH query"));
+        }
+        // Anywhere else it might run several times, or never.
+        if is_change(&cte.query) && (up.is_some() || self.query_depth.get() > 1) {
+            let message = "WITH clause containing a data-modifying statement must be at the top level";
+            return Err(
+                SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message).at(self.position(cte.alias.name.span.start))
+            );
+        }
         let (plan, columns) = match self.change_with(&cte.query, up, ctes)? {
             Some(output) => self.change_cte(output)?,
             None => self.settled_query(&cte.query, up, ctes)?,
@@ -198,6 +208,7 @@ impl Binder<'_> {
             SetExpr::Insert(ast::Statement::Insert(insert)) => self.insert(insert, ctes)?,
             SetExpr::Update(ast::Statement::Update(update)) => self.update(update, ctes)?,
             SetExpr::Delete(ast::Statement::Delete(delete)) => self.delete(delete, ctes)?,
+            SetExpr::Merge(ast::Statement::Merge(merge)) => super::merge::bind(self, merge, &ctes)?,
             _ => return Ok(None),
         };
         if let Statement::Change(change) = &mut output.statement {
@@ -246,56 +257,8 @@ impl Binder<'_> {
         if !locks.is_empty() {
             plan = Plan::Lock { input: Box::new(plan), rows: locks, limit: None };
         }
-        plan = self.limited(plan, query, up, ctes)?;
+        plan = super::limit::limited(self, plan, query, up, ctes)?;
         Ok((without_extras(plan, columns.len(), hidden), columns))
-    }
-
-    fn limited(&self, plan: Plan, query: &ast::Query, up: Option<&Names<'_>>, ctes: &Ctes) -> Result<Plan> {
-        let scope = Scope::default();
-        let bind = |syntax: &ast::Expr, what: &str| -> Result<Option<Expr>> {
-            if matches!(syntax, ast::Expr::Identifier(ident) if ident.value.eq_ignore_ascii_case("all")) {
-                return Ok(None);
-            }
-            let mut expressions = ExprBinder::new(self, Names { scope: &scope, up }, ctes.clone(), Clause::Limit);
-            let expr = expressions.expr(syntax)?;
-            if !expressions.collected.is_empty() {
-                return Err(SqlError::unsupported(format!("a subquery in {what}")));
-            }
-            if !cast::can_cast(expr.ty(), DataType::INT8, CastContext::Assignment) && expr.ty() != DataType::UNKNOWN {
-                let message = format!("argument of {what} must be type bigint, not type {}", expr.ty());
-                return Err(SqlError::new(SqlState::DATATYPE_MISMATCH, message));
-            }
-            Ok(Some(cast::coerce(expr, DataType::INT8, -1, CastContext::Assignment)?))
-        };
-        let (mut limit, mut offset) = (None, None);
-        match &query.limit_clause {
-            None => {}
-            Some(ast::LimitClause::LimitOffset { limit: count, offset: skip, limit_by }) if limit_by.is_empty() => {
-                if let Some(count) = count {
-                    limit = bind(count, "LIMIT")?;
-                }
-                if let Some(skip) = skip {
-                    offset = bind(&skip.value, "OFFSET")?;
-                }
-            }
-            Some(_) => {
-                return Err(SqlError::new(SqlState::SYNTAX_ERROR, "LIMIT #,# syntax is not supported")
-                    .hint("Use separate LIMIT and OFFSET clauses."));
-            }
-        }
-        if let Some(fetch) = &query.fetch {
-            if fetch.with_ties || fetch.percent {
-                return Err(SqlError::unsupported("FETCH … WITH TIES"));
-            }
-            limit = match &fetch.quantity {
-                Some(quantity) => bind(quantity, "LIMIT")?,
-                None => Some(Expr::constant(crate::types::Value::Int8(1), DataType::INT8)),
-            };
-        }
-        if limit.is_none() && offset.is_none() {
-            return Ok(plan);
-        }
-        Ok(Plan::Limit { input: Box::new(plan), limit, offset })
     }
 
     /// ORDER BY of a set operation or VALUES: output columns only.
@@ -548,9 +511,9 @@ fn reject_select_syntax(select: &ast::Select) -> Result<()> {
     Err(SqlError::unsupported(what))
 }
 
-/// Whether this is `WITH … INSERT`, UPDATE or DELETE.
+/// Whether this is `WITH … INSERT`, UPDATE, DELETE or MERGE.
 pub(crate) fn is_change(query: &ast::Query) -> bool {
-    matches!(&*query.body, SetExpr::Insert(_) | SetExpr::Update(_) | SetExpr::Delete(_))
+    matches!(&*query.body, SetExpr::Insert(_) | SetExpr::Update(_) | SetExpr::Delete(_) | SetExpr::Merge(_))
 }
 
 /// A plan that reads what was defined before it.

@@ -3,7 +3,7 @@
 use sqlparser::ast::{self, Expr as Syntax, Spanned};
 
 use super::{
-    build::{compare, distinct, text},
+    build::{compare, distinct, marked, text},
     collect,
     expr::ExprBinder,
     scope::name_parts,
@@ -11,9 +11,9 @@ use super::{
 };
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::{Expr, function},
+    expr::{Expr, function, functions::record},
     names::is_bytewise_collation,
-    plan::ApplyKind,
+    plan::{ApplyKind, Plan},
     types::{DataType, Value},
 };
 
@@ -112,6 +112,33 @@ impl ExprBinder<'_> {
         let ty = column.ty;
         let marker = self.collected.subquery(plan, ApplyKind::Scalar { ty });
         Ok(Expr::Column { slot: marker.slot(), ty })
+    }
+
+    /// The fields of a subquery that stands for a row. It runs once for all of them.
+    pub(super) fn row_subquery(&mut self, query: &ast::Query) -> Result<Vec<Expr>> {
+        let (plan, outputs) = self.subquery(query)?;
+        let plan = Plan::Project { expressions: vec![Expr::row(plan.columns())], input: Box::new(plan) };
+        let marker = self.collected.subquery(plan, ApplyKind::Scalar { ty: DataType::RECORD });
+        let fields = outputs.iter().enumerate();
+        fields.map(|(at, output)| record::field(marked(marker, DataType::RECORD), at, output.ty)).collect()
+    }
+
+    /// The operands of an operator. Behind a row that is written out, a subquery is a row, too.
+    pub(super) fn operands(&mut self, left: &Syntax, right: &Syntax) -> Result<(Expr, Expr)> {
+        let first = self.operand(left)?;
+        let second = match (left, right) {
+            (Syntax::Tuple(_), Syntax::Subquery(query)) => self.row_or_value(query)?,
+            (Syntax::Function(call), Syntax::Subquery(query)) if row_fields(call).is_some() => {
+                self.row_or_value(query)?
+            }
+            _ => self.operand(right)?,
+        };
+        Ok((first, second))
+    }
+
+    fn row_or_value(&mut self, query: &ast::Query) -> Result<Expr> {
+        let mut fields = self.row_subquery(query)?;
+        Ok(if matches!(&fields[..], [row] if row.ty().is_record()) { fields.remove(0) } else { Expr::row(fields) })
     }
 
     /// `ARRAY(SELECT …)`.

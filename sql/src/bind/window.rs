@@ -3,7 +3,7 @@
 use sqlparser::ast;
 
 use super::{
-    build::marked,
+    build::{marked, settle, unify},
     call::plain_args,
     collect::Marker,
     expr::{Clause, ExprBinder},
@@ -117,7 +117,10 @@ impl ExprBinder<'_> {
             let message = format!("OVER specified, but {name} is not a window function nor an aggregate function");
             return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message));
         };
-        let mut args: Vec<Expr> = plain_args(call)?.into_iter().map(|arg| self.known(arg)).collect::<Result<_>>()?;
+        let mut args: Vec<Expr> = plain_args(call)?.into_iter().map(|arg| self.expr(arg)).collect::<Result<_>>()?;
+        if let (Some(value), false) = (args.first(), matches!(function, WindowFunction::Ntile) || args.len() == 3) {
+            args[0] = settle(value.clone())?;
+        }
         use WindowFunction as W;
         let integer = |arg: &mut Expr| -> Result<()> {
             let taken = std::mem::replace(arg, Expr::boolean(false));
@@ -138,9 +141,8 @@ impl ExprBinder<'_> {
             }
             (W::Lag | W::Lead, 3) => {
                 integer(&mut args[1])?;
-                let ty = args[0].ty();
-                let default = args.pop().unwrap_or(Expr::null(ty));
-                args.push(cast::coerce(default, ty, -1, CastContext::Implicit)?);
+                let (both, ty) = unify(name, vec![args[0].clone(), args[2].clone()])?;
+                args.iter_mut().step_by(2).zip(both).for_each(|(arg, unified)| *arg = unified);
                 ty
             }
             _ => return function::call(name, schema, args).and(Err(SqlError::internal("window function"))),

@@ -89,6 +89,9 @@ pub struct Trigger {
     pub enabled: char,
     #[serde(deserialize_with = "super::details::or_default")]
     pub options: crate::parse::trigger::TriggerOptions,
+    /// `FROM` of a constraint trigger, which goes with that table.
+    #[serde(deserialize_with = "super::details::or_default")]
+    pub referenced: Option<TableId>,
 }
 
 /// All of them, by what they are looked up by.

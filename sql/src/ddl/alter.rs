@@ -24,7 +24,7 @@ use super::{
     rename::{rename_column, rename_constraint, rename_relation},
     table::{must_be_settled, note_replica_identity, note_unlogged},
     table_mut, table_of,
-    trigger::enable_triggers,
+    trigger::{enable_triggers, remove_trigger, triggers_naming},
     view::{alter_view, views_reading},
 };
 use crate::{
@@ -273,13 +273,18 @@ pub(super) async fn drop_column(
         dependents.extend(users_of_index(change, id, index.oid, &what));
     }
     dependents.retain(|dependent| !matches!(dependent, Dependent::ForeignKey { table, .. } if table.id == id));
+    for trigger in triggers_naming(change, &relation, &column) {
+        dependents.push(Dependent::Trigger { trigger, table: relation.name.clone(), on: what.clone() });
+    }
     if !cascade && !dependents.is_empty() {
         return Err(still_needed(&what, &dependents));
     }
     for dependent in dependents {
         change.notice(SqlState("00000"), format!("drop cascades to {}", dependent.describe().0));
-        if let Dependent::ForeignKey { table, name, .. } = dependent {
-            remove_foreign_key(change, table.id, &name)?;
+        match dependent {
+            Dependent::ForeignKey { table, name, .. } => remove_foreign_key(change, table.id, &name)?,
+            Dependent::Trigger { trigger, .. } => remove_trigger(change, &trigger)?,
+            _ => {}
         }
     }
     drop_all(change, views, true).await?;

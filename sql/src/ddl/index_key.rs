@@ -118,7 +118,7 @@ pub(super) fn check_generated(change: &SchemaChange<'_>, relation: &Arc<Relation
     for text in table.details.generated.values() {
         let bound = bind::bind_index_expression(text, relation, &change.catalog)?;
         must_be_callable(change, text, Some(relation))?;
-        if bound.volatility() != Volatility::Immutable {
+        if !bound.is_declared_immutable() {
             return Err(SqlError::new(SqlState("42P17"), "generation expression is not immutable"));
         }
         let mut used = bound.columns().into_iter().filter_map(|slot| table.columns.get(slot));

@@ -78,7 +78,8 @@ pub(super) fn rename_column(change: &mut SchemaChange<'_>, mut relation: Relatio
     for check in table.checks.iter_mut().filter(|check| checks.contains(&check.oid)) {
         check.expression = renamed(&check.expression, old, new)?;
     }
-    change.put(relation).map(|_| ())
+    let relation = change.put(relation)?;
+    super::trigger::rename_in_conditions(change, relation.id, old, new)
 }
 
 pub(super) fn rename_constraint(

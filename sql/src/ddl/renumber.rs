@@ -231,6 +231,7 @@ impl Renumbering {
     fn trigger(&self, trigger: &mut Trigger) {
         self.oid(&mut trigger.oid);
         self.id(&mut trigger.table);
+        trigger.referenced.iter_mut().for_each(|table| self.id(table));
         self.oid(&mut trigger.function);
         trigger.condition.iter_mut().for_each(|text| self.text(text));
     }

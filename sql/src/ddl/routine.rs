@@ -216,6 +216,9 @@ fn set_routine_options(change: &SchemaChange<'_>, routine: &mut Routine, options
         return Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message));
     }
     for (name, setting) in &options.settings {
+        if matches!(setting, SettingSyntax::Reset) && name.eq_ignore_ascii_case("all") {
+            routine.settings.clear();
+        }
         routine.settings.retain(|(known, _)| !known.eq_ignore_ascii_case(name));
         let value = match setting {
             SettingSyntax::Value(value) => value.clone(),
@@ -245,6 +248,10 @@ fn set_routine_options(change: &SchemaChange<'_>, routine: &mut Routine, options
 /// Whether the text is one of its language, and gives what the function promises.
 pub(super) fn check_body(change: &SchemaChange<'_>, routine: &Routine) -> Result<()> {
     if routine.language == Language::PlPgSql {
+        if routine.is_trigger() && routine.inputs().next().is_some() {
+            return Err(invalid("trigger functions cannot have declared arguments")
+                .hint("The arguments of the trigger can be accessed through TG_NARGS and TG_ARGV instead."));
+        }
         let prelude = match routine.is_trigger() {
             true => trigger_prelude(routine),
             false => crate::plpgsql::prelude::routine_prelude(routine, &routine.input_types()),
@@ -395,6 +402,8 @@ pub(super) fn find_routine(change: &SchemaChange<'_>, kind: RoutineKind, named: 
     let mut candidates = change.catalog.routines(schema.as_deref(), &name);
     candidates.retain(|routine| routine.oid >= FIRST_USER_OID);
     let Some(types) = &named.types else {
+        candidates
+            .retain(|routine| kind == RoutineKind::Routine || routine.is_procedure == (kind == RoutineKind::Procedure));
         return match &candidates[..] {
             [one] => Ok(Arc::clone(one)),
             [] => {

@@ -1,6 +1,6 @@
 //! CREATE, ALTER and DROP TRIGGER.
 
-use std::sync::Arc;
+use std::{ops::ControlFlow, sync::Arc};
 
 use auth::privilege::Privileges;
 use base::TableId;
@@ -18,13 +18,13 @@ use crate::{
     access::DENIED,
     bind,
     catalog::{
-        CatalogView, Relation, RelationKind, Trigger, deparse,
+        CatalogView, Column, Relation, RelationKind, Trigger, deparse,
         routine::{Event, Timing},
         store::Stored,
     },
     error::{Result, SqlError, SqlState},
     names::{fold, object_name},
-    parse::{self, trigger::CreateTrigger},
+    parse::{self, trigger::CreateTrigger, walk},
 };
 
 pub(super) async fn create_trigger(change: &mut SchemaChange<'_>, create: &CreateTrigger) -> Result<()> {
@@ -32,9 +32,7 @@ pub(super) async fn create_trigger(change: &mut SchemaChange<'_>, create: &Creat
     may(change, &relation, Privileges::TRIGGER)?;
     check_relation(create, &relation)?;
     check_form(create)?;
-    if create.events.contains(&Event::Truncate) && create.condition.is_some() {
-        return Err(SqlError::unsupported("a condition for a trigger on TRUNCATE"));
-    }
+    let referenced = create.referenced.as_ref().map(|name| change.find(name)).transpose()?.map(|table| table.id);
     let function = trigger_function(change, create)?;
     let mut columns = Vec::new();
     for name in &create.columns {
@@ -70,6 +68,7 @@ pub(super) async fn create_trigger(change: &mut SchemaChange<'_>, create: &Creat
             arguments: create.arguments.clone(),
             enabled: 'O',
             options: create.options.clone(),
+            referenced,
         },
     )
 }
@@ -130,7 +129,50 @@ pub(super) fn remove_triggers_of(change: &mut SchemaChange<'_>, table: TableId) 
     for trigger in change.catalog.snapshot.routines.triggers_of(table).to_vec() {
         change.remove(trigger.oid)?;
     }
+    let catalog = Arc::clone(&change.catalog.snapshot);
+    let mut referring = catalog.routines.triggers().filter(|trigger| trigger.referenced == Some(table));
+    referring.try_for_each(|trigger| remove_trigger(change, trigger))
+}
+
+/// The triggers that name a column, in `UPDATE OF` or in their condition.
+pub(super) fn triggers_naming(change: &SchemaChange<'_>, relation: &Relation, column: &Column) -> Vec<Arc<Trigger>> {
+    let is_named = |text: &String| renamed_in(text, &column.name, "").is_ok_and(|renamed| renamed.is_some());
+    let triggers = change.catalog.snapshot.routines.triggers_of(relation.id).iter();
+    triggers
+        .filter(|trigger| trigger.columns.contains(&column.id) || trigger.condition.iter().any(is_named))
+        .cloned()
+        .collect()
+}
+
+/// Makes the conditions of triggers follow a column to its new name.
+pub(super) fn rename_in_conditions(change: &mut SchemaChange<'_>, table: TableId, old: &str, new: &str) -> Result<()> {
+    for trigger in change.catalog.snapshot.routines.triggers_of(table).to_vec() {
+        let Some(text) = &trigger.condition else { continue };
+        if let condition @ Some(_) = renamed_in(text, old, new)? {
+            put_trigger(change, Trigger { condition, ..Trigger::clone(&trigger) })?;
+        }
+    }
     Ok(())
+}
+
+/// A condition with a column renamed; `None` if it does not name that column.
+fn renamed_in(text: &str, old: &str, new: &str) -> Result<Option<String>> {
+    let (mut condition, mut is_named) = (parse::parse_expression(text)?, false);
+    let _ = walk::expressions_mut(&mut condition, |expr| {
+        let column = match expr {
+            ast::Expr::CompoundIdentifier(parts) => parts.get_mut(1),
+            ast::Expr::CompoundFieldAccess { root, access_chain } => match (&**root, access_chain.first_mut()) {
+                (ast::Expr::Identifier(_), Some(ast::AccessExpr::Dot(ast::Expr::Identifier(name)))) => Some(name),
+                _ => None,
+            },
+            _ => None,
+        };
+        if let Some(name) = column.filter(|name| fold(name) == old) {
+            (*name, is_named) = (ast::Ident::with_quote('"', new), true);
+        }
+        ControlFlow::<()>::Continue(())
+    });
+    Ok(is_named.then(|| deparse::expression(&condition)))
 }
 
 pub(super) fn find_trigger(change: &SchemaChange<'_>, name: &str, table: &ast::ObjectName) -> Result<Arc<Trigger>> {

@@ -74,8 +74,13 @@ impl Subrows {
 /// Runs a plan that makes one row of its outer row. Without a plan the row stays as it is.
 pub(super) async fn map_row(subplan: Option<&Plan>, row: Row, run: &mut Run<'_>) -> Result<Row> {
     let Some(subplan) = subplan else { return Ok(row) };
-    let rows = Subrows::Running(run.build(subplan), row.into()).next(subplan, run).await?;
-    rows.and_then(|batch| batch.rows.first().cloned()).ok_or_else(mismatch)
+    first_row(subplan, row.into(), run).await?.ok_or_else(mismatch)
+}
+
+/// Runs a plan for one outer row, as far as its first row.
+pub(super) async fn first_row(subplan: &Plan, row: Arc<[Value]>, run: &mut Run<'_>) -> Result<Option<Row>> {
+    let rows = Subrows::Running(run.build(subplan), row).next(subplan, run).await?;
+    Ok(rows.and_then(|batch| batch.rows.first().cloned()))
 }
 
 impl Apply {
@@ -85,6 +90,12 @@ impl Apply {
 
     /// Returns the subquery's value for a row.
     async fn evaluate(&mut self, row: &Row, subplan: &Plan, kind: &ApplyKind, run: &mut Run<'_>) -> Result<Value> {
+        if let ApplyKind::Guarded { guard, .. } = kind
+            && !run.holds(guard, row).await?
+        {
+            return Ok(Value::Null);
+        }
+        let kind = kind.unguarded();
         if self.rows == ROWS_BEFORE_SHORTCUT {
             self.shortcut = match (kind, &self.constant) {
                 (ApplyKind::Quantified { comparison, all: false }, Some(constant)) => {
@@ -239,7 +250,7 @@ async fn value(kind: &ApplyKind, row: &Row, mut subrows: Subrows, subplan: &Plan
             }
             Ok(if unknown { Value::Null } else { Value::Bool(*all) })
         }
-        ApplyKind::Join { .. } => Err(mismatch()),
+        ApplyKind::Join { .. } | ApplyKind::Guarded { .. } => Err(mismatch()),
     }
 }
 

@@ -28,7 +28,12 @@ impl Operator for Values {
         {
             run.step().await?;
             self.next += 1;
+            let calls = run.state.calls;
             output.push(run.values(exprs, &[]).await?)?;
+            if run.state.calls != calls {
+                // See `Project`.
+                break;
+            }
         }
         Ok(output.finish())
     }
@@ -125,8 +130,12 @@ impl Operator for Limit {
         let (mut skip, mut give) = match self.left {
             Some(left) => left,
             None => {
-                let skip = row_count(offset.as_ref(), "OFFSET", run.eval)?.unwrap_or(0);
-                (skip, row_count(limit.as_ref(), "LIMIT", run.eval)?)
+                let mut counts = [None; 2];
+                for (count, (expr, clause)) in counts.iter_mut().zip([(offset, "OFFSET"), (limit, "LIMIT")]) {
+                    let Some(expr) = expr else { continue };
+                    *count = as_count(run.value(expr, &[]).await?, clause)?;
+                }
+                (counts[0].unwrap_or(0), counts[1])
             }
         };
         let mut result = None;
@@ -151,8 +160,11 @@ impl Operator for Limit {
 
 /// The value of LIMIT or OFFSET; `None`: NULL or absent.
 pub(crate) fn row_count(expr: Option<&Expr>, clause: &str, eval: &EvalContext) -> Result<Option<u64>> {
-    let Some(expr) = expr else { return Ok(None) };
-    match expr.eval(&[], eval)? {
+    expr.map_or(Ok(None), |expr| as_count(expr.eval(&[], eval)?, clause))
+}
+
+fn as_count(value: Value, clause: &str) -> Result<Option<u64>> {
+    match value {
         Value::Int8(count) => u64::try_from(count).map(Some).map_err(|_| {
             let state = if clause == "LIMIT" { SqlState("2201W") } else { SqlState("2201X") };
             SqlError::new(state, format!("{clause} must not be negative"))

@@ -72,6 +72,7 @@ async fn execute(statement: &Statement, run: &mut Run<'_>) -> Result<u64> {
             while let Some(batch) = operator.batch(plan, run).await? {
                 rows += batch.rows.len() as u64;
             }
+            change::conclude_postponed(run).await?;
             Ok(rows)
         }
         Statement::Change(change) => {

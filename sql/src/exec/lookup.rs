@@ -167,7 +167,7 @@ async fn entries(layout: &IndexLayout, wanted: &[Vec<Value>], run: &mut Run<'_>)
 }
 
 /// The keys asked for, in order and once each. NULL equals nothing.
-fn point_values(scan: &Scan, run: &Run<'_>) -> Result<Vec<Vec<Value>>> {
+pub(super) fn point_values(scan: &Scan, run: &Run<'_>) -> Result<Vec<Vec<Value>>> {
     match &scan.access {
         // The common case needs no set.
         Access::Points(keys) if keys.len() == 1 => Ok(key(keys[0].iter(), &[], run.eval)?.into_iter().collect()),
@@ -219,20 +219,21 @@ async fn partners(join: &plan::LookupJoin, keys: BTreeSet<Vec<Value>>, run: &mut
     let layout = &join.layouts[join.index];
     let full = join.keys.len() == layout.columns().len() && plan::table_of(&join.relation).indexes[join.index].unique;
     let mut gathered = run.reservation();
-    let found = if let Some(pinned) = run.pinned(join.mark) {
+    let mut found = if let Some(pinned) = run.pinned(join.mark) {
         pinned.into_iter().collect()
     } else if full {
-        let wanted: Vec<Vec<Value>> = keys.into_iter().collect();
+        let wanted: Vec<Vec<Value>> = keys.iter().cloned().collect();
         fetch_unique(&join.layouts, join.index, &wanted, Read::Plain, run).await?
     } else {
         let mut found = Vec::new();
-        for values in keys {
-            let rows = rows_with_prefix(&join.layouts, join.index, &values, run).await?;
+        for values in &keys {
+            let rows = rows_with_prefix(&join.layouts, join.index, values, run).await?;
             gathered.add_bytes(rows.iter().map(|(row, _)| row_bytes(row)).sum())?;
             found.extend(rows);
         }
         found
     };
+    run.state.earlier.correct(join, &keys, &mut found)?;
     let mut memory = run.reservation();
     let (mut rows, mut row_keys) = (Vec::new(), Vec::new());
     for (row, key) in found {

@@ -6,7 +6,7 @@
 //!
 //! Reading order: `operator` (the trait, rows on their way, from plan to operators), `pace`, `memory`, `spill` and `spool` (what is too
 //! much for memory), `scan` and `lookup` (rows from the cluster), `rows` (what is known of a table's keys and values), `recheck` (locked
-//! rows that are newer), `basic`, `project_set`, `pairs`, `join` and `parts`, `apply`, `aggregate` and `arguments`, `sorting`, `sorter` and
+//! rows that are newer), `earlier` (rows before a change behind WITH), `basic`, `project_set`, `pairs`, `join` and `parts`, `apply`, `aggregate` and `arguments`, `sorting`, `sorter` and
 //! `sort`, `seen` and `set`, `recursive`, `window`, `partition` and `frame`, then `change`; `explain` and `measure` tell about the others.
 
 mod aggregate;
@@ -15,6 +15,7 @@ mod arguments;
 mod basic;
 pub(crate) mod bulk;
 pub mod change;
+mod earlier;
 mod explain;
 mod frame;
 mod indexed;
@@ -58,13 +59,18 @@ use async_trait::async_trait;
 use base::TableId;
 use txn::Txn;
 
-use self::{operator::Input, pace::Pace, routine::Routines, spool::Shared};
+use self::{
+    operator::{Batch, Input},
+    pace::Pace,
+    routine::Routines,
+    spool::Shared,
+};
 use crate::{
     catalog::Relation,
     error::{Result, SqlError},
     expr::{EvalContext, advisory::Advisory},
     interrupt,
-    plan::{Statement, size::Size},
+    plan::{Plan, Statement, size::Size},
     types::{Row, Value},
 };
 
@@ -113,6 +119,8 @@ impl Context<'_> {
             scanned: 0,
             measuring: None,
             calls: 0,
+            earlier: earlier::Earlier::default(),
+            postponed: Vec::new(),
             written: Written { before: self.txn.buffered_bytes(), memory: Reservation::new(self.memory, 0) },
         }
     }
@@ -179,6 +187,8 @@ pub struct Cursor {
 
 enum Body {
     Query(Box<Input>),
+    /// The rows of a query that has changed something: it has run to its end.
+    Complete(spool::Spooled<Row>),
     Change(change::Running),
     Explain(explain::Running),
 }
@@ -196,6 +206,9 @@ pub(crate) struct StatementState {
     /// What each node takes, for EXPLAIN ANALYZE.
     measuring: Option<measure::Measuring>,
     written: Written,
+    earlier: earlier::Earlier,
+    /// What the changes behind WITH have left for the end of the statement.
+    postponed: Vec<change::Postponed>,
     /// Calls of functions and triggers of users so far.
     calls: u64,
 }
@@ -244,9 +257,9 @@ impl Cursor {
         };
         let mut run = context.run(state);
         run.check()?;
-        match (body, &*self.statement) {
-            (Body::Query(operator), Statement::Query(plan)) => {
-                let Some(batch) = operator.batch(plan, &mut run).await? else { return Ok(None) };
+        match (&mut *body, &*self.statement) {
+            (Body::Query(_) | Body::Complete(_), Statement::Query(plan)) => {
+                let Some(batch) = body.query_batch(plan, &mut run).await? else { return Ok(None) };
                 self.affected += batch.rows.len() as u64;
                 self.handed_out = Some(batch.memory);
                 Ok(Some(batch.rows))
@@ -274,6 +287,30 @@ impl Cursor {
     /// Rows returned or changed so far: the number in the command tag.
     pub fn affected(&self) -> u64 {
         self.affected
+    }
+}
+
+impl Body {
+    /// The next rows of a query. Its changes are all made for its first batch; their constraints and triggers follow its last row, and
+    /// must not depend on the client's asking for that.
+    async fn query_batch(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Batch>> {
+        if let Body::Query(operator) = self {
+            let mut next = operator.batch(plan, run).await?;
+            if run.state.postponed.is_empty() {
+                return Ok(next);
+            }
+            let mut rows = Spool::new(run.reservation());
+            while let Some(batch) = next {
+                for row in batch.rows {
+                    rows.push(row).await?;
+                }
+                next = operator.batch(plan, run).await?;
+            }
+            Box::pin(change::conclude_postponed(run)).await?;
+            *self = Body::Complete(rows.finish().await?);
+        }
+        let Body::Complete(rows) = self else { return Err(mismatch()) };
+        rows.batch(run).await
     }
 }
 

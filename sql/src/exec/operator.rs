@@ -3,8 +3,8 @@
 use async_trait::async_trait;
 
 use super::{
-    BATCH_BYTES, BATCH_ROWS, Run, aggregate, apply, basic, change, join, lock, lookup, measure::Measured,
-    memory::Reservation, project_set, recursive, scan, search, sequence, set, sort, window,
+    BATCH_BYTES, BATCH_ROWS, Run, aggregate, apply, basic, change, earlier::AsBefore, join, lock, lookup,
+    measure::Measured, memory::Reservation, project_set, recursive, scan, search, sequence, set, sort, window,
 };
 use crate::{
     error::Result,
@@ -164,9 +164,15 @@ impl Run<'_> {
         let (build, memory) = (|plan: &Plan| self.build(plan), || self.reservation());
         match plan {
             Plan::Values { .. } => Box::new(basic::Values::default()),
-            Plan::Scan(scan) if scan.is_point() => Box::new(lookup::Points::default()),
-            Plan::Scan(scan) if matches!(scan.access, Access::Search(_)) => Box::new(search::IndexSearch::default()),
-            Plan::Scan(_) => Box::new(scan::RangeScan::default()),
+            Plan::Scan(scan) => {
+                let operator: Box<dyn Operator> = match scan.access {
+                    Access::Points(_) | Access::PointArray(_) => Box::new(lookup::Points::default()),
+                    Access::Search(_) => Box::new(search::IndexSearch::default()),
+                    Access::Range { .. } => Box::new(scan::RangeScan::default()),
+                };
+                let has_changed = self.state.earlier.has_changed(scan.relation.id);
+                if has_changed { Box::new(AsBefore::new(scan, operator)) } else { operator }
+            }
             Plan::System { .. } => Box::new(basic::System::default()),
             Plan::Filter { input, .. } => Box::new(basic::Filter { input: build(input) }),
             Plan::Project { input, .. } => Box::new(basic::Project { input: build(input) }),
@@ -185,10 +191,10 @@ impl Run<'_> {
             Plan::Window { input, .. } => Box::new(window::Window::new(build(input))),
             Plan::Sequence { input, .. } => Box::new(sequence::Sequence { input: build(input) }),
             Plan::Lock { input, .. } => Box::new(lock::Lock::new(build(input))),
-            Plan::Cte { input, .. } => Box::new(recursive::Cte { input: build(input), ready: false }),
+            Plan::Cte { .. } => Box::new(recursive::Cte::default()),
             Plan::CteScan { .. } => Box::new(recursive::CteScan::default()),
             Plan::Recursive { .. } => Box::new(recursive::Recursive::new(memory())),
-            Plan::Change(_) => Box::new(change::ChangeOperator(change::Running::default())),
+            Plan::Change(_) => Box::new(change::ChangeOperator::new()),
         }
     }
 }

@@ -9,10 +9,10 @@ use super::{
     operator::{Batch, Input, Operator},
 };
 use crate::{
-    error::Result,
-    expr::{EvalContext, Expr, function, functions::SERIES_PART},
+    error::{Result, SqlError, SqlState},
+    expr::{EvalContext, Expr, cast, function, functions::SERIES_PART},
     plan::{Plan, SetFunction},
-    types::{Row, Value},
+    types::{DataType, Row, Value, convert::CastContext},
 };
 
 pub(crate) struct ProjectSet {
@@ -73,13 +73,39 @@ impl Set {
     }
 }
 
+/// Gives a record the types that the query expects of it. The function that has made it may return any.
+fn conform(value: &mut Value, wanted: &[DataType], eval: &EvalContext) -> Result<()> {
+    let Value::Record(record) = value else { return Ok(()) };
+    let types = record.fields(DataType::RECORD, eval.format()).types();
+    let differs =
+        || SqlError::new(SqlState::DATATYPE_MISMATCH, "returned record type does not match expected record type");
+    if types.len() != wanted.len() {
+        return Err(differs());
+    }
+    for ((value, from), to) in record.values.iter_mut().zip(types).zip(wanted) {
+        if from != *to && !value.is_null() {
+            let converted = cast::coerce(Expr::constant(std::mem::take(value), from), *to, -1, CastContext::Assignment);
+            *value = converted.map_err(|_| differs())?.eval(&[], eval)?;
+        }
+    }
+    Ok(())
+}
+
 impl Current {
     async fn new(row: Row, functions: &[SetFunction], run: &mut Run<'_>) -> Result<Current> {
         let mut memory = run.reservation();
         let mut sets = Vec::with_capacity(functions.len());
         for function in functions {
             let set = match run.routine_set(&function.call, &row).await? {
-                Some(values) => Set { values: values.into_iter(), rest: None },
+                Some(mut values) => {
+                    if function.is_record && function.call.ty() == DataType::RECORD {
+                        for value in &mut values {
+                            run.step().await?;
+                            conform(value, &function.types, run.eval)?;
+                        }
+                    }
+                    Set { values: values.into_iter(), rest: None }
+                }
                 None => match Set::new(&function.call, &row, run.eval) {
                     Err(error) if error.is_routine_call() => {
                         let call = run.settled(&function.call, &row).await?;

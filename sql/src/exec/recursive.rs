@@ -16,9 +16,10 @@ use super::{
 use crate::{error::Result, plan::Plan, types::Row};
 
 /// Evaluates the definition once, before anything reads it.
+#[derive(Default)]
 pub(crate) struct Cte {
-    pub input: Box<Input>,
-    pub ready: bool,
+    /// Since the definition was evaluated: how it scans depends on what that has changed.
+    input: Option<Box<Input>>,
 }
 
 #[async_trait]
@@ -27,7 +28,13 @@ impl Operator for Cte {
         let Plan::Cte { id, definition, input, .. } = plan else { return Err(mismatch()) };
         // Where a plan is run again for a row that has changed (`recheck`), nothing is written or locked once more.
         let is_done = || !run.state.pins.is_empty() && run.state.ctes.contains_key(id) && acts(definition);
-        if !self.ready && !is_done() {
+        if self.input.is_none() && !is_done() {
+            if let Plan::Change(change) = &**definition
+                && input.reads(change.target().relation.id)
+            {
+                let memory = run.reservation();
+                run.state.earlier.watch(change.target().relation.id, memory);
+            }
             let mut rows = Spool::new(run.reservation());
             let mut operator = run.build(definition);
             while let Some(row) = operator.row(definition, run).await? {
@@ -36,8 +43,7 @@ impl Operator for Cte {
             let rows = rows.share().await?;
             run.state.ctes.insert(*id, rows);
         }
-        self.ready = true;
-        self.input.batch(input, run).await
+        self.input.get_or_insert_with(|| run.build(input)).batch(input, run).await
     }
 }
 

@@ -25,6 +25,9 @@ pub trait Routines: Send {
     /// Whether a call may have written to the table since the client's statement began.
     fn may_have_changed(&self, table: TableId) -> bool;
 
+    /// Whether a VOLATILE function may have read the table since then.
+    fn may_have_read(&self, table: TableId) -> bool;
+
     /// What a function returns: one value, or those of its set.
     fn call<'a>(
         &'a mut self,
@@ -215,6 +218,11 @@ impl Run<'_> {
     /// Whether a function may have written to `table` since the statement had made so many `calls`.
     pub fn is_changed_since(&self, calls: u64, table: TableId) -> bool {
         self.state.calls != calls && self.routines.as_ref().is_some_and(|routines| routines.may_have_changed(table))
+    }
+
+    /// Whether a VOLATILE function may have read `table` since the statement had made so many `calls`.
+    pub fn is_read_since(&self, calls: u64, table: TableId) -> bool {
+        self.state.calls != calls && self.routines.as_ref().is_some_and(|routines| routines.may_have_read(table))
     }
 
     /// Runs a trigger.

@@ -228,7 +228,7 @@ pub(super) fn project_columns(columns: &[usize], with_key: bool, mut row: Row, k
 }
 
 /// The span of an access; `None` where a NULL is compared with.
-fn span(
+pub(super) fn span(
     layout: &IndexLayout,
     prefix: &[Expr],
     lower: Option<&Bound>,
@@ -354,7 +354,7 @@ impl Partial {
         let Some(span) = span(layout, prefix, lower.as_ref(), upper.as_ref(), run.eval)? else {
             return Ok(Some(Partial { request: None, memory }));
         };
-        if run.txn.has_writes_in(&span) {
+        if run.txn.has_writes_in(&span) || run.state.earlier.has_changed(scan.relation.id) {
             return Ok(None);
         }
         // The program sees storage rows.

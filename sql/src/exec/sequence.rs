@@ -61,11 +61,6 @@ async fn value(function: SequenceFunction, args: &[Value], run: &mut Run<'_>) ->
 }
 
 async fn fresh_value(function: SequenceFunction, args: &[Value], run: &mut Run<'_>) -> Result<Value> {
-    if let SequenceFunction::Notify = function {
-        // PostgreSQL takes NULL for nothing.
-        let text = |at: usize| if let Some(Value::Text(text)) = args.get(at) { text } else { "" };
-        return run.sequences.notify(text(0), text(1)).map(|()| Value::text(""));
-    }
     if args.iter().any(Value::is_null) {
         return Ok(Value::Null);
     }
@@ -80,6 +75,9 @@ async fn fresh_value(function: SequenceFunction, args: &[Value], run: &mut Run<'
         (SequenceFunction::SetValue, [Value::Oid(oid), Value::Int8(value), rest @ ..]) => {
             let is_called = !matches!(rest, [Value::Bool(false)]);
             run.sequences.set_value(TableId(*oid), *value, is_called, run.txn).await?
+        }
+        (SequenceFunction::Notify, [Value::Text(channel), Value::Text(payload)]) => {
+            return run.sequences.notify(channel, payload).map(|()| Value::text(""));
         }
         (SequenceFunction::Sleep, [Value::Float8(seconds)]) => return sleep(*seconds, run).await,
         (SequenceFunction::Advisory(function), args) => return run.sequences.advisory(function, args, run.txn).await,

@@ -19,6 +19,8 @@ pub struct EvalContext {
     pub trigger_depth: i32,
     /// The cursors of the transaction, each with the hidden columns of its current row (`bind::current`).
     pub cursors: Vec<(String, Option<Vec<Value>>)>,
+    /// Lists the channels that the session listens to.
+    pub channels: Option<Arc<dyn Fn() -> Vec<String> + Send + Sync>>,
     pub parameters: Arc<[Value]>,
     /// `now()`: microseconds since 2000-01-01 UTC, fixed for the transaction.
     pub transaction_micros: i64,
@@ -46,6 +48,7 @@ impl EvalContext {
             outer: Vec::new(),
             trigger_depth: 0,
             cursors: Vec::new(),
+            channels: None,
             runtime: None,
             draws: None,
             catalog: None,

@@ -17,6 +17,19 @@ impl Expr {
         worst
     }
 
+    /// Whether it calls a function of a user that may write, and that sees what its statement has written.
+    pub fn calls_volatile_routine(&self) -> bool {
+        self.any(&mut |part| matches!(part, Expr::Routine { call, .. } if call.volatility == Volatility::Volatile))
+    }
+
+    /// Whether all parts are immutable, functions of users by what they declare.
+    pub fn is_declared_immutable(&self) -> bool {
+        !self.any(&mut |part| match part {
+            Expr::Routine { call, .. } => call.volatility != Volatility::Immutable,
+            other => other.own_volatility() != Volatility::Immutable,
+        })
+    }
+
     /// Returns the type and the text of a literal whose value depends on the session: `'s'::regclass`, `'today'::date`.
     pub fn unread_literal(&self) -> Option<(DataType, &str)> {
         let Expr::Cast { expr, to, .. } = self else { return None };

@@ -4,8 +4,8 @@
 use super::bottom_up;
 use crate::{
     error::Result,
-    expr::{Expr, function::Volatility},
-    plan::{Plan, WindowCall, WindowFunction},
+    expr::Expr,
+    plan::{AggregateCall, Plan, WindowCall, WindowFunction},
 };
 
 pub(super) fn apply(plan: Plan) -> Result<Plan> {
@@ -28,9 +28,25 @@ impl Calls {
         }
     }
 
+    fn take_of_aggregate(&mut self, aggregate: &mut AggregateCall) {
+        for arg in &mut aggregate.args {
+            if let Some(filter) = &aggregate.filter
+                && arg.calls_routine()
+            {
+                // Of the other rows nobody wants to know.
+                let ty = arg.ty();
+                let result = std::mem::replace(arg, Expr::boolean(true));
+                *arg = Expr::Case { branches: vec![(filter.clone(), result)], otherwise: None, ty };
+            }
+            self.take(arg);
+        }
+        aggregate.filter.iter_mut().for_each(|filter| self.take(filter));
+        aggregate.order_by.iter_mut().for_each(|key| self.take(&mut key.expr));
+    }
+
     fn take_of_window(&mut self, call: &mut WindowCall) {
         if let WindowFunction::Aggregate(aggregate) = &mut call.function {
-            aggregate.args.iter_mut().for_each(|arg| self.take(arg));
+            self.take_of_aggregate(aggregate);
         }
         call.args.iter_mut().chain(&mut call.partition_by).for_each(|arg| self.take(arg));
         call.order_by.iter_mut().for_each(|key| self.take(&mut key.expr));
@@ -53,19 +69,7 @@ fn lifted(mut plan: Plan) -> Plan {
         Plan::Aggregate { groups, aggregates, .. } => {
             groups.iter_mut().for_each(|expr| calls.take(expr));
             for aggregate in aggregates {
-                for arg in &mut aggregate.args {
-                    if let Some(filter) = &aggregate.filter
-                        && arg.calls_routine()
-                    {
-                        // Of the other rows nobody wants to know.
-                        let ty = arg.ty();
-                        let result = std::mem::replace(arg, Expr::boolean(true));
-                        *arg = Expr::Case { branches: vec![(filter.clone(), result)], otherwise: None, ty };
-                    }
-                    calls.take(arg);
-                }
-                aggregate.filter.iter_mut().for_each(|filter| calls.take(filter));
-                aggregate.order_by.iter_mut().for_each(|key| calls.take(&mut key.expr));
+                calls.take_of_aggregate(aggregate);
             }
         }
         _ => {}
@@ -90,9 +94,7 @@ fn lifted(mut plan: Plan) -> Plan {
 }
 
 fn read_before(mut plan: Plan, id: &mut u32) -> Plan {
-    let writes = |expr: &Expr| {
-        expr.any(&mut |part| matches!(part, Expr::Routine { call, .. } if call.volatility == Volatility::Volatile))
-    };
+    let writes = Expr::calls_volatile_routine;
     let may_write = match &plan {
         Plan::Filter { predicate, .. } => writes(predicate),
         Plan::Project { expressions, .. } => expressions.iter().any(writes),

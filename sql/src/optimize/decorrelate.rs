@@ -10,7 +10,6 @@ use crate::{
         predicates::{combine, split},
     },
     plan::{ApplyKind, Join, JoinKind, Plan, visit::rewrite_outer},
-    types::DataType,
 };
 
 pub(super) fn apply(plan: Plan) -> Result<Plan> {
@@ -78,9 +77,7 @@ fn join(
         return Err((input, subplan, kind));
     };
     let join_kind = if negated { JoinKind::Anti } else { JoinKind::Semi };
-    let columns = input.types().into_iter().enumerate().map(|(slot, ty)| Expr::Column { slot, ty });
-    let expressions = columns.chain([Expr::Const { value: crate::types::Value::Bool(!negated), ty: DataType::BOOL }]);
-    let expressions = expressions.collect();
+    let expressions = input.columns().into_iter().chain([Expr::boolean(!negated)]).collect();
     let join = Join { kind: join_kind, left: input, right, on: combine(on), keys: Vec::new(), holds_left: false };
     Ok(Plan::Project { input: Box::new(Plan::Join(Box::new(join))), expressions })
 }

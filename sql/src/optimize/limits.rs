@@ -11,7 +11,7 @@ pub(super) fn apply(plan: Plan) -> Result<Plan> {
     bottom_up(plan, &mut |plan| match plan {
         Plan::Sort { input, keys, limit: None } => Ok(sorted(*input, keys)),
         Plan::Limit { mut input, limit, offset } => {
-            if let Some(most) = needed(limit.as_ref(), offset.as_ref()) {
+            if let Some(most) = needed(limit.as_ref(), offset.as_ref()).filter(|most| !most.calls_routine()) {
                 reach(&mut input, &most);
             }
             Ok(Plan::Limit { input, limit, offset })

@@ -19,7 +19,7 @@ pub(super) fn apply(plan: Plan) -> Result<Plan> {
                 Change::Delete(delete) => {
                     delete.locked = lock_scan(&mut delete.source, LockMode::Removal, WaitPolicy::Wait);
                 }
-                Change::Insert(_) => {}
+                Change::Insert(_) | Change::Merge(_) => {}
             }
             return Ok(plan);
         }

@@ -173,31 +173,22 @@ fn narrow_apply(
         }
         (depth, slot)
     });
-    let own = match &kind {
-        ApplyKind::Quantified { comparison, .. } => Some(comparison),
-        ApplyKind::Join { on, .. } => on.as_ref(),
-        _ => None,
-    };
-    lefts.extend(own.iter().flat_map(|expr| expr.columns()).filter(|slot| *slot < width));
+    kind.for_each_expr_mut(&mut |expr| lefts.extend(expr.columns().into_iter().filter(|slot| *slot < width)));
     let (input, mut slots) = narrow(input, &lefts)?;
     let new_width = input.width();
     subplan.rewrite_outer(&mut |depth, slot| if depth == 1 { (1, slots[&slot]) } else { (depth, slot) });
-    let subplan = match &kind {
+    let subplan = match kind.unguarded() {
         ApplyKind::Scalar { .. } | ApplyKind::Array { .. } => exactly(subplan, &BTreeSet::from([0]))?,
         ApplyKind::Exists => exactly(subplan, &BTreeSet::new())?,
-        ApplyKind::Quantified { .. } | ApplyKind::Join { .. } => whole(subplan)?,
+        _ => whole(subplan)?,
     };
-    let appended = match &kind {
+    let appended = match kind.unguarded() {
         ApplyKind::Join { .. } => subplan.width(),
         ApplyKind::Quantified { .. } => subplan.width().max(1),
         _ => 1,
     };
     slots.extend((0..appended).map(|offset| (width + offset, new_width + offset)));
-    match &mut kind {
-        ApplyKind::Quantified { comparison, .. } => remap(comparison, &slots),
-        ApplyKind::Join { on, .. } => on.iter_mut().for_each(|on| remap(on, &slots)),
-        _ => {}
-    }
+    kind.for_each_expr_mut(&mut |expr| remap(expr, &slots));
     Ok((Plan::Apply { input: Box::new(input), subplan: Box::new(subplan), kind }, slots))
 }
 

@@ -45,6 +45,7 @@ const CLAUSES: &[Rewrite] = &[
     spellings::beginning,
     spellings::named_argument,
     spellings::current_of,
+    spellings::merged_defaults,
     spellings::substring_similar,
     spellings::collated_cast,
     spellings::check_option,

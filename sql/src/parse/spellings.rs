@@ -8,6 +8,7 @@
 //! | `f(VARIADIC a)` | `f("VARIADIC" => a)` |
 //! | `f(a := 1)` | `f(a => 1)` |
 //! | `WHERE CURRENT OF c` | `WHERE "CURRENT OF"(c)` |
+//! | `THEN INSERT DEFAULT VALUES` of MERGE | `THEN INSERT VALUES (DEFAULT)` |
 //! | `SUBSTRING(a SIMILAR b ESCAPE c)` | `SUBSTRING(a FROM b FOR c)` |
 //! | `a::text COLLATE "C"` | `a::text`: text has one order |
 //! | `= ANY (VALUES …)` | `= ANY (SELECT * FROM (VALUES …) AS "*VALUES*")` |
@@ -126,6 +127,14 @@ pub(super) fn current_of(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]
         cursor,
     ));
     Some(3)
+}
+
+pub(super) fn merged_defaults(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    starts(rest, &["THEN", "INSERT", "DEFAULT", "VALUES"]).then(|| {
+        output.extend(keywords(&["THEN", "INSERT", "VALUES"], &rest[0]));
+        output.extend(placed([Token::LParen, rest[2].token.clone(), Token::RParen], &rest[2]));
+        4
+    })
 }
 
 pub(super) fn substring_similar(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {

@@ -17,6 +17,8 @@ pub struct CreateTrigger {
     pub name: String,
     pub or_replace: bool,
     pub table: ast::ObjectName,
+    /// `FROM` of a constraint trigger.
+    pub referenced: Option<ast::ObjectName>,
     pub timing: Timing,
     pub events: Vec<Event>,
     pub columns: Vec<String>,
@@ -122,6 +124,7 @@ fn create_trigger(parser: &mut Parser<'_>, or_replace: bool, is_constraint: bool
     let (events, columns) = events(parser)?;
     expect(parser, "ON")?;
     let table = parser.parse_object_name(false)?;
+    let referenced = (is_constraint && word(parser, "FROM")).then(|| parser.parse_object_name(false)).transpose()?;
     let options = options(parser, is_constraint)?;
     let mut each_row = is_constraint;
     if is_constraint {
@@ -160,6 +163,7 @@ fn create_trigger(parser: &mut Parser<'_>, or_replace: bool, is_constraint: bool
         name,
         or_replace,
         table,
+        referenced,
         timing,
         events,
         columns,

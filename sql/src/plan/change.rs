@@ -18,6 +18,7 @@ pub enum Change {
     Insert(Insert),
     Update(Update),
     Delete(Delete),
+    Merge(Merge),
 }
 
 #[derive(Clone, Debug)]
@@ -72,6 +73,31 @@ pub struct Delete {
     pub mark: Mark,
     pub locked: bool,
     pub returning: Option<Returning>,
+}
+
+#[derive(Clone, Debug)]
+pub struct Merge {
+    pub target: Arc<Target>,
+    pub targets: Arc<Targets>,
+    /// Yields the target's columns, the row's key (NULL where no row matches), then the columns of USING.
+    pub source: Plan,
+    /// Yields a row if its outer row, one of the source, matches. For rows that somebody has changed meanwhile.
+    pub on: Plan,
+    pub actions: Vec<MergeAction>,
+}
+
+/// A WHEN clause.
+#[derive(Clone, Debug)]
+pub struct MergeAction {
+    pub is_for_matched: bool,
+    /// A change whose source yields a row if the clause applies to its outer row; for DO NOTHING such a source alone.
+    pub plan: Plan,
+}
+
+impl MergeAction {
+    pub fn change(&self) -> Option<&Change> {
+        if let Plan::Change(change) = &self.plan { Some(change) } else { None }
+    }
 }
 
 /// The rows that go back. The expressions are over (new row of the target (old one for DELETE), its key, then the other
@@ -218,6 +244,7 @@ impl Change {
             Change::Insert(_) => "INSERT",
             Change::Update(_) => "UPDATE",
             Change::Delete(_) => "DELETE",
+            Change::Merge(_) => "MERGE",
         }
     }
 
@@ -226,6 +253,7 @@ impl Change {
             Change::Insert(insert) => &insert.target,
             Change::Update(update) => &update.target,
             Change::Delete(delete) => &delete.target,
+            Change::Merge(merge) => &merge.target,
         }
     }
 
@@ -234,6 +262,7 @@ impl Change {
             Change::Insert(insert) => &insert.targets,
             Change::Update(update) => &update.targets,
             Change::Delete(delete) => &delete.targets,
+            Change::Merge(merge) => &merge.targets,
         }
     }
 
@@ -242,6 +271,7 @@ impl Change {
             Change::Insert(insert) => &insert.source,
             Change::Update(update) => &update.source,
             Change::Delete(delete) => &delete.source,
+            Change::Merge(merge) => &merge.source,
         }
     }
 
@@ -250,6 +280,7 @@ impl Change {
             Change::Insert(insert) => &mut insert.source,
             Change::Update(update) => &mut update.source,
             Change::Delete(delete) => &mut delete.source,
+            Change::Merge(merge) => &mut merge.source,
         }
     }
 
@@ -258,6 +289,7 @@ impl Change {
             Change::Insert(insert) => insert.returning.as_ref(),
             Change::Update(update) => update.returning.as_ref(),
             Change::Delete(delete) => delete.returning.as_ref(),
+            Change::Merge(_) => None,
         }
     }
 

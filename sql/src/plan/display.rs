@@ -251,6 +251,7 @@ impl Output {
                 let how = if delete.locked { " (rows locked by the scan)" } else { "" };
                 self.node(depth, role, &format!("Delete on {table}{how}"));
             }
+            Change::Merge(_) => self.node(depth, role, &format!("Merge on {table}")),
         }
         self.plan(change.source(), depth + 1, "");
     }
@@ -380,7 +381,7 @@ impl Output {
         let of_subplan = self.labels.of(subplan);
         self.labels.outer.pop();
         let both = [columns.clone(), of_subplan].concat();
-        let condition = match kind {
+        let condition = match kind.unguarded() {
             ApplyKind::Quantified { comparison, .. } => Some(("Comparison", comparison)),
             ApplyKind::Join { on: Some(on), .. } => Some(("Join Filter", on)),
             _ => None,
@@ -423,6 +424,7 @@ fn apply_name(kind: &ApplyKind) -> &'static str {
         ApplyKind::Array { .. } => "array",
         ApplyKind::Join { left: false, .. } => "lateral",
         ApplyKind::Join { left: true, .. } => "left lateral",
+        ApplyKind::Guarded { kind, .. } => apply_name(kind),
     }
 }
 

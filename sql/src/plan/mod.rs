@@ -25,8 +25,8 @@ use crate::{
 
 pub use crate::expr::aggregate::{AggregateCall, SortKey};
 pub use change::{
-    Change, ConflictAction, Delete, IncomingKey, Insert, OnConflict, OutgoingKey, Returning, Target, Targets,
-    TriggerCall, Update,
+    Change, ConflictAction, Delete, IncomingKey, Insert, Merge, MergeAction, OnConflict, OutgoingKey, Returning,
+    Target, Targets, TriggerCall, Update,
 };
 pub use sequence::{SequenceCall, SequenceFunction};
 
@@ -71,8 +71,7 @@ impl Statement {
             Statement::Query(_) => format!("SELECT {affected}"),
             Statement::Change(change) => match &**change {
                 Change::Insert(_) => format!("INSERT 0 {affected}"),
-                Change::Update(_) => format!("UPDATE {affected}"),
-                Change::Delete(_) => format!("DELETE {affected}"),
+                other => format!("{} {affected}", other.command()),
             },
             Statement::Explain { .. } => "EXPLAIN".to_owned(),
         }
@@ -324,6 +323,8 @@ pub enum ApplyKind {
     Array { element: DataType },
     /// LATERAL: joins each row with the rows of the subplan.
     Join { left: bool, on: Option<Expr> },
+    /// Appends the value of `kind` for the rows that pass `guard`; for the others NULL, and the subplan is not run.
+    Guarded { guard: Expr, kind: Box<ApplyKind> },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -461,12 +462,7 @@ impl Plan {
             }
             Plan::Apply { input, subplan, kind } => {
                 let mut types = input.types();
-                match kind {
-                    ApplyKind::Scalar { ty } => types.push(*ty),
-                    ApplyKind::Exists | ApplyKind::Quantified { .. } => types.push(DataType::BOOL),
-                    ApplyKind::Array { element } => types.push(element.array().unwrap_or(*element)),
-                    ApplyKind::Join { .. } => types.extend(subplan.types()),
-                }
+                types.extend(kind.value_type().map_or_else(|| subplan.types(), |ty| vec![ty]));
                 types
             }
             Plan::Aggregate { groups, aggregates, .. } => {

@@ -41,12 +41,13 @@ impl Rows {
             }
             Plan::Apply { input, subplan: inner, kind } => {
                 let width = input.width();
-                match kind {
-                    ApplyKind::Scalar { .. } | ApplyKind::Exists | ApplyKind::Array { .. } => {}
-                    ApplyKind::Quantified { comparison, .. } => {
-                        self.expr("Apply", width + inner.width(), comparison)?
-                    }
-                    ApplyKind::Join { on, .. } => self.exprs("Apply", width + inner.width(), on)?,
+                if let ApplyKind::Guarded { guard, .. } = kind {
+                    self.expr("Apply", width, guard)?;
+                }
+                if let ApplyKind::Quantified { comparison: condition, .. }
+                | ApplyKind::Join { on: Some(condition), .. } = kind.unguarded()
+                {
+                    self.expr("Apply", width + inner.width(), condition)?;
                 }
                 subplan = Some(width);
             }
@@ -131,7 +132,7 @@ impl Rows {
                 self.exprs("Update", width, update.assignments.iter().map(|(_, value)| value))?;
                 width
             }
-            Change::Delete(_) => width,
+            Change::Delete(_) | Change::Merge(_) => width,
         };
         self.exprs("Returning", row, change.returning().into_iter().flat_map(|returning| &returning.expressions))?;
         self.plan(change.source())

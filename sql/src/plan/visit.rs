@@ -8,7 +8,7 @@ use super::{
     Access, AggregateCall, ApplyKind, Change, ConflictAction, Delete, FrameBound, Insert, JoinKind, Plan, Probe,
     Returning, SequenceFunction, SortKey, Update, WindowCall, WindowFunction,
 };
-use crate::expr::Expr;
+use crate::{expr::Expr, types::DataType};
 
 /// Both walks over the inputs of a node; the last argument is `mut` or nothing.
 macro_rules! visit_inputs {
@@ -54,11 +54,18 @@ macro_rules! visit_inputs {
                 {
                     $visit(subplan, true);
                 }
-                let (Change::Insert(Insert { returning, .. })
+                if let Change::Insert(Insert { returning, .. })
                 | Change::Update(Update { returning, .. })
-                | Change::Delete(Delete { returning, .. })) = &$($mutable)? **change;
-                if let Some(Returning { subplan: Some(subplan), .. }) = returning {
+                | Change::Delete(Delete { returning, .. }) = &$($mutable)? **change
+                    && let Some(Returning { subplan: Some(subplan), .. }) = returning
+                {
                     $visit(subplan, true);
+                }
+                if let Change::Merge(merge) = &$($mutable)? **change {
+                    $visit(&$($mutable)? merge.on, true);
+                    for action in &$($mutable)? merge.actions {
+                        $visit(&$($mutable)? action.plan, true);
+                    }
                 }
             }
         }
@@ -114,11 +121,7 @@ impl Plan {
             Plan::LookupJoin(join) => {
                 join.keys.iter_mut().chain(&mut join.filter).chain(&mut join.on).for_each(visit);
             }
-            Plan::Apply { kind, .. } => match kind {
-                ApplyKind::Scalar { .. } | ApplyKind::Exists | ApplyKind::Array { .. } => {}
-                ApplyKind::Quantified { comparison, .. } => visit(comparison),
-                ApplyKind::Join { on, .. } => on.iter_mut().for_each(visit),
-            },
+            Plan::Apply { kind, .. } => kind.for_each_expr_mut(visit),
             Plan::Aggregate { groups, aggregates, .. } => {
                 groups.iter_mut().for_each(&mut *visit);
                 aggregates.iter_mut().for_each(|call| aggregate_mut(call, visit));
@@ -169,6 +172,15 @@ impl Plan {
             (depth, slot)
         });
         slots
+    }
+
+    /// Whether it reads rows of this table.
+    pub fn reads(&self, table: base::TableId) -> bool {
+        self.any(&|node| match node {
+            Plan::Scan(scan) => scan.relation.id == table,
+            Plan::LookupJoin(join) => join.relation.id == table,
+            _ => false,
+        })
     }
 
     /// Whether it gives other rows each time it runs, or changes something.
@@ -235,6 +247,36 @@ fn keys_mut(keys: &mut [SortKey], visit: &mut dyn FnMut(&mut Expr)) {
     keys.iter_mut().for_each(|key| visit(&mut key.expr));
 }
 
+impl ApplyKind {
+    /// Its expressions. They are over a row of (input row, columns of the subplan).
+    pub(crate) fn for_each_expr_mut(&mut self, visit: &mut dyn FnMut(&mut Expr)) {
+        match self {
+            ApplyKind::Scalar { .. } | ApplyKind::Exists | ApplyKind::Array { .. } => {}
+            ApplyKind::Quantified { comparison, .. } => visit(comparison),
+            ApplyKind::Join { on, .. } => on.iter_mut().for_each(visit),
+            ApplyKind::Guarded { guard, kind } => {
+                visit(guard);
+                kind.for_each_expr_mut(visit);
+            }
+        }
+    }
+
+    pub(crate) fn unguarded(&self) -> &ApplyKind {
+        if let ApplyKind::Guarded { kind, .. } = self { kind } else { self }
+    }
+
+    /// The type of the one value that it appends; `None` for a join.
+    pub(super) fn value_type(&self) -> Option<DataType> {
+        match self {
+            ApplyKind::Scalar { ty } => Some(*ty),
+            ApplyKind::Exists | ApplyKind::Quantified { .. } => Some(DataType::BOOL),
+            ApplyKind::Array { element } => Some(element.array().unwrap_or(*element)),
+            ApplyKind::Join { .. } => None,
+            ApplyKind::Guarded { kind, .. } => kind.value_type(),
+        }
+    }
+}
+
 impl WindowCall {
     /// Its expressions, those of an aggregate included.
     pub(crate) fn for_each_expr_mut(&mut self, visit: &mut dyn FnMut(&mut Expr)) {
@@ -268,6 +310,7 @@ impl Change {
                 &mut update.returning
             }
             Change::Delete(delete) => &mut delete.returning,
+            Change::Merge(_) => return,
         };
         returning.iter_mut().flat_map(|returning| &mut returning.expressions).for_each(visit);
     }

@@ -105,8 +105,10 @@ impl Parser<'_> {
 
     /// An identifier, as it counts.
     pub fn name(&mut self) -> Result<String> {
-        match self.next().kind {
+        let Token { kind, start, end, .. } = self.next();
+        match kind {
             Kind::Word(name) | Kind::Name(name) => Ok(name),
+            Kind::Parameter => Ok(self.text[start..end].to_owned()),
             _ => {
                 self.at -= 1;
                 Err(self.unexpected())
@@ -371,13 +373,7 @@ impl Parser<'_> {
         }
         if self.word("alias") {
             self.expect_word("for")?;
-            let names = match self.peek().kind {
-                Kind::Parameter => {
-                    let token = self.next();
-                    vec![self.text[token.start..token.end].to_owned()]
-                }
-                _ => vec![self.name()?],
-            };
+            let names = [self.name()?];
             let found = self.find(&names).ok_or_else(|| self.error_at(start, "the variable does not exist"))?;
             let scope = self.scope;
             self.scopes[scope].names.push((name, found.0));

@@ -20,7 +20,10 @@ pub(crate) fn routine_prelude(routine: &Routine, types: &[DataType]) -> Prelude 
         let names = if parameter.name.is_empty() { vec![number] } else { vec![parameter.name.clone(), number] };
         (names, ty)
     });
-    Prelude { label: routine.name.clone(), variables: variables.collect() }
+    // A variable of the result's type, which a polymorphic function cannot name otherwise.
+    let result = routine.body.contains("$0") && routine.returns != DataType::VOID;
+    let result = result.then(|| (vec!["$0".to_owned()], Type::Named(exact_type_name(routine.returns))));
+    Prelude { label: routine.name.clone(), variables: variables.chain(result).collect() }
 }
 
 /// What a trigger function is told, in this order: the rows, then text and numbers.

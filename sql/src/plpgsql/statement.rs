@@ -79,7 +79,7 @@ impl Parser<'_> {
         let mut brackets = 0;
         loop {
             match &self.ahead(at).kind {
-                Kind::Word(_) | Kind::Name(_) if at == 0 => {}
+                Kind::Word(_) | Kind::Name(_) | Kind::Parameter if at == 0 => {}
                 Kind::Sign("[") => brackets += 1,
                 Kind::Sign("]") => brackets -= 1,
                 Kind::End | Kind::Sign(";") => return false,
@@ -215,18 +215,26 @@ impl Parser<'_> {
         let mut text = String::new();
         let mut from = begin;
         let mut before = String::new();
+        // BEGIN ATOMIC, and each CASE in it, that waits for its END.
+        let mut open = 0usize;
         loop {
             let token = self.peek().clone();
             let word = match &token.kind {
                 Kind::Word(word) => word.clone(),
                 Kind::End => return Err(self.unexpected()),
-                Kind::Sign(";") => {
+                Kind::Sign(";") if open == 0 => {
                     text.push_str(&self.text[from..token.start]);
                     break;
                 }
                 _ => String::new(),
             };
             self.next();
+            match word.as_str() {
+                "atomic" if before == "begin" => open += 1,
+                "case" if open > 0 => open += 1,
+                "end" => open = open.saturating_sub(1),
+                _ => {}
+            }
             if word == "into" && before != "insert" && before != "merge" {
                 if into.is_some() {
                     return Err(self.error_at(token.start, "INTO specified more than once"));

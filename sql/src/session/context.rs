@@ -87,6 +87,7 @@ impl Session {
                 catalog: Some(Arc::new(functions)),
                 trigger_depth: self.programs.trigger_depth,
                 cursors,
+                channels: self.channels.lister(),
                 ..EvalContext::new(Arc::clone(&view))
             },
             system: SystemViews::new(

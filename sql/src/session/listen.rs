@@ -1,5 +1,7 @@
 //! LISTEN, UNLISTEN and NOTIFY: all take effect when the transaction commits.
 
+use std::sync::Arc;
+
 use sqlparser::ast::{Ident, Statement as Ast};
 
 use super::{
@@ -53,6 +55,11 @@ impl Channels {
         if has_notified && let Err(error) = database.listeners.read_on().await {
             tracing::debug!(%error, "notifications come a little later");
         }
+    }
+
+    /// For `pg_listening_channels`.
+    pub(super) fn lister(&self) -> Option<Arc<dyn Fn() -> Vec<String> + Send + Sync>> {
+        Some(Arc::new(self.listener.as_ref()?.channels()))
     }
 
     /// The listener, if a session in `state` gets notifications.

@@ -8,7 +8,7 @@ use sqlparser::ast;
 use super::{
     Prepared, Session, Statement, cursor,
     portal::Planned,
-    program::call_columns,
+    program::prepare_call,
     state::{State, Transaction, failed_block},
     utility::{self, utility_columns},
 };
@@ -81,9 +81,8 @@ pub(super) async fn prepare_statement(
             let parameters = Box::pin(prepare_statement(session, &query, types)).await?.parameters.clone();
             Ok(Arc::new(Prepared { parameters, ..Prepared::bare(statement) }))
         }
-        Some(ast::Statement::Call(call)) => {
-            let columns = Box::pin(call_columns(session, call)).await?;
-            Ok(Arc::new(Prepared { columns, ..Prepared::bare(statement) }))
+        Some(call @ ast::Statement::Call(_)) => {
+            Box::pin(prepare_call(session, statement, call, types)).await.map(Arc::new)
         }
         Some(syntax) => {
             let columns = utility_columns(session, syntax)?;

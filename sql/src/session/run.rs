@@ -178,7 +178,7 @@ async fn begin_portal(session: &mut Session, portal: &mut Portal, max_rows: usiz
             let text = Arc::clone(&portal.prepared.statement.text);
             Box::pin(prepare_named(session, name, &text, data_types, statement)).await
         }
-        ast::Statement::Call(call) => Box::pin(call_procedure(session, portal, call)).await,
+        ast::Statement::Call(_) => Box::pin(call_procedure(session, portal)).await,
         ast::Statement::Execute { .. } => Box::pin(execute_named(session, portal, syntax, max_rows)).await,
         ast::Statement::Declare { stmts } => Box::pin(declare(session, portal, stmts)).await,
         syntax if crate::bind::is_plannable(syntax) => {

@@ -10,14 +10,16 @@ use sqlparser::ast;
 
 use super::{Session, program::fire_trigger};
 use crate::{
+    bind::bind_trigger_condition,
     catalog::{
         CatalogView, Relation, Trigger,
         routine::{Event, Timing},
     },
     error::Result,
-    exec::routine::Firing,
+    exec::routine::{Firing, evaluate},
     names::object_name,
     parse::Body,
+    types::Value,
 };
 
 /// Triggers that a statement fires, each with its table.
@@ -54,6 +56,13 @@ pub(super) async fn due_on_truncate(session: &mut Session, body: &Body) -> Resul
 
 pub(super) async fn fire_on_truncate(session: &mut Session, due: &Due, timing: Timing) -> Result<()> {
     for (table, trigger) in due.iter().filter(|(_, trigger)| trigger.timing == timing) {
+        if let Some(text) = &trigger.condition {
+            let environment = session.environment().await?;
+            let condition = bind_trigger_condition(text, table, &environment.sequences.catalog)?;
+            if evaluate(&condition, &[], &environment.eval, &mut *session).await? != Value::Bool(true) {
+                continue;
+            }
+        }
         fire_trigger(session, Firing::new(trigger, table, Event::Truncate)).await?;
     }
     Ok(())

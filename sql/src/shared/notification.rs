@@ -227,6 +227,12 @@ impl Listener {
         !channels.is_empty()
     }
 
+    /// Returns a way to list the channels, as they are then.
+    pub fn channels(&self) -> impl Fn() -> Vec<String> + Send + Sync + use<> {
+        let inbox = Arc::clone(&self.inbox);
+        move || inbox.state.lock().channels.iter().cloned().collect()
+    }
+
     /// What has arrived since the last call. An error ends the session: something was lost.
     pub fn take(&self) -> Result<Vec<Notification>> {
         let mut arrived = self.inbox.state.lock();

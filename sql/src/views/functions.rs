@@ -120,6 +120,9 @@ impl SessionFunctions {
             let valid = if check.is_valid { "" } else { " NOT VALID" };
             return Value::text(check_definition(&check.expression, Subject::Value(base)) + valid);
         }
+        if let Some(trigger) = self.snapshot().routines.trigger(oid).filter(|trigger| trigger.options.is_constraint) {
+            return Value::text(format!("TRIGGER{}", deferral_text(trigger.options.deferrable)));
+        }
         for relation in self.snapshot().relations() {
             let Some(table) = relation.table() else { continue };
             if let Some(index) = table.indexes.iter().find(|index| index.oid == oid && index.constraint) {
@@ -514,7 +517,11 @@ fn key_definition(table: &Table, index: &Index) -> String {
 
 /// When a constraint is checked, if not at once.
 fn timing_text(table: &Table, constraint: u32) -> &'static str {
-    match table.details.deferrable.get(&constraint) {
+    deferral_text(table.details.deferrable.get(&constraint).copied())
+}
+
+fn deferral_text(deferrable: Option<bool>) -> &'static str {
+    match deferrable {
         None => "",
         Some(false) => " DEFERRABLE",
         Some(true) => " DEFERRABLE INITIALLY DEFERRED",

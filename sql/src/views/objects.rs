@@ -273,6 +273,13 @@ impl SystemViews {
                 row.push(("conkey", attnums(index.columns.iter().map(|column| column.column.0))));
                 output.row(row);
             }
+            let triggers = self.catalog.snapshot.routines.triggers_of(relation.id).iter();
+            for trigger in triggers.filter(|trigger| trigger.options.is_constraint) {
+                let mut row = constraint_row(of, trigger.oid, &trigger.name, 't');
+                row.push(("condeferrable", flag(trigger.options.deferrable.is_some())));
+                row.push(("condeferred", flag(trigger.options.deferrable == Some(true))));
+                output.row(row);
+            }
             for check in &table.checks {
                 let mut row = constraint_row(of, check.oid, &check.name, 'c');
                 row.push(("convalidated", flag(table.is_validated(check.oid))));

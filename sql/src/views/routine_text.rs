@@ -169,6 +169,11 @@ fn trigger_definition(catalog: &SessionCatalog, trigger: &Trigger, pretty: bool)
         (true, Some(true)) => ("CONSTRAINT ", " DEFERRABLE INITIALLY DEFERRED".to_owned()),
         (false, _) => ("", if options.has_transitions() { " REFERENCING" } else { "" }.to_owned()),
     };
+    if let Some(other) = trigger.referenced.and_then(|id| catalog.snapshot.get(id)) {
+        let is_visible = catalog.relation(None, &other.name).is_some_and(|found| found.id == other.id);
+        let schema = if is_visible { String::new() } else { format!("{}.", quote_identifier(&other.schema)) };
+        clauses.insert_str(0, &format!(" FROM {schema}{}", quote_identifier(&other.name)));
+    }
     for (which, name) in [("OLD", &options.old_table), ("NEW", &options.new_table)] {
         clauses.extend(name.iter().map(|name| format!(" {which} TABLE AS {}", quote_identifier(name))));
     }

@@ -96,7 +96,7 @@ impl SystemViews {
                 ("tgtype", int2(kind)),
                 ("tgenabled", letter(trigger.enabled)),
                 ("tgisinternal", flag(false)),
-                ("tgconstrrelid", oid(0)),
+                ("tgconstrrelid", oid(trigger.referenced.map_or(0, |table| table.0))),
                 ("tgconstrindid", oid(0)),
                 ("tgconstraint", oid(if trigger.options.is_constraint { trigger.oid } else { 0 })),
                 ("tgdeferrable", flag(trigger.options.deferrable.is_some())),

@@ -25,6 +25,7 @@ use crate::{
     error::{Result, SqlError, SqlState},
     exec::{
         Run,
+        earlier::Journal,
         memory::Reservation,
         rows,
         scan::PrefixScan,
@@ -53,6 +54,8 @@ pub(super) struct Pending {
     pub after: AfterTriggers,
     /// What the statement assigns.
     pub assigned: Assigned,
+    /// Of a change behind WITH whose table is read afterwards.
+    pub journal: Option<Journal>,
 }
 
 /// Values that must be found in a referenced table.
@@ -161,6 +164,7 @@ impl Pending {
             unique: Written::new(run),
             after,
             assigned: statement.assigned,
+            journal: None,
         }
     }
 
@@ -172,6 +176,7 @@ impl Pending {
     pub async fn written(&mut self, target: &Target, old: Option<&Row>, new: &Row) -> Result<()> {
         self.after.row(target, old, Some(new), &self.assigned).await?;
         self.unique.add(target, old, new)?;
+        self.journal.iter_mut().try_for_each(|journal| journal.note(target, old, Some(new)))?;
         if !self.enforces_keys_of(target) {
             return Ok(());
         }
@@ -198,6 +203,7 @@ impl Pending {
 
     pub async fn removed(&mut self, target: &Target, old: &Row) -> Result<()> {
         self.after.row(target, Some(old), None, &self.assigned).await?;
+        self.journal.iter_mut().try_for_each(|journal| journal.note(target, Some(old), None))?;
         if !self.enforces_keys_of(target) {
             return Ok(());
         }
@@ -209,6 +215,7 @@ impl Pending {
         Ok(())
     }
 
+    /// Does what follows the last row: constraints, and the triggers AFTER.
     pub async fn check(&mut self, targets: &Targets, run: &mut Run<'_>) -> Result<()> {
         // Actions first: they may write what has to be checked then.
         while !self.gone.is_empty() {
@@ -223,7 +230,7 @@ impl Pending {
         }
         self.needed.check(targets, run).await?;
         self.unique.check(targets, run).await?;
-        self.after.fire(targets, run).await
+        self.after.fire(targets, &self.assigned, run).await
     }
 
     /// Deals with the rows that refer to values which are gone, a page at a time: a row that was changed no longer refers to them, or
@@ -284,8 +291,7 @@ impl Pending {
                 let assigned = &self.assigned;
                 let new = trigger::before_row(child, Event::Update, Some(&old), Some(new), assigned, run).await?;
                 let Some(mut new) = new else { continue };
-                child.generate(&mut new, run.eval)?;
-                validate(child, &new, run).await?;
+                validate(child, &mut new, run).await?;
                 changes.push(ChangedRow::new(child, old, key, new, run.eval)?);
             }
             for change in &changes {

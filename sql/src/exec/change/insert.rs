@@ -25,11 +25,21 @@ use crate::{
 pub(super) async fn insert(change: &Change, insert: &Insert, outcome: &mut Outcome, run: &mut Run<'_>) -> Result<()> {
     let mut source = Source::of_insert(insert, run).await?;
     let mut touched = Touched::new(run);
-    while let Some(portion) = source.portion(run).await? {
+    while let Some(portion) = source.portion(&insert.target, run).await? {
         outcome.streaming.next_portion(change, portion.rows.len(), run).await?;
         Inserting { insert, outcome, touched: &mut touched }.insert(portion.rows, run).await?;
     }
     Ok(())
+}
+
+/// Inserts complete rows of the table, for MERGE.
+pub(super) async fn insert_rows(
+    insert: &Insert,
+    rows: Vec<Row>,
+    outcome: &mut Outcome,
+    run: &mut Run<'_>,
+) -> Result<()> {
+    Inserting { insert, outcome, touched: &mut Touched::new(run) }.insert(rows, run).await
 }
 
 /// The rows that an INSERT has dealt with.
@@ -84,7 +94,6 @@ impl Inserting<'_> {
         for (position, row) in (first..).zip(&mut rows) {
             run.step().await?;
             self.touched.current = Some(position);
-            target.generate(row, run.eval)?;
             validate(target, row, run).await?;
         }
         self.touched.current = None;
@@ -193,8 +202,7 @@ impl Inserting<'_> {
         let assigned = &self.outcome.pending.assigned;
         let updated = trigger::before_row(target, Event::Update, Some(&old), Some(updated), assigned, run).await?;
         let Some(mut updated) = updated else { return Ok(()) };
-        target.generate(&mut updated, run.eval)?;
-        validate(target, &updated, run).await?;
+        validate(target, &mut updated, run).await?;
         trigger::check_unchanged(target, (&old, &old_key), false, run).await?;
         if run.is_changed_since(calls, target.relation.id) {
             *claimed = Claimed::default();

@@ -9,7 +9,7 @@
 //! | `claim` | which unique keys are free, and whom to wait for |
 //! | `write` | which keys a row has, the puts and deletes |
 //! | `streaming` | when many rows are written without locks |
-//! | `insert`, `update` | one statement; DELETE is in `update` |
+//! | `insert`, `update`, `merge` | one statement; DELETE is in `update` |
 //! | `foreign`, `unique` | foreign keys and deferrable unique keys, when all rows are written |
 //! | `deferred` | what of that waits until the transaction ends |
 //! | `trigger` | what else is to be done with a row, before and after |
@@ -18,6 +18,7 @@ mod claim;
 pub mod deferred;
 mod foreign;
 mod insert;
+mod merge;
 pub(super) mod reference;
 mod row;
 mod source;
@@ -42,7 +43,7 @@ use super::{
 use crate::{
     error::Result,
     exec::apply::map_row,
-    plan::{Change, Plan, Returning, Target},
+    plan::{Change, Plan, Returning, Target, Targets},
     types::{Row, Value},
 };
 
@@ -51,6 +52,18 @@ use crate::{
 pub(crate) struct Running {
     affected: u64,
     returned: Option<Spooled<Row>>,
+    /// It stands behind WITH: other parts of the statement follow.
+    is_part: bool,
+}
+
+/// The constraints and the triggers AFTER of a change that is a part of its statement. They wait for the other parts.
+pub(crate) struct Postponed(Pending, Arc<Targets>);
+
+pub(super) async fn conclude_postponed(run: &mut Run<'_>) -> Result<()> {
+    for Postponed(mut pending, targets) in std::mem::take(&mut run.state.postponed) {
+        pending.check(&targets, run).await?;
+    }
+    Ok(())
 }
 
 /// What a change has brought so far.
@@ -73,13 +86,27 @@ impl Running {
             Some(returned) => returned,
             None => {
                 let mut outcome = Outcome::begin(change, run).await?;
+                if self.is_part
+                    && let Some(journal) = run.state.earlier.journal(change.target().relation.id)
+                {
+                    (outcome.pending.journal, outcome.streaming) = (Some(journal), Streaming::Never);
+                }
                 match change {
                     _ if change.target().is_view() => Box::pin(view::change(change, &mut outcome, run)).await?,
                     Change::Insert(insert) => insert::insert(change, insert, &mut outcome, run).await?,
                     Change::Update(update) => update::update(change, update, &mut outcome, run).await?,
                     Change::Delete(delete) => update::delete(change, delete, &mut outcome, run).await?,
+                    Change::Merge(merge) => Box::pin(merge::merge(merge, &mut outcome, run)).await?,
                 }
-                outcome.conclude(change, run).await?;
+                if self.is_part {
+                    outcome.streaming.finish(change.target(), run).await?;
+                    if let Some(journal) = outcome.pending.journal.take() {
+                        journal.publish(change.target(), run).await?;
+                    }
+                    run.state.postponed.push(Postponed(outcome.pending, Arc::clone(change.targets())));
+                } else {
+                    outcome.conclude(change, run).await?;
+                }
                 self.affected = outcome.affected;
                 self.returned.insert(outcome.returned.finish().await?)
             }
@@ -106,8 +133,10 @@ impl Outcome {
     /// Does what follows the last row: constraints, and the triggers AFTER.
     async fn conclude(&mut self, change: &Change, run: &mut Run<'_>) -> Result<()> {
         self.streaming.finish(change.target(), run).await?;
-        self.pending.check(change.targets(), run).await?;
-        Triggering::of_change(change).after(&self.pending.after, run).await
+        if !run.state.postponed.is_empty() {
+            Box::pin(conclude_postponed(run)).await?;
+        }
+        self.pending.check(change.targets(), run).await
     }
 
     /// A row has been written or removed. `row`: as RETURNING sees it.
@@ -125,7 +154,13 @@ impl Outcome {
 }
 
 /// A change within a query (`WITH x AS (INSERT … RETURNING …)`).
-pub(crate) struct ChangeOperator(pub Running);
+pub(crate) struct ChangeOperator(Running);
+
+impl ChangeOperator {
+    pub fn new() -> ChangeOperator {
+        ChangeOperator(Running { is_part: true, ..Running::default() })
+    }
+}
 
 #[async_trait]
 impl Operator for ChangeOperator {

@@ -9,8 +9,12 @@ use crate::{
     types::{DataType, Row, Value, text},
 };
 
-/// Domains, then NOT NULL, then CHECK.
-pub(super) async fn validate(target: &Target, row: &Row, run: &mut Run<'_>) -> Result<()> {
+/// Fills in the generated columns. Then checks domains, NOT NULL and CHECK, in this order.
+pub(super) async fn validate(target: &Target, row: &mut Row, run: &mut Run<'_>) -> Result<()> {
+    for (slot, expr) in &target.generated {
+        row[*slot] = run.value(expr, row).await?;
+    }
+    let row = &*row;
     target.domains.iter().try_for_each(|(slot, checks)| checks.check(&row[*slot], run.eval))?;
     let relation = &*target.relation;
     for (column, value) in relation.columns().iter().zip(row) {

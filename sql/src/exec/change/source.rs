@@ -6,7 +6,7 @@
 //! | | |
 //! |---|---|
 //! | any | the table has no triggers: they may write anywhere |
-//! | INSERT | the source does not read the table |
+//! | INSERT | the source does not read the table; or, triggers or not, it has read all that it reads when it gives its first row |
 //! | UPDATE, DELETE | the source is one scan of the table, in the order of an index, and the change puts nothing into that index but where the scan has been |
 
 use base::TableId;
@@ -37,11 +37,16 @@ pub(super) enum Source<'p> {
 
 impl<'p> Source<'p> {
     pub async fn of_insert(insert: &'p Insert, run: &mut Run<'_>) -> Result<Source<'p>> {
-        let (plan, mut input) = (&insert.source, run.build(&insert.source));
-        if insert.target.triggers.is_empty() && !touches(plan, insert.target.relation.id) {
-            return Ok(Source::Plan(input, plan));
+        let plan = &insert.source;
+        if reads_ahead(plan) || insert.target.triggers.is_empty() && !touches(plan, insert.target.relation.id) {
+            return Ok(Source::Plan(run.build(plan), plan));
         }
-        let mut rows = Spool::new(run.reservation());
+        Source::spooled(plan, run).await
+    }
+
+    /// All rows of a plan, read before the first is handed out.
+    pub async fn spooled(plan: &'p Plan, run: &mut Run<'_>) -> Result<Source<'p>> {
+        let (mut input, mut rows) = (run.build(plan), Spool::new(run.reservation()));
         while let Some(row) = input.row(plan, run).await? {
             rows.push(row).await?;
         }
@@ -75,10 +80,11 @@ impl<'p> Source<'p> {
         Ok(Source::Spooled(rows.finish().await?))
     }
 
-    /// The next rows, at least one.
-    pub async fn portion(&mut self, run: &mut Run<'_>) -> Result<Option<Batch>> {
+    /// The next rows for `target`, at least one. A function that looks at that table is to see the rows before its own.
+    pub async fn portion(&mut self, target: &Target, run: &mut Run<'_>) -> Result<Option<Batch>> {
         let mut portion = Batch { rows: Vec::new(), memory: run.reservation() };
         while portion.rows.len() < PORTION_ROWS && portion.memory.bytes() < PORTION_BYTES {
+            let calls = run.state.calls;
             let row = match self {
                 Source::Plan(input, plan) => input.row(plan, run).await?,
                 Source::Spooled(rows) => {
@@ -89,6 +95,9 @@ impl<'p> Source<'p> {
             let Some(row) = row else { break };
             portion.memory.add_bytes(row_bytes(&row))?;
             portion.rows.push(row);
+            if run.is_read_since(calls, target.relation.id) {
+                break;
+            }
         }
         Ok((!portion.rows.is_empty()).then_some(portion))
     }
@@ -104,12 +113,21 @@ pub(super) fn key_of(row: &Row, target: &Target) -> Result<Bytes> {
 
 /// Whether a plan reads a table, or changes anything.
 fn touches(plan: &Plan, table: TableId) -> bool {
-    plan.any(&|node| match node {
-        Plan::Scan(scan) => scan.relation.id == table,
-        Plan::LookupJoin(join) => join.relation.id == table,
-        Plan::Change(_) => true,
+    plan.reads(table) || plan.any(&|node| matches!(node, Plan::Change(_)))
+}
+
+/// Whether a plan reads nothing after it has given its first row.
+fn reads_ahead(plan: &Plan) -> bool {
+    match plan {
+        Plan::Values { .. } | Plan::CteScan { .. } | Plan::Sort { .. } | Plan::Aggregate { .. } => true,
+        Plan::Project { input, .. }
+        | Plan::Filter { input, .. }
+        | Plan::Limit { input, .. }
+        | Plan::Sequence { input, .. }
+        | Plan::ProjectSet { input, .. }
+        | Plan::Cte { input, .. } => reads_ahead(input),
         _ => false,
-    })
+    }
 }
 
 /// The scan that all of a plan's rows come from, one for each of its own, if nothing else is read.

@@ -69,6 +69,7 @@ async fn open(change: &Change, is_unseen: bool, run: &mut Run<'_>) -> Result<Opt
     let layouts = &change.target().layouts;
     let expected = match change {
         _ if runs_user_code(change) => return Ok(None),
+        Change::Merge(_) => return Ok(None),
         Change::Insert(insert) if insert.on_conflict.is_some() => return Ok(None),
         Change::Insert(_) if is_unseen => return Loader::unseen(run.txn, layouts).await.map(Some),
         Change::Insert(_) if layouts[1..].iter().any(|layout| layout.is_unique()) => return Ok(None),
@@ -85,6 +86,7 @@ async fn open(change: &Change, is_unseen: bool, run: &mut Run<'_>) -> Result<Opt
 fn runs_user_code(change: &Change) -> bool {
     let target = change.target();
     let mut found = !target.triggers.is_empty() || target.checks.iter().any(|(_, check)| check.calls_routine());
+    found |= target.generated.iter().any(|(_, expr)| expr.calls_routine());
     Plan::Change(Box::new(change.clone())).for_each_expr_mut(0, &mut |expr, _| found |= Expr::calls_routine(expr));
     found
 }

@@ -18,7 +18,7 @@ use crate::{
         spill::Item,
     },
     expr::Expr,
-    plan::{Change, ConflictAction, Insert, OnConflict, Target, Targets, TriggerCall},
+    plan::{Change, ConflictAction, Insert, Merge, MergeAction, OnConflict, Target, Targets, TriggerCall},
     types::{Row, Value, row_bytes},
 };
 
@@ -126,7 +126,27 @@ impl<'c> Triggering<'c> {
             Change::Delete(delete) => {
                 Triggering { target: &delete.target, events: &[Event::Delete], assigned: Assigned::Changed }
             }
+            Change::Merge(merge) => Triggering::of_merge(merge),
         }
+    }
+
+    /// MERGE counts as a statement of each kind that it has an action of.
+    fn of_merge(merge: &'c Merge) -> Triggering<'c> {
+        use Event::{Delete as D, Insert as I, Update as U};
+        const KINDS: [&[Event]; 8] = [&[], &[I], &[U], &[I, U], &[D], &[I, D], &[U, D], &[I, U, D]];
+        let (mut kinds, mut slots) = (0, Vec::new());
+        for change in merge.actions.iter().filter_map(MergeAction::change) {
+            kinds |= match change {
+                Change::Insert(_) => 1,
+                Change::Update(update) => {
+                    slots.extend(update.assignments.iter().map(|(slot, _)| *slot));
+                    2
+                }
+                _ => 4,
+            };
+        }
+        let target = &*merge.target;
+        Triggering { target, events: KINDS[kinds], assigned: Assigned::Named(target.relation.id, slots) }
     }
 
     fn of_insert(insert: &'c Insert) -> Triggering<'c> {
@@ -149,14 +169,6 @@ impl<'c> Triggering<'c> {
     pub async fn before(&self, run: &mut Run<'_>) -> Result<()> {
         for event in self.events {
             self.fire(Timing::Before, *event, None, run).await?;
-        }
-        Ok(())
-    }
-
-    /// All rows are written and checked.
-    pub async fn after(&self, after: &AfterTriggers, run: &mut Run<'_>) -> Result<()> {
-        for event in self.events.iter().rev() {
-            self.fire(Timing::After, *event, after.transitions.get(&(self.target.relation.id, *event)), run).await?;
         }
         Ok(())
     }
@@ -270,8 +282,8 @@ impl AfterTriggers {
         Triggering { target, events: &[], assigned: Assigned::Changed }.fire(Timing::Before, event, None, run).await
     }
 
-    /// Fires the triggers AFTER each row, and AFTER the actions of foreign keys.
-    pub async fn fire(&mut self, targets: &Targets, run: &mut Run<'_>) -> Result<()> {
+    /// Fires the triggers AFTER each row, AFTER the actions of foreign keys, and AFTER the statement.
+    pub async fn fire(&mut self, targets: &Targets, assigned: &Assigned, run: &mut Run<'_>) -> Result<()> {
         let mut happened = std::mem::replace(&mut self.happened, Spool::new(run.reservation())).finish().await?;
         while let Some(happened) = happened.next().await? {
             run.step().await?;
@@ -281,6 +293,12 @@ impl AfterTriggers {
         for action @ (table, event) in std::mem::take(&mut self.actions) {
             let triggering = Triggering { target: find(targets, table)?, events: &[], assigned: Assigned::Changed };
             triggering.fire(Timing::After, event, self.transitions.get(&action), run).await?;
+        }
+        let (table, events) = self.own;
+        let target = find(targets, table)?;
+        for event in events.iter().rev().filter(|_| !target.triggers.is_empty()) {
+            let triggering = Triggering { target, events, assigned: assigned.clone() };
+            triggering.fire(Timing::After, *event, self.transitions.get(&(table, *event)), run).await?;
         }
         Ok(())
     }

@@ -34,9 +34,10 @@ type Changed = (ChangedRow, Option<Row>);
 pub(super) async fn update(change: &Change, update: &Update, outcome: &mut Outcome, run: &mut Run<'_>) -> Result<()> {
     let mode = (!update.locked).then_some(LockMode::NoKeyUpdate);
     let mut found = Found::new(change, update.mark, &update.assignments, mode, run).await?;
-    if !changes_unique_key(update) {
-        // A trigger that decides sees what the rows before have left.
-        let at_once = if update.target.decides_rows(Event::Update) { 1 } else { PORTION_ROWS };
+    let calls_volatile = update.assignments.iter().any(|(_, value)| value.calls_volatile_routine());
+    if calls_volatile || !changes_unique_key(update) {
+        // Such a function, and a trigger that decides, see what the rows before have left.
+        let at_once = if calls_volatile || update.target.decides_rows(Event::Update) { 1 } else { PORTION_ROWS };
         while let Some(mut portion) = found.next(&mut outcome.streaming, run).await? {
             let mut rows = std::mem::take(&mut portion.rows).into_iter();
             while !rows.as_slice().is_empty() {
@@ -86,6 +87,18 @@ pub(super) async fn update(change: &Change, update: &Update, outcome: &mut Outco
     Ok(())
 }
 
+/// Updates locked rows of the source, for MERGE.
+pub(super) async fn update_rows(
+    update: &Update,
+    rows: Vec<Row>,
+    outcome: &mut Outcome,
+    run: &mut Run<'_>,
+) -> Result<()> {
+    let (changes, sources) = changed(update, &mut run.charged(rows)?, outcome, run).await?;
+    apply(&update.target, &changes, &mut outcome.pending, run).await?;
+    count(update, changes, sources, outcome, run).await
+}
+
 /// Works out what becomes of locked rows; and gives them back where RETURNING wants them.
 async fn changed(
     update: &Update,
@@ -107,8 +120,7 @@ async fn changed(
         let assigned = &outcome.pending.assigned;
         let new = trigger::before_row(target, Event::Update, Some(&old), Some(new), assigned, run).await?;
         let Some(mut new) = new else { continue };
-        target.generate(&mut new, run.eval)?;
-        validate(target, &new, run).await?;
+        validate(target, &mut new, run).await?;
         portion.memory.add_bytes(row_bytes(&new))?;
         changes.push(ChangedRow::new(target, old, key, new, run.eval)?);
         sources.push(update.returning.is_some().then_some(row));
@@ -205,8 +217,8 @@ pub(super) async fn delete(change: &Change, delete: &Delete, outcome: &mut Outco
     while let Some(rows) = found.next(&mut outcome.streaming, run).await? {
         for row in rows.rows {
             run.step().await?;
-            let key = key_of(&row, target)?;
             if let Some(loader) = outcome.streaming.loader() {
+                let key = key_of(&row, target)?;
                 if target.layouts[0].hidden_slot().is_none() && target.computed.is_empty() {
                     loader.remove(&row, &key)?;
                 } else {
@@ -218,18 +230,25 @@ pub(super) async fn delete(change: &Change, delete: &Delete, outcome: &mut Outco
                 outcome.count(delete.returning.as_ref(), &row, run).await?;
                 continue;
             }
-            let old = rows::with_row_id(&target.layouts, &row[..width], &key)?;
-            let assigned = &outcome.pending.assigned;
-            if trigger::before_row(target, Event::Delete, Some(&old), None, assigned, run).await?.is_none() {
-                continue;
-            }
-            trigger::check_unchanged(target, (&old, &key), true, run).await?;
-            outcome.pending.removed(target, &old).await?;
-            remove(target, old, &key, run)?;
-            outcome.count(delete.returning.as_ref(), &row, run).await?;
+            delete_row(delete, &row, outcome, run).await?;
         }
     }
     Ok(())
+}
+
+/// Deletes a locked row of the source, unless a trigger keeps it.
+pub(super) async fn delete_row(delete: &Delete, row: &Row, outcome: &mut Outcome, run: &mut Run<'_>) -> Result<()> {
+    let target = &delete.target;
+    let key = key_of(row, target)?;
+    let old = rows::with_row_id(&target.layouts, &row[..target.relation.columns().len()], &key)?;
+    let assigned = &outcome.pending.assigned;
+    if trigger::before_row(target, Event::Delete, Some(&old), None, assigned, run).await?.is_none() {
+        return Ok(());
+    }
+    trigger::check_unchanged(target, (&old, &key), true, run).await?;
+    outcome.pending.removed(target, &old).await?;
+    remove(target, old, &key, run)?;
+    outcome.count(delete.returning.as_ref(), row, run).await
 }
 
 /// The rows that are to be changed or removed: locked, unless they are streamed.
@@ -270,7 +289,7 @@ impl<'p> Found<'p> {
 
     /// The next of them. Of a portion there may be none left.
     async fn next(&mut self, streaming: &mut Streaming, run: &mut Run<'_>) -> Result<Option<Batch>> {
-        let Some(mut portion) = self.source.portion(run).await? else { return Ok(None) };
+        let Some(mut portion) = self.source.portion(self.change.target(), run).await? else { return Ok(None) };
         if let Some(mode) = self.mode {
             streaming.next_portion(self.change, portion.rows.len(), run).await?;
             if streaming.loader().is_none() {

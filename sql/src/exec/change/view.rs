@@ -4,7 +4,7 @@ use super::{Outcome, trigger};
 use crate::{
     catalog::routine::Event,
     error::Result,
-    exec::{Run, Spool},
+    exec::{Run, Spool, mismatch},
     plan::Change,
     types::Row,
 };
@@ -23,6 +23,7 @@ pub(super) async fn change(change: &Change, outcome: &mut Outcome, run: &mut Run
         let shown = row[..width].to_vec();
         let (event, old, new) = match change {
             Change::Insert(_) => (Event::Insert, None, Some(shown)),
+            Change::Merge(_) => return Err(mismatch()),
             Change::Delete(_) => (Event::Delete, Some(shown), None),
             Change::Update(update) => {
                 let mut new = shown.clone();

@@ -50,6 +50,11 @@ fn session(registry: &mut Registry) {
     define!(registry, "pg_backend_pid() int4", |call| call.context.session.backend_pid).stable();
     define!(registry, "pg_is_in_recovery() bool", |_| false);
     define!(registry, "pg_trigger_depth() int4", |call| call.context.trigger_depth).stable().local();
+    let channels =
+        Body::Set(|call, _| Ok(call.context.channels.iter().flat_map(|list| list()).map(Value::text).collect()));
+    registry.add("pg_listening_channels() setof text", channels).stable().local();
+    // Each listener has a queue of its own.
+    define!(registry, "pg_notification_queue_usage() float8", |_| 0.0_f64);
     // No table is a partition; psql asks for each one that is referenced.
     registry.add("pg_partition_ancestors(regclass) setof regclass", Body::Set(|_, _| Ok(Vec::new())));
     define!(registry, "pg_my_temp_schema() oid", |_| Oid(0));

@@ -164,7 +164,6 @@ impl Frame<'_> {
 
     /// Runs a block that handles exceptions: what it has done until then is undone.
     async fn guarded(&mut self, block: &Block, returning: &Returning) -> Result<Flow> {
-        let returned = self.returned.len();
         set_mark(self.session, SAVEPOINT)?;
         let error = match self.statements(&block.body, returning).await {
             Ok(flow) => {
@@ -186,7 +185,6 @@ impl Frame<'_> {
             return Err(error);
         };
         return_to_mark(self.session, SAVEPOINT);
-        self.returned.truncate(returned);
         let error = explain(self.session, error);
         let error = if mem::take(&mut self.told) { error } else { error.within(self.place()) };
         if let Some((state, message)) = block.error {
@@ -247,6 +245,7 @@ fn release_mark(session: &mut Session, name: &str) {
 }
 
 fn return_to_mark(session: &mut Session, name: &str) {
+    session.programs.generation += 1;
     let keep_writes = session.database.options.faults.drop_savepoint_undo;
     let settings = session.transaction().and_then(|transaction| transaction.rollback_to(name, keep_writes));
     if let Some(settings) = settings {

@@ -4,19 +4,28 @@ use std::sync::Arc;
 
 use sqlparser::ast;
 
-use super::{Program, Text, block::Returning, call_routine, enter, frame::Frame, inner::Ran, leave};
+use super::{
+    Program, Text,
+    block::Returning,
+    call_routine, enter,
+    frame::Frame,
+    inner::{Inner, Numbered, Ran, plan_dynamic, run_within},
+    leave,
+};
 use crate::{
-    bind,
-    catalog::Routine,
+    bind::{self, BindOptions},
+    catalog::{CatalogView, Routine},
     error::{Result, SqlError, SqlState},
-    expr::{Expr, RoutineCall},
+    expr::RoutineCall,
+    names::fold,
     parse::{OwnStatement, RoutineStatement, routine::Quoted},
     plan::OutputColumn,
     plpgsql::{self, Prelude},
     session::{
-        Portal, Session, portal::Run, run::Advance, state::State, temporary::prepare_commit, transcript::Request,
+        Portal, Prepared, Session, Statement, portal::Run, run::Advance, state::State, temporary::prepare_commit,
+        transcript::Request,
     },
-    types::{DataType, Value},
+    types::{DataType, Row, Value},
 };
 
 /// `DO`, as the client sends it.
@@ -59,15 +68,15 @@ pub(super) async fn do_block(session: &mut Session, language: Option<&str>, body
 }
 
 /// `CALL`, as the client sends it.
-pub(in crate::session) async fn call_procedure(
-    session: &mut Session,
-    portal: &mut Portal,
-    call: &ast::Function,
-) -> Result<Advance> {
+pub(in crate::session) async fn call_procedure(session: &mut Session, portal: &mut Portal) -> Result<Advance> {
     portal.run = Run::Done;
     session.ask(|| Request::Once("CALL"));
     session.programs.may_commit = matches!(session.state, State::Implicit(_));
-    let ran = call_within(session, call).await.map_err(|error| unrepeatable(session, error))?;
+    let mut environment = session.environment().await?;
+    environment.parameters(Arc::clone(&portal.parameters), &portal.prepared.parameters)?;
+    let given = Numbered { types: portal.prepared.parameters.clone(), values: environment.eval.parameters };
+    let inner = plan_dynamic(session, &portal.prepared.statement, &given).await?;
+    let ran = run_within(session, &inner, given.values, 0).await.map_err(|error| unrepeatable(session, error))?;
     Ok(Advance::Finished(ran.rows, ran.tag))
 }
 
@@ -76,66 +85,51 @@ fn unrepeatable(session: &Session, error: SqlError) -> SqlError {
     if session.programs.committed { error.final_answer() } else { error }
 }
 
-/// CALL with arguments that look at nothing.
-pub(super) async fn call_within(session: &mut Session, call: &ast::Function) -> Result<Ran> {
-    let snapshot = session.snapshot().await?;
-    let (_, catalog) = session.variables.view(&snapshot)?;
-    let arguments = arguments(call)?;
-    let bound = arguments.iter().map(|argument| bind::bind_argument(argument, &catalog));
-    let args = bound.collect::<Result<Vec<Expr>>>()?;
-    let (routine, row) = call_with(session, call, args).await?;
-    let mut ran = Ran::without_rows("CALL");
-    if let Some(row) = row {
-        ran.columns = bind::result_columns(&routine, routine.returns, &catalog)?.unwrap_or_default();
-        ran.rows.push(match row {
-            Value::Record(record) => record.values,
-            value => vec![value],
-        });
+/// Calls the procedure of a planned CALL. `row`: what its plan has brought.
+pub(super) async fn call_with(session: &mut Session, inner: &Inner, row: Row) -> Result<Ran> {
+    if session.programs.fixed {
+        return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "CALL is not allowed in a non-volatile function"));
     }
-    Ok(ran)
-}
-
-/// Calls the procedure that is meant; what it gives back, if it has results.
-pub(super) async fn call_with(
-    session: &mut Session,
-    call: &ast::Function,
-    args: Vec<Expr>,
-) -> Result<(Arc<Routine>, Option<Value>)> {
-    let snapshot = session.snapshot().await?;
-    let (view, catalog) = session.variables.view(&snapshot)?;
-    let (routine, args) = bind::bind_call(&call.name, &argument_names(call), args, &catalog)?;
-    crate::access::check_routine(&snapshot, view.role, routine.oid)?;
-    let eval = session.environment().await?.eval;
-    let mut values = Vec::with_capacity(args.len());
-    for arg in &args {
-        let value = crate::exec::routine::evaluate(arg, &[], &eval, &mut *session).await?;
-        values.push(value);
-    }
+    let (_, catalog) = session.variables.view(&inner.planned.snapshot)?;
+    let routine = bind::procedure_of(inner.columns.as_deref(), &catalog)?;
     let call = RoutineCall {
         oid: routine.oid,
         name: routine.name.clone(),
         strict: false,
         volatility: routine.volatility,
         returns_set: false,
-        types: args.iter().map(Expr::ty).collect(),
+        types: inner.columns.iter().flatten().skip(1).map(|column| column.ty).collect(),
     };
-    let value = call_routine(session, &call, values).await?.pop();
-    let has_results = routine.outputs().next().is_some();
-    Ok((routine, value.filter(|_| has_results)))
+    let value = call_routine(session, &call, row.into_iter().skip(1).collect()).await?.pop();
+    let mut ran = Ran::without_rows("CALL");
+    if let Some(columns) = output_columns(&routine, &catalog)? {
+        ran.rows.push(match value {
+            Some(Value::Record(record)) => record.values,
+            _ => vec![Value::Null; columns.len()],
+        });
+        ran.columns = columns;
+    }
+    Ok(ran)
 }
 
-/// The columns of what CALL returns.
-pub(in crate::session) async fn call_columns(
+/// Finds the types of the parameters of CALL, and the columns of what it returns.
+pub(in crate::session) async fn prepare_call(
     session: &mut Session,
-    call: &ast::Function,
-) -> Result<Option<Vec<OutputColumn>>> {
+    statement: &Statement,
+    syntax: &ast::Statement,
+    types: &[DataType],
+) -> Result<Prepared> {
     let snapshot = session.snapshot().await?;
     let (_, catalog) = session.variables.view(&snapshot)?;
-    let bound = arguments(call)?.into_iter().map(|argument| bind::bind_argument(&argument, &catalog));
-    let args = bound.collect::<Result<Vec<Expr>>>()?;
-    let (routine, _) = bind::bind_call(&call.name, &argument_names(call), args, &catalog)?;
-    match routine.outputs().next() {
-        Some(_) => bind::result_columns(&routine, routine.returns, &catalog),
+    let options = BindOptions { source: &statement.parsed.source, parameters: types };
+    let bound = bind::bind_statement(syntax, &catalog, &options)?;
+    let columns = output_columns(&*bind::procedure_of(bound.columns.as_deref(), &catalog)?, &catalog)?;
+    Ok(Prepared { parameters: bound.parameters, columns, ..Prepared::bare(statement) })
+}
+
+fn output_columns(procedure: &Routine, catalog: &dyn CatalogView) -> Result<Option<Vec<OutputColumn>>> {
+    match procedure.outputs().next() {
+        Some(_) => bind::result_columns(procedure, procedure.returns, catalog),
         None => Ok(None),
     }
 }
@@ -164,6 +158,7 @@ pub(super) async fn end_within(session: &mut Session, commit: bool, chain: bool)
     };
     let characteristics = transaction.characteristics;
     session.programs.committed = true;
+    session.programs.generation += 1;
     if commit {
         session.commit(transaction).await.map_err(|(error, _)| error)?;
     } else {
@@ -175,25 +170,21 @@ pub(super) async fn end_within(session: &mut Session, commit: bool, chain: bool)
     session.begin_statement(false)
 }
 
-/// The arguments as they are written.
-pub(super) fn arguments(call: &ast::Function) -> Result<Vec<ast::Expr>> {
-    let ast::FunctionArguments::List(list) = &call.args else { return Ok(Vec::new()) };
-    let argument = |argument: &ast::FunctionArg| match argument {
-        ast::FunctionArg::Named { arg: ast::FunctionArgExpr::Expr(expr), .. }
-        | ast::FunctionArg::ExprNamed { arg: ast::FunctionArgExpr::Expr(expr), .. }
-        | ast::FunctionArg::Unnamed(ast::FunctionArgExpr::Expr(expr)) => Ok(expr.clone()),
-        _ => Err(SqlError::new(SqlState::SYNTAX_ERROR, "syntax error at or near \"*\"")),
-    };
-    list.args.iter().map(argument).collect()
-}
-
-/// Their names; `None` where they go by their places.
-pub(super) fn argument_names(call: &ast::Function) -> Vec<Option<String>> {
-    let ast::FunctionArguments::List(list) = &call.args else { return Vec::new() };
-    let name = |argument: &ast::FunctionArg| match argument {
-        ast::FunctionArg::Named { name, .. } => Some(crate::names::fold(name)),
-        ast::FunctionArg::ExprNamed { name: ast::Expr::Identifier(name), .. } => Some(crate::names::fold(name)),
+/// The names of the variable that stands as the argument for the parameter at `place`, if one does.
+pub(super) fn variable_for(call: &ast::Function, place: usize, parameter: &str) -> Option<Vec<String>> {
+    let ast::FunctionArguments::List(list) = &call.args else { return None };
+    let argument = list.args.iter().enumerate().find_map(|(at, argument)| match argument {
+        ast::FunctionArg::Named { name, arg, .. }
+        | ast::FunctionArg::ExprNamed { name: ast::Expr::Identifier(name), arg, .. } => {
+            (fold(name) == parameter).then_some(arg)
+        }
+        ast::FunctionArg::Unnamed(arg) if at == place => Some(arg),
         _ => None,
-    };
-    list.args.iter().map(name).collect()
+    });
+    match argument? {
+        ast::FunctionArgExpr::Expr(ast::Expr::Identifier(name)) => Some(vec![fold(name)]),
+        ast::FunctionArgExpr::Expr(ast::Expr::CompoundIdentifier(names)) => Some(names.iter().map(fold).collect()),
+        ast::FunctionArgExpr::Expr(number @ ast::Expr::Value(_)) => Some(vec![number.to_string()]),
+        _ => None,
+    }
 }

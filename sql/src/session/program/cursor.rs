@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use super::{
-    frame::{Frame, Typed, Use, shape_of},
-    inner::{Inner, begin_within, open_within, plan_dynamic},
+    frame::{Frame, Use, shape_of},
+    inner::{Inner, begin_within, call_of, has_plan, open_within, plan_dynamic, statements},
 };
 use crate::{
     error::{Result, SqlError, SqlState},
@@ -30,22 +30,13 @@ impl Frame<'_> {
                 self.keep(cursor, portal, &inner, scrolls).await
             }
             Source::Query(Query::Dynamic { text, using }) => {
-                let text = match self.value_as(text, DataType::TEXT).await? {
-                    Value::Text(text) => text,
-                    _ => return Err(SqlError::new(SqlState("22004"), "query string argument of EXECUTE is null")),
-                };
-                let (mut types, mut values) = (Vec::new(), Vec::new());
-                for parameter in using {
-                    let typed = self.value(parameter).await?;
-                    types.push(typed.ty);
-                    values.push(typed.value);
-                }
-                let Some(statement) = super::inner::statements(&text)?.pop().filter(super::inner::has_plan) else {
+                let (text, given) = self.made_up(text, using).await?;
+                let Some(statement) = statements(&text)?.pop().filter(has_plan) else {
                     return Err(SqlError::new(SqlState::INVALID_CURSOR_NAME, "cannot open this statement as cursor"));
                 };
-                let inner = plan_dynamic(self.session, &statement.for_cursor(), &types).await?;
+                let inner = plan_dynamic(self.session, &statement.for_cursor(), &given).await?;
                 begin_within(self.session)?;
-                let portal = open_within(self.session, &inner, values.into()).await?;
+                let portal = open_within(self.session, &inner, given.values).await?;
                 self.keep(cursor, portal, &inner, scrolls).await
             }
         }
@@ -91,19 +82,21 @@ impl Frame<'_> {
 
     /// Makes a portal one of the session's cursors, under the name that the variable has, or a new one.
     async fn keep(&mut self, cursor: usize, mut portal: Portal, inner: &Inner, scrolls: bool) -> Result<()> {
+        if call_of(&inner.prepared.statement).is_some() {
+            return Err(SqlError::new(SqlState("42P11"), "cannot open CALL query as cursor"));
+        }
         // Whoever fetches must know the columns.
         let bare = Prepared::bare(&inner.prepared.statement);
         portal.prepared = Arc::new(Prepared { columns: inner.columns.clone(), ..bare });
         let text = Arc::clone(&inner.prepared.statement.text);
-        let transaction = self.session.transaction().ok_or_else(failed_block)?;
         let name = match &self.slots[cursor].value {
             Value::Text(name) => name.to_string(),
             _ => {
-                let free = |number: &usize| !transaction.cursors.contains_key(&unnamed(*number));
-                unnamed((1..).find(free).unwrap_or(0))
+                self.session.programs.unnamed_cursors += 1;
+                format!("<unnamed portal {}>", self.session.programs.unnamed_cursors)
             }
         };
-        if transaction.cursors.contains_key(&name) {
+        if self.session.transaction().ok_or_else(failed_block)?.cursors.contains_key(&name) {
             return Err(SqlError::new(SqlState("42P03"), format!("cursor \"{name}\" already in use")));
         }
         open_cursor(self.session, name.clone(), portal, text, (false, scrolls)).await?;
@@ -152,12 +145,8 @@ impl Frame<'_> {
         let name = self.name(cursor)?;
         let closed = self.session.transaction().and_then(|transaction| transaction.cursors.remove(&name));
         match closed {
-            Some(_) => self.set(cursor, Typed { value: Value::Null, ty: DataType::TEXT }),
+            Some(_) => Ok(()),
             None => Err(SqlError::new(SqlState::INVALID_CURSOR_NAME, format!("cursor \"{name}\" does not exist"))),
         }
     }
-}
-
-fn unnamed(number: usize) -> String {
-    format!("<unnamed portal {number}>")
 }

@@ -70,8 +70,8 @@ pub(super) struct Frame<'s> {
     pub program: Arc<Program>,
     pub slots: Vec<Slot>,
     pub eval: EvalContext,
-    /// The settings that `eval` was made with.
-    generation: u64,
+    /// Those of the settings and of the programs, when `eval` was made.
+    generations: (u64, u64),
     /// Line and kind of the statement that runs.
     pub at: (u32, &'static str),
     /// Rows of the last statement.
@@ -179,7 +179,7 @@ impl<'s> Frame<'s> {
         let slots = variables.map(|variable| Slot::new(&variable.ty, &catalog)).collect::<Result<_>>()?;
         let eval = session.environment().await?.eval;
         Ok(Frame {
-            generation: session.variables.settings.generation(),
+            generations: generations(session),
             slots,
             eval,
             at: (0, ""),
@@ -217,9 +217,9 @@ impl<'s> Frame<'s> {
 
     /// What expressions see of the session, after something may have changed it.
     async fn refresh(&mut self) -> Result<()> {
-        if self.session.variables.settings.generation() != self.generation {
+        if generations(self.session) != self.generations {
             self.eval = self.session.environment().await?.eval;
-            self.generation = self.session.variables.settings.generation();
+            self.generations = generations(self.session);
         }
         Ok(())
     }
@@ -344,7 +344,8 @@ impl<'s> Frame<'s> {
     pub async fn run(&mut self, inner: &Arc<Inner>, limit: usize) -> Result<Ran> {
         begin_within(self.session)?;
         let parameters = self.parameters(inner);
-        run_within(self.session, inner, parameters, limit).await
+        let ran = run_within(self.session, inner, parameters, limit).await?;
+        self.refresh().await.map(|()| ran)
     }
 
     /// A value of another type: as an assignment converts it, else by way of its text.
@@ -447,6 +448,7 @@ impl<'s> Frame<'s> {
         let given = match typed.value {
             Value::Record(given) => given,
             Value::Null => return self.put(variable, Value::Null),
+            text if ty.is_composite() => return self.put(variable, self.converted(text, typed.ty, ty, typmod)?),
             _ => {
                 let message = "cannot assign non-composite value to a record variable";
                 return Err(SqlError::new(SqlState::DATATYPE_MISMATCH, message));
@@ -466,7 +468,7 @@ impl<'s> Frame<'s> {
         }
     }
 
-    fn put(&mut self, variable: usize, value: Value) -> Result<()> {
+    pub fn put(&mut self, variable: usize, value: Value) -> Result<()> {
         self.slots[variable].checks.iter().try_for_each(|checks| checks.check(&value, &self.eval))?;
         let bytes = value.size_bytes();
         let before = std::mem::replace(&mut self.slots[variable].value, value);
@@ -493,9 +495,11 @@ impl<'s> Frame<'s> {
             && self.slots[target.variable].ty.is_record()
         {
             let mut row = row.unwrap_or_else(|| vec![Value::Null; shape.0.len()]);
-            // A column that is a row itself is that row.
+            // A variable of a composite type takes a column of that type as a whole.
             let typed = match (&mut row[..], &shape.0[..]) {
-                ([value @ Value::Record(_)], [column]) if column.ty.is_record() => {
+                ([value @ Value::Record(_)], [column])
+                    if column.ty.is_composite() && column.ty == self.slots[target.variable].ty =>
+                {
                     Typed { value: std::mem::take(value), ty: column.ty }
                 }
                 _ => Typed { value: record(row, DataType::RECORD, Some(shape)), ty: DataType::RECORD },
@@ -522,6 +526,10 @@ impl<'s> Frame<'s> {
         self.slots[variable].value = Value::Bool(found);
         Ok(())
     }
+}
+
+fn generations(session: &Session) -> (u64, u64) {
+    (session.variables.settings.generation(), session.programs.generation)
 }
 
 /// The value of a query that stands for one.

@@ -6,7 +6,7 @@ use base::BoxFuture;
 use sqlparser::ast::{self, Statement as Ast};
 
 use super::{
-    call::{call_within, do_block},
+    call::{call_with, do_block},
     frame::Source,
 };
 use crate::{
@@ -69,14 +69,18 @@ impl Ran {
 }
 
 /// Parameters by number only: of EXECUTE … USING.
-pub(super) struct Numbered<'t>(pub &'t [DataType]);
+#[derive(Default)]
+pub(super) struct Numbered {
+    pub types: Vec<DataType>,
+    pub values: Arc<[Value]>,
+}
 
-impl Variables for Numbered<'_> {
+impl Variables for Numbered {
     fn find(&self, names: &[String]) -> Result<Option<Expr>> {
         let [name] = names else { return Ok(None) };
         let number = name.strip_prefix('$').and_then(|digits| digits.parse::<usize>().ok());
         let index = number.and_then(|number| number.checked_sub(1));
-        Ok(index.and_then(|index| Some(Expr::Parameter { index, ty: *self.0.get(index)? })))
+        Ok(index.and_then(|index| Some(Expr::Parameter { index, ty: *self.types.get(index)? })))
     }
 
     fn precedence(&self) -> Precedence {
@@ -106,9 +110,9 @@ pub(super) fn plan_within(
 }
 
 /// Plans a statement that sees no variables but its parameters.
-pub(super) async fn plan_dynamic(session: &mut Session, statement: &Statement, types: &[DataType]) -> Result<Inner> {
+pub(super) async fn plan_dynamic(session: &mut Session, statement: &Statement, given: &Numbered) -> Result<Inner> {
     let snapshot = session.snapshot().await?;
-    let (planned, columns) = plan_within(session, statement, &snapshot, &Numbered(types))?;
+    let (planned, columns) = plan_within(session, statement, &snapshot, given)?;
     Ok(Inner {
         expression: only_expression(&planned.statement),
         prepared: Arc::new(Prepared::bare(statement)),
@@ -123,7 +127,7 @@ pub(super) async fn plan_dynamic(session: &mut Session, statement: &Statement, t
 pub(in crate::session) async fn run_text(session: &mut Session, text: &str) -> Result<i64> {
     let statement = statements(text)?.pop().ok_or_else(|| SqlError::internal("a text without a statement"))?;
     begin_within(session)?;
-    let inner = plan_dynamic(session, &statement, &[]).await?;
+    let inner = plan_dynamic(session, &statement, &Numbered::default()).await?;
     Ok(run_within(session, &inner, Arc::from([]), 0).await?.affected())
 }
 
@@ -146,6 +150,9 @@ pub(super) async fn open_within(session: &mut Session, inner: &Inner, parameters
     {
         let message = format!("{} is not allowed in a non-volatile function", change.command());
         return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
+    }
+    if !session.programs.fixed {
+        session.programs.read.extend(&inner.planned.relations);
     }
     if inner.planned.statement.writes().is_some() {
         session.programs.changed.extend(&inner.planned.relations);
@@ -188,14 +195,18 @@ pub(super) async fn run_within(
             break tag;
         }
     };
+    if call_of(&inner.prepared.statement).is_some() {
+        return Box::pin(call_with(session, inner, rows.pop().unwrap_or_default())).await;
+    }
     Ok(Ran { rows, columns: inner.columns.clone().unwrap_or_default(), tag, _memory: Some(memory) })
 }
 
-/// Runs what has no plan: schema changes, settings, CALL and DO.
+/// Runs what has no plan: schema changes, settings and DO.
 pub(super) fn run_utility<'a>(session: &'a mut Session, statement: &'a Statement) -> BoxFuture<'a, Result<Ran>> {
     Box::pin(async move {
         let parsed = Arc::clone(&statement.parsed);
         check_databases(session, &parsed)?;
+        session.programs.generation += 1;
         if let Body::Own(own) = &parsed.body
             && let OwnStatement::Transaction(TransactionStatement::Constraints { names, deferred }) = &**own
         {
@@ -238,7 +249,6 @@ pub(super) fn run_utility<'a>(session: &'a mut Session, statement: &'a Statement
             return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
         }
         let advance = match syntax {
-            Some(Ast::Call(call)) => return call_within(session, call).await,
             Some(Ast::Lock(lock)) => lock_tables(session, lock).await?,
             Some(signal @ (Ast::LISTEN { .. } | Ast::UNLISTEN { .. } | Ast::NOTIFY { .. })) => {
                 signal_statement(session, signal).await?
@@ -291,9 +301,14 @@ pub(super) fn statements(text: &str) -> Result<Vec<Statement>> {
     Ok(statements.collect())
 }
 
-/// Whether a statement has a plan.
+/// Whether a statement has a plan. That of CALL computes the arguments.
 pub(super) fn has_plan(statement: &Statement) -> bool {
-    matches!(&statement.parsed.body, Body::Sql(syntax) if bind::is_plannable(syntax))
+    matches!(&statement.parsed.body, Body::Sql(syntax) if bind::is_plannable(syntax)) || call_of(statement).is_some()
+}
+
+pub(super) fn call_of(statement: &Statement) -> Option<&ast::Function> {
+    let Body::Sql(syntax) = &statement.parsed.body else { return None };
+    if let Ast::Call(call) = &**syntax { Some(call) } else { None }
 }
 
 /// Whether a statement asks for rows: then somebody must take them.

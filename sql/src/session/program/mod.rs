@@ -49,7 +49,7 @@ use crate::{
 };
 
 pub(super) use self::{
-    call::{call_columns, call_procedure, do_statement},
+    call::{call_procedure, do_statement, prepare_call},
     inner::run_text,
     trigger::fire_trigger,
 };
@@ -78,7 +78,12 @@ pub(super) struct Programs {
     pub in_use: Vec<u32>,
     /// OIDs of the relations that statements of functions may have written to.
     changed: BTreeSet<u32>,
-
+    /// Those that statements of VOLATILE functions may have read.
+    read: BTreeSet<u32>,
+    /// Grows whenever a body may have changed the catalog or begun another transaction.
+    generation: u64,
+    /// Cursors that were given a name so far.
+    unnamed_cursors: u64,
     /// Of the trigger function that runs.
     pub transition_tables: Vec<TransitionTable>,
     kept: HashMap<(u32, Vec<DataType>), Arc<Program>>,
@@ -104,7 +109,7 @@ impl Programs {
     /// A new statement of the client begins: whatever was left behind by one that was cancelled counts no more.
     pub fn begin(&mut self) {
         let kept = std::mem::take(&mut self.kept);
-        *self = Programs { kept, ..Programs::default() };
+        *self = Programs { kept, unnamed_cursors: self.unnamed_cursors, ..Programs::default() };
     }
 
     pub fn is_running(&self) -> bool {
@@ -353,6 +358,10 @@ impl Routines for Host<'_> {
 
     fn may_have_changed(&self, table: TableId) -> bool {
         self.session.programs.changed.contains(&table.0)
+    }
+
+    fn may_have_read(&self, table: TableId) -> bool {
+        self.session.programs.read.contains(&table.0)
     }
 
     fn call<'a>(

@@ -4,19 +4,19 @@ use std::sync::Arc;
 
 use super::{
     block::{Flow, Returning},
-    call::{call_with, end_within},
+    call::{end_within, variable_for},
     frame::{Frame, Typed, Use, asks_for_rows, record, shape_of},
-    inner::{Ran, begin_within, has_plan, plan_dynamic, run_utility, run_within, statements},
+    inner::{Inner, Numbered, Ran, begin_within, call_of, has_plan, plan_dynamic, run_utility, run_within, statements},
 };
 use crate::{
+    bind,
     error::{Result, SqlError, SqlState},
-    expr::Expr,
     plan::OutputColumn,
     plpgsql::{
         Sql,
-        syntax::{Action, Destination, Query},
+        syntax::{Action, Destination, Query, Target},
     },
-    types::{DataType, Row, Value, format_type},
+    types::{DataType, Value, format_type},
 };
 
 impl Frame<'_> {
@@ -96,12 +96,14 @@ impl Frame<'_> {
 
     /// A statement of SQL as it stands.
     async fn sql(&mut self, sql: &Sql, into: Option<&Destination>) -> Result<()> {
-        // Once planned, it need not be parsed to be known.
-        let is_planned = self.program.plans.lock()[sql.place].is_some();
-        if !is_planned && !statements(&sql.text)?.last().is_some_and(has_plan) {
-            return self.utility(sql).await;
+        if let Some(ran) = self.utility(sql).await? {
+            self.row_count = ran.affected();
+            return if let Some(into) = into { self.put_into(into, ran, false).await } else { Ok(()) };
         }
         let inner = self.plan(sql, Use::Statement).await.map_err(|error| error.in_query(&sql.text))?;
+        if let Some(call) = call_of(&inner.prepared.statement) {
+            return self.call_statement(sql, &inner, call).await;
+        }
         let limit = match into {
             Some(into) if asks_for_rows(&inner) => into.limit(),
             _ => 0,
@@ -119,25 +121,22 @@ impl Frame<'_> {
         }
     }
 
-    /// Schema changes, settings, CALL: their names are never those of variables, but for the arguments of CALL.
-    async fn utility(&mut self, sql: &Sql) -> Result<()> {
-        let Some(statement) = statements(&sql.text)?.pop() else { return Ok(()) };
-        if let crate::parse::Body::Sql(syntax) = &statement.parsed.body
-            && let sqlparser::ast::Statement::Call(call) = &**syntax
-        {
-            return self.call_statement(sql, call).await;
+    /// Runs a statement if it has no plan. Its names are never those of variables.
+    async fn utility(&mut self, sql: &Sql) -> Result<Option<Ran>> {
+        // Once planned, it need not be parsed to be known.
+        if self.program.plans.lock()[sql.place].is_some() {
+            return Ok(None);
         }
+        let parsed = statements(&sql.text)?.pop();
+        let Some(statement) = parsed.filter(|statement| !has_plan(statement)) else { return Ok(None) };
         let ran = run_utility(self.session, &statement).await;
-        let ran = ran.map_err(|error| error.in_statement("statement", &sql.text))?;
-        self.row_count = ran.affected();
-        Ok(())
+        ran.map(Some).map_err(|error| error.in_statement("statement", &sql.text))
     }
 
-    /// Runs a text that was made up.
-    pub async fn dynamic(&mut self, text: &Sql, using: &[Sql], limit: usize) -> Result<Ran> {
-        let text = match self.value_as(text, DataType::TEXT).await? {
-            Value::Text(text) => text,
-            _ => return Err(SqlError::new(SqlState("22004"), "query string argument of EXECUTE is null")),
+    /// The text and the parameters of `EXECUTE text USING …`.
+    pub async fn made_up(&mut self, text: &Sql, using: &[Sql]) -> Result<(String, Numbered)> {
+        let Value::Text(text) = self.value_as(text, DataType::TEXT).await? else {
+            return Err(SqlError::new(SqlState("22004"), "query string argument of EXECUTE is null"));
         };
         let (mut types, mut values) = (Vec::new(), Vec::new());
         for parameter in using {
@@ -145,16 +144,21 @@ impl Frame<'_> {
             types.push(typed.ty);
             values.push(typed.value);
         }
-        let values: Arc<[Value]> = values.into();
+        Ok((text.to_string(), Numbered { types, values: values.into() }))
+    }
+
+    /// Runs a text that was made up.
+    pub async fn dynamic(&mut self, text: &Sql, using: &[Sql], limit: usize) -> Result<Ran> {
+        let (text, given) = self.made_up(text, using).await?;
         let mut last = Ran::without_rows("");
         for statement in statements(&text)? {
             let ran = match has_plan(&statement) {
                 false => run_utility(self.session, &statement).await,
-                true => match plan_dynamic(self.session, &statement, &types).await {
+                true => match plan_dynamic(self.session, &statement, &given).await {
                     Ok(inner) => {
                         begin_within(self.session)?;
                         let limit = if asks_for_rows(&inner) { limit } else { 0 };
-                        run_within(self.session, &inner, Arc::clone(&values), limit).await
+                        run_within(self.session, &inner, Arc::clone(&given.values), limit).await
                     }
                     Err(error) => Err(error),
                 },
@@ -215,6 +219,13 @@ impl Frame<'_> {
             return self.converted(typed.value, typed.ty, returning.ty, -1);
         }
         match (typed.value, &returning.shape) {
+            (Value::Record(given), Some(shape)) if !typed.ty.is_composite() && given.values.len() != shape.0.len() => {
+                Err(SqlError::new(
+                    SqlState::DATATYPE_MISMATCH,
+                    "returned record type does not match expected record type",
+                )
+                .detail(other_count(given.values.len(), shape.0.len())))
+            }
             (Value::Record(given), Some(shape)) => {
                 let from = given.fields(typed.ty, self.eval.format());
                 Ok(record(self.reshaped(given.values, &from, shape)?, returning.ty, Some(shape)))
@@ -271,11 +282,7 @@ impl Frame<'_> {
         };
         let Some(shape) = &returning.shape else { return Ok(()) };
         if columns.len() != shape.0.len() {
-            return mismatch(format!(
-                "Number of returned columns ({}) does not match expected column count ({}).",
-                columns.len(),
-                shape.0.len()
-            ));
+            return mismatch(other_count(columns.len(), shape.0.len()));
         }
         let different = columns.iter().zip(&shape.0).position(|(column, wanted)| {
             column.ty != wanted.ty && !matches!(wanted.ty, DataType::ANYELEMENT | DataType::ANYARRAY | DataType::RECORD)
@@ -295,6 +302,9 @@ impl Frame<'_> {
     pub async fn query(&mut self, query: &Query) -> Result<Ran> {
         match query {
             Query::Static(sql) => {
+                if let Some(ran) = self.utility(sql).await? {
+                    return Ok(ran);
+                }
                 let inner = self.plan(sql, Use::Statement).await.map_err(|error| error.in_query(&sql.text))?;
                 self.run(&inner, 0).await.map_err(|error| error.in_statement("statement", &sql.text))
             }
@@ -303,44 +313,35 @@ impl Frame<'_> {
     }
 
     /// CALL: the procedure's results go into the variables that stand in their places.
-    async fn call_statement(&mut self, sql: &Sql, call: &sqlparser::ast::Function) -> Result<()> {
-        let program = Arc::clone(&self.program);
-        let function = program.function()?;
-        let arguments = super::call::arguments(call)?;
-        let mut args = Vec::with_capacity(arguments.len());
-        for argument in &arguments {
-            let place = Sql { text: argument.to_string(), scope: sql.scope, place: sql.place };
-            // They share the statement's place: nothing is kept.
-            program.plans.lock()[sql.place] = None;
-            let typed = self.value(&place).await?;
-            args.push(Expr::constant(typed.value, typed.ty));
-        }
-        program.plans.lock()[sql.place] = None;
-        let (routine, row) = call_with(self.session, call, args).await?;
-        let places = routine.inputs().enumerate().filter(|(_, parameter)| parameter.mode.is_output());
-        let outputs: Row = match row {
-            Some(Value::Record(record)) => record.values,
-            Some(value) => vec![value],
-            None => return Ok(()),
-        };
-        let given = super::call::argument_names(call);
-        for ((place, parameter), value) in places.zip(outputs) {
-            let is_its = |at: &usize| given[*at].as_ref().map_or(*at == place, |name| *name == parameter.name);
-            let Some(sqlparser::ast::Expr::Identifier(name)) = (0..given.len()).find(is_its).map(|at| &arguments[at])
-            else {
+    async fn call_statement(&mut self, sql: &Sql, inner: &Arc<Inner>, call: &sqlparser::ast::Function) -> Result<()> {
+        let (_, catalog) = self.session.variables.view(&inner.planned.snapshot)?;
+        let routine = bind::procedure_of(inner.columns.as_deref(), &catalog)?;
+        let mut targets = Vec::new();
+        for (place, parameter) in routine.inputs().enumerate().filter(|(_, parameter)| parameter.mode.is_output()) {
+            let function = self.program.function()?;
+            let target = variable_for(call, place, &parameter.name).and_then(|names| {
+                let (variable, count) = crate::plpgsql::find(&function.scopes, sql.scope, &names)?;
+                let (field, subscripts, subfields) = (names.get(count).cloned(), Vec::new(), Vec::new());
+                (!function.variables[variable].constant).then_some(Target { variable, field, subscripts, subfields })
+            });
+            targets.push(target.ok_or_else(|| {
                 let message = format!(
                     "procedure parameter \"{}\" is an output parameter but corresponding argument is not writable",
                     parameter.name
                 );
-                return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
-            };
-            let names = [crate::names::fold(name)];
-            if let Some((variable, _)) = crate::plpgsql::find(&function.scopes, sql.scope, &names) {
-                self.set(variable, Typed { value, ty: parameter.ty })?;
-            }
+                SqlError::new(SqlState::SYNTAX_ERROR, message)
+            })?);
+        }
+        let ran = self.run(inner, 0).await.map_err(|error| error.in_statement("statement", &sql.text))?;
+        for ((target, column), value) in targets.iter().zip(ran.columns).zip(ran.rows.into_iter().flatten()) {
+            self.assign(target, Typed { value, ty: column.ty }).await?;
         }
         Ok(())
     }
+}
+
+fn other_count(returned: usize, expected: usize) -> String {
+    format!("Number of returned columns ({returned}) does not match expected column count ({expected}).")
 }
 
 impl Destination {

@@ -8,19 +8,19 @@ use super::{
     Text,
     block::Returning,
     enter,
-    frame::{Frame, Typed},
+    frame::{Frame, record},
     leave, program_of,
 };
 use crate::{
     bind::Variables,
-    catalog::{Column, Relation, RelationKind, Routine},
+    catalog::{Column, Relation, RelationKind, Routine, types::row_type},
     error::{Result, SqlError, SqlState},
     exec::routine::Firing,
     expr::Expr,
     plpgsql::{self, prelude::trigger_prelude, syntax::Precedence},
     session::Session,
     stack,
-    types::{Array, DataType, Record, Row, RowType, Value, user::Attribute},
+    types::{Array, DataType, Row, RowType, Value, user::Attribute},
     views::TransitionTable,
 };
 
@@ -52,12 +52,13 @@ async fn run_trigger(session: &mut Session, routine: &Arc<Routine>, firing: Firi
     let field = |column: &Column| Attribute { name: column.name.clone(), ty: column.ty, typmod: column.typmod };
     let shape = Arc::new(RowType(firing.table.columns().iter().map(field).collect()));
     let mut frame = Frame::new(session, program).await?;
+    // With the type of their table they can be arguments of functions that take such rows.
+    let ty = row_type(firing.table).unwrap_or(DataType::RECORD);
     for (variable, row) in [firing.new, firing.old].into_iter().enumerate() {
         // A row that there is none of is NULL, and so are its fields.
-        frame.slots[variable].shape = Some(Arc::clone(&shape));
+        (frame.slots[variable].ty, frame.slots[variable].shape) = (ty, Some(Arc::clone(&shape)));
         if let Some(row) = row {
-            let value = Value::Record(Record { values: row.to_vec(), row_type: Arc::clone(&shape) });
-            frame.set(variable, Typed { value, ty: DataType::RECORD })?;
+            frame.put(variable, record(row.to_vec(), ty, Some(&shape)))?;
         }
     }
     let trigger = firing.trigger;
