@@ -74,10 +74,10 @@ impl Needs {
         self.routines.extend(other.routines);
     }
 
-    /// Whether the text of this view itself reads the column.
-    pub fn view_reads(&self, view: TableId, relation: TableId, column: ColumnId) -> bool {
-        let mut needs = self.by_key.iter().filter(|((of, id, _), _)| (*of, *id) == (Some(view), relation));
-        needs.any(|(_, need)| need.columns.contains(&column))
+    /// The columns that the text of this view itself reads.
+    pub fn read_by(&self, view: TableId) -> impl Iterator<Item = (TableId, ColumnId)> {
+        let needs = self.by_key.iter().filter(move |((of, ..), _)| *of == Some(view));
+        needs.flat_map(|((_, relation, _), need)| need.columns.iter().map(|column| (*relation, *column)))
     }
 
     fn need(&mut self, of: OnBehalf, relation: &Arc<Relation>, privilege: Privileges) -> &mut Need {
@@ -110,6 +110,7 @@ impl Needs {
             check_routine(snapshot, role, *oid)?;
         }
         for ((of, ..), need) in &self.by_key {
+            must_be_populated(&need.relation)?;
             let acting = match of {
                 None if superuser => continue,
                 None => role,
@@ -202,4 +203,14 @@ pub(crate) fn check_schema(snapshot: &Snapshot, acting: RoleId, oid: u32) -> Res
 
 pub(crate) fn denied_relation(relation: &Relation) -> SqlError {
     SqlError::new(DENIED, format!("permission denied for {} {}", kind_word(relation), relation.name))
+}
+
+/// A materialized view without rows of its own may be named, as in the query of a view, but nobody may read it.
+fn must_be_populated(relation: &Relation) -> Result<()> {
+    if relation.materialized().is_none_or(|view| view.is_populated) {
+        return Ok(());
+    }
+    let message = format!("materialized view \"{}\" has not been populated", relation.name);
+    Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message)
+        .hint("Use the REFRESH MATERIALIZED VIEW command."))
 }

@@ -57,6 +57,47 @@ pub(crate) fn quote_identifier(name: &str) -> String {
     if is_plain && !RESERVED.contains(&name) { name.to_owned() } else { always_quoted(name) }
 }
 
+/// Puts all names in generated SQL in quotes. Its keywords are in capitals, but for those of types and a few others; a name that is
+/// spelled like one of these has its quotes already.
+pub(crate) fn quote_all(sql: &str) -> String {
+    const OF_TYPES: [&str; 10] =
+        ["varying", "without", "zone", "year", "month", "day", "hour", "minute", "second", "double"];
+    let (mut quoted, mut rest, mut is_in_type) = (String::with_capacity(sql.len()), sql, false);
+    while let Some(first) = rest.chars().next() {
+        let is_word = |c: char| c.is_alphanumeric() || c == '_';
+        let through = |end: &str| rest[end.len()..].find(end).map_or(rest.len(), |at| at + 2 * end.len());
+        let tag =
+            rest[first.len_utf8()..].find(|c| !is_word(c)).filter(|at| first == '$' && rest[at + 1..].starts_with('$'));
+        let length = match (first, tag) {
+            ('\'' | '"', _) => through(&rest[..1]),
+            (_, Some(at)) => through(&rest[..at + 2]),
+            _ if is_word(first) => rest.find(|c| !is_word(c)).unwrap_or(rest.len()),
+            _ => first.len_utf8(),
+        };
+        let (part, behind) = rest.split_at(length);
+        let goes_on = (is_in_type || behind.starts_with(" precision")) && OF_TYPES.contains(&part);
+        let is_name = !goes_on && !quoted.ends_with("EXTRACT(") && quote_identifier(part) == part;
+        match is_name {
+            true => quoted.extend(["\"", part, "\""]),
+            false
+                if behind.starts_with("::regclass")
+                    && first == '\''
+                    && length > 2
+                    && !part[1..length - 1].contains('\'') =>
+            {
+                quoted.extend(["'", &quote_all(&part[1..length - 1]), "'"])
+            }
+            false => quoted.push_str(part),
+        }
+        let is_between = matches!(part, " " | "(" | ")" | "to") || first.is_ascii_digit();
+        is_in_type = goes_on
+            || is_in_type && is_between
+            || ["bit", "character", "interval", "time", "timestamp"].contains(&part);
+        rest = behind;
+    }
+    quoted
+}
+
 /// Writes an identifier for a statement that we parse ourselves: our parser has more keywords than PostgreSQL's.
 pub(crate) fn always_quoted(name: &str) -> String {
     format!("\"{}\"", name.replace('"', "\"\""))
@@ -64,7 +105,7 @@ pub(crate) fn always_quoted(name: &str) -> String {
 
 /// Words that cannot name a column without quotes.
 #[rustfmt::skip]
-const RESERVED: &[&str] = &[
+pub(crate) const RESERVED: &[&str] = &[
     "all", "analyse", "analyze", "and", "any", "array", "as", "asc", "asymmetric", "authorization", "between", "bigint",
     "binary", "bit", "boolean", "both", "case", "cast", "char", "character", "check", "coalesce", "collate", "collation",
     "column", "concurrently", "constraint", "create", "cross", "current_catalog", "current_date", "current_role",

@@ -11,6 +11,8 @@ mod grants;
 mod identity;
 mod like;
 mod locking;
+mod maintenance;
+mod materialized;
 mod missing;
 mod own;
 mod place;
@@ -19,6 +21,7 @@ mod reserved;
 pub mod roles;
 pub mod routine;
 mod spellings;
+pub(crate) mod storage;
 mod strings;
 mod subscripts;
 pub(crate) mod table;
@@ -45,6 +48,8 @@ pub use exclusion::Exclusion;
 pub use identity::{AlterIdentity, IdentityChange, TableOperation};
 pub use like::{Like, Part};
 pub(crate) use locking::{strength, strength_marker};
+pub use maintenance::Maintained;
+pub use materialized::{MaterializedAction, MaterializedStatement};
 pub use own::{AlterSequence, OwnStatement};
 pub(crate) use place::Source;
 pub use routine::{Mode as ParameterMode, RoutineStatement};
@@ -261,7 +266,7 @@ fn parse_one(text: &str, piece: &[TokenWithSpan], all: &[TokenWithSpan]) -> Resu
     if let Some(token) = transaction::nested_as_of(&tokens) {
         return Err(near(text, token));
     }
-    let mut parser = parser(rescue::rescue(tokens));
+    let mut parser = parser(rescue::rescue(storage::rewrite(tokens)?));
     let body = match own::read(&mut parser, piece) {
         Some(read) => match read.map_err(fail)? {
             own::Read::Own(statement) => Body::Own(Box::new(statement)),

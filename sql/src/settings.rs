@@ -151,6 +151,11 @@ impl Settings {
         let others =
             self.current.iter().filter(|(other, _)| **other != key).map(|(name, value)| name.len() + value.len());
         check_size(others.chain(value.as_ref().map(|value| key.len() + value.len())))?;
+        // A setting of one's own stays known once it has been set: it is empty where its value has ended.
+        if definition(name).is_none() && !self.startup.contains_key(&key) {
+            check_size(self.startup.keys().chain([&key]).map(String::len))?;
+            Arc::make_mut(&mut self.startup).insert(key.clone(), String::new());
+        }
         let apply = |map: &mut Overrides| match &value {
             Some(value) => {
                 Arc::make_mut(map).insert(key.clone(), value.clone());
@@ -184,8 +189,18 @@ impl Settings {
         let raw = self.current.get(&key).map(String::as_str);
         match definition(name) {
             Some(definition) => Some(display(definition.kind, raw.unwrap_or(definition.default))),
-            None => raw.map(str::to_owned),
+            None => raw.or(self.at_start(&key)).map(str::to_owned),
         }
+    }
+
+    /// What RESET returns to, unless that is the default.
+    pub fn at_start(&self, name: &str) -> Option<&str> {
+        self.startup.get(&name.to_ascii_lowercase()).map(String::as_str)
+    }
+
+    /// Whether the session has given it another value than that.
+    pub fn is_set(&self, name: &str) -> bool {
+        self.current.get(&name.to_ascii_lowercase()).is_some_and(|value| Some(&**value) != self.at_start(name))
     }
 
     /// The value of a setting known to exist.
@@ -219,7 +234,8 @@ impl Settings {
             .iter()
             .map(|known| (known.name.to_owned(), self.show(known.name).unwrap_or_default(), known.description))
             .collect();
-        let custom = self.current.iter().filter(|(name, _)| definition(name).is_none());
+        let ended = self.startup.iter().filter(|(name, _)| !self.current.contains_key(*name));
+        let custom = self.current.iter().chain(ended).filter(|(name, _)| definition(name).is_none());
         all.extend(custom.map(|(name, value)| (name.clone(), value.clone(), "")));
         all
     }

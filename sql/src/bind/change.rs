@@ -69,13 +69,15 @@ impl Binder<'_> {
         if insert.or.is_some() || insert.replace_into {
             return Err(SqlError::unsupported("this form of INSERT"));
         }
-        let written = Written::new(self, &self.relation(name)?, Event::Insert)?;
+        let alias = insert.table_alias.as_ref().map(|alias| fold(&alias.alias));
+        let written =
+            Written::new(self, &super::view::as_written(self.relation(name)?, alias.as_deref()), Event::Insert)?;
         let (target, targets) = self.targets(written.target())?;
         let source = match &insert.source {
             None => self.completed(Plan::one_row(), &written, &[])?,
             Some(query) => self.insert_source(query, insert, &written, &ctes)?,
         };
-        let alias = insert.table_alias.as_ref().map(|alias| fold(&alias.alias));
+
         let scope = written.scope(alias.as_deref(), None);
         let on_conflict = match &insert.on {
             None => None,

@@ -103,9 +103,7 @@ impl Binder<'_> {
             {
                 Ok((self.named_table(name, alias.as_ref(), around)?, false))
             }
-            TableFactor::Table { name, alias, args: Some(_), .. } if is_named(name, "pg_options_to_table") => {
-                Ok((no_options(alias.as_ref())?, false))
-            }
+
             TableFactor::Table { name, alias, args: Some(args), with_ordinality, .. } => {
                 let call = function_syntax(name, &args.args);
                 self.table_function(&calls_of(call)?, alias.as_ref(), *with_ordinality, left, around)
@@ -171,9 +169,9 @@ impl Binder<'_> {
         }
         let has_only_key = relation.table().is_some_and(|table| table.primary().hidden_row_id);
         let with_key = !around.locks.is_empty() || around.identifies && has_only_key;
-        let mut item = match relation.view() {
-            Some(view) => self.view_item(&relation, view, alias_name.as_deref(), around.locks)?,
-            None => self.relation_item(&relation, alias_name.as_deref(), with_key)?,
+        let mut item = match relation.view().is_some() || super::view::is_refreshing(&relation, alias_name.as_deref()) {
+            true => self.view_item(&relation, alias_name.as_deref(), around.locks)?,
+            false => self.relation_item(&relation, alias_name.as_deref(), with_key)?,
         };
         self.name_as_meant(&mut item.scope, schema.as_deref(), &table, alias.is_some());
         item.scope = aliased(item.scope, alias)?;
@@ -202,7 +200,7 @@ impl Binder<'_> {
                 let plan = Plan::System { relation: relation.clone(), types };
                 Ok(Item { plan, scope: Scope::of_relation(relation, alias, None) })
             }
-            RelationKind::View(view) => self.view_item(relation, view, alias, &[]),
+            RelationKind::View(_) => self.view_item(relation, alias, &[]),
             // As if it were a table of one row.
             RelationKind::Sequence(_) => self.relation_item(&system::sequence_relation(relation), alias, false),
         }
@@ -477,19 +475,6 @@ fn natural_names(scope: &Scope, left_columns: usize) -> Vec<String> {
         .filter(|column| !column.hidden && right.iter().any(|other| !other.hidden && other.name == column.name))
         .map(|column| column.name.clone())
         .collect()
-}
-
-fn is_named(function: &ast::ObjectName, expected: &str) -> bool {
-    matches!(qualified(function), Ok((schema, name))
-        if name == expected && schema.as_deref().is_none_or(|schema| schema == system::PG_CATALOG))
-}
-
-/// `pg_options_to_table`: there are no foreign tables, and so no options of any.
-fn no_options(alias: Option<&ast::TableAlias>) -> Result<Item> {
-    let column = |name: &str| OutputColumn { name: name.to_owned(), ty: DataType::TEXT, typmod: -1, origin: None };
-    let columns = ["option_name", "option_value"].map(column);
-    let plan = Plan::Values { rows: Vec::new(), types: vec![DataType::TEXT; columns.len()] };
-    Ok(Item { plan, scope: aliased(Scope::of_columns("pg_options_to_table", &columns), alias)? })
 }
 
 fn is_view_function(name: &ast::ObjectName) -> bool {

@@ -7,20 +7,40 @@ use sqlparser::ast::{self, Expr as Syntax, Spanned};
 
 use super::{Binder, expr::ExprBinder};
 use crate::{
-    error::Result,
+    error::{Result, SqlError, SqlState},
     expr::Expr,
     parse::walk,
-    types::{DataType, FormatOptions, Value, decode_text, typmod::apply_typmod},
+    types::{DataType, FormatOptions, Value, decode_text, name::split_qualified, typmod::apply_typmod},
 };
 
 impl Binder<'_> {
     /// Reads what is such a literal; the text of one that cannot be read comes with the error.
-    fn read(&self, expr: &mut Expr) -> std::result::Result<(), (crate::error::SqlError, Arc<str>)> {
+    fn read(&self, expr: &mut Expr) -> std::result::Result<(), (SqlError, Arc<str>)> {
+        if let Some((DataType::REGCLASS, name)) = expr.unread_literal() {
+            return self.look_for_relation(name).map_err(|error| (error, name.into()));
+        }
         let Some((text, ty, typmod)) = unread(expr) else { return Ok(()) };
         let options = FormatOptions { types: self.catalog.user_types(), ..FormatOptions::default() };
         let value = decode_text(&text, ty, -1, &options).and_then(|value| apply_typmod(value, ty, typmod, true));
         *expr = Expr::constant(value.map_err(|error| (error, text))?, ty);
         Ok(())
+    }
+
+    /// The name in a `regclass` is read when the statement runs. A wrong one is told of now, while its place is known. What a view
+    /// has named may have another name by now.
+    fn look_for_relation(&self, text: &str) -> Result<()> {
+        let parts = split_qualified(text);
+        let (schema, name) = match &parts[..] {
+            _ if self.view.borrow().is_some() || text == "-" || text.trim().parse::<u32>().is_ok() => return Ok(()),
+            [name] => (None, name),
+            [schema, name] => (Some(schema.as_str()), name),
+            _ => return Ok(()),
+        };
+        let is_there = self.catalog.relation(schema, name).is_some() || self.catalog.has_index(schema, name);
+        if is_there || schema.is_some_and(|schema| self.catalog.schemas().iter().all(|known| known.name != schema)) {
+            return Ok(());
+        }
+        Err(SqlError::new(SqlState::UNDEFINED_TABLE, format!("relation \"{}\" does not exist", parts.join("."))))
     }
 
     /// Reads all of them in an expression that nobody else has looked through.

@@ -72,7 +72,7 @@ use crate::{
 
 pub use self::{
     computed::{bind_index_expression, routines_needed},
-    view::{Mention, grouping_keys},
+    view::{Mention, columns_read, grouping_keys, refill_text},
 };
 pub use self::{
     current::{identifies_rows, identify_rows},

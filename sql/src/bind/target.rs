@@ -22,6 +22,10 @@ impl Binder<'_> {
     /// The table as a target of INSERT, UPDATE or DELETE (`verb`).
     pub(super) fn writable(&self, relation: &Arc<Relation>, verb: &str) -> Result<()> {
         let (what, state) = match &relation.kind {
+            RelationKind::Table(_) if relation.materialized().is_some() => {
+                let message = format!("cannot change materialized view \"{}\"", relation.name);
+                return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message));
+            }
             RelationKind::Table(_) => return Ok(()),
             RelationKind::View(_) => ("view", SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE),
             RelationKind::Sequence(_) => ("sequence", SqlState::WRONG_OBJECT_TYPE),

@@ -6,12 +6,14 @@
 
 use std::sync::Arc;
 
+use base::TableId;
 use sqlparser::ast;
 
 use super::{Binder, from::Item, scope::Scope};
 use crate::{
+    access::Needs,
     catalog::{
-        CatalogView, Relation, View,
+        CatalogView, ColumnId, Relation, RelationKind, View,
         descriptor::{Meanings, NamedRelation},
     },
     error::{Result, SqlError, SqlState},
@@ -20,6 +22,29 @@ use crate::{
     plan::{Plan, Statement},
     types::{DataType, Value},
 };
+
+/// The alias under which a materialized view is read as its query, and written as a table. No client can send a text with this
+/// character.
+const REFRESHING: &str = "\0";
+
+/// Returns the statement that adds the rows of its query to the materialized view `name`.
+pub fn refill_text(name: &str) -> String {
+    format!("INSERT INTO {name} AS \"{REFRESHING}\" SELECT * FROM {name} AS \"{REFRESHING}\"")
+}
+
+pub(super) fn is_refreshing(relation: &Relation, alias: Option<&str>) -> bool {
+    relation.materialized().is_some() && alias == Some(REFRESHING)
+}
+
+/// Returns the relation as an INSERT under this alias writes it.
+pub(super) fn as_written(mut relation: Arc<Relation>, alias: Option<&str>) -> Arc<Relation> {
+    if is_refreshing(&relation, alias)
+        && let RelationKind::Table(table) = &mut Arc::make_mut(&mut relation).kind
+    {
+        table.details.materialized = None;
+    }
+    relation
+}
 
 /// A relation that a statement has named, as it was written.
 #[derive(Clone, Debug)]
@@ -35,19 +60,18 @@ impl Binder<'_> {
     pub(super) fn view_item(
         &self,
         relation: &Arc<Relation>,
-        view: &View,
         alias: Option<&str>,
         locks: &[ast::LockClause],
     ) -> Result<Item> {
         if self.is_definition.get() {
-            let types = view.columns.iter().map(|column| column.ty).collect();
+            let types = relation.columns().iter().map(|column| column.ty).collect();
             let plan = Plan::Values { rows: Vec::new(), types };
             return Ok(Item { plan, scope: Scope::of_relation(relation, alias, None) });
         }
         let query = query_of(relation)?;
         let query = super::from::locked_inside(&query, alias.unwrap_or(&relation.name), locks).unwrap_or(query);
         let (mut plan, columns) = self.in_view(relation, || self.settled_query(&query, None, &None))?;
-        if columns.len() < view.columns.len() {
+        if columns.len() < relation.columns().len() {
             return Err(SqlError::internal(format!("view {} has lost columns", relation.name)));
         }
         settle_objects(&mut plan, relation);
@@ -91,7 +115,7 @@ impl Binder<'_> {
 }
 
 fn meaning<'v>(view: &'v Relation, schema: Option<&str>, name: &str) -> Option<&'v NamedRelation> {
-    let Meanings { relations, .. } = &view.view()?.meanings;
+    let Meanings { relations, .. } = view.query()?.1;
     relations.iter().find(|known| known.schema.as_deref() == schema && known.name == name)
 }
 
@@ -115,7 +139,7 @@ pub fn unread_literals(statement: &mut Statement) -> Vec<(DataType, String)> {
 }
 
 pub(super) fn query_of(view: &Relation) -> Result<ast::Query> {
-    if let Some(parsed) = parse::parse(view.view().map_or("", |view| &view.query))?.pop()
+    if let Some(parsed) = parse::parse(view.query().map_or("", |(query, _)| query))?.pop()
         && let parse::Body::Sql(statement) = parsed.body
         && let ast::Statement::Query(query) = *statement
     {
@@ -138,7 +162,8 @@ pub(super) fn settle_objects(plan: &mut Plan, view: &Relation) {
 
 /// Replaces the literals that name objects by what they meant to the view.
 pub(super) fn with_objects(expr: Expr, view: &Relation) -> Expr {
-    let Some(objects) = view.view().map(|view| &view.meanings.objects).filter(|objects| !objects.is_empty()) else {
+    let Some(objects) = view.query().map(|(_, meanings)| &meanings.objects).filter(|objects| !objects.is_empty())
+    else {
         return expr;
     };
     expr.transform(&mut |part| {
@@ -151,10 +176,20 @@ pub(super) fn with_objects(expr: Expr, view: &Relation) -> Expr {
 
 /// Returns the OIDs of the primary keys that the GROUP BY clauses of a view rely on.
 pub fn grouping_keys(view: &Arc<Relation>, catalog: &dyn CatalogView) -> Vec<u32> {
-    let binder = Binder::new(catalog, "", Vec::new());
-    binder.is_definition.set(true);
-    let bound = binder.in_view(view, || binder.settled_query(&query_of(view)?, None, &None));
-    let mut keys = bound.map_or(Vec::new(), |_| binder.needs.take().keys);
+    let mut keys = needs_of(view, catalog).map_or(Vec::new(), |needs| needs.keys);
     keys.dedup();
     keys
+}
+
+/// Returns the columns that the query of a view reads, each with its relation.
+pub fn columns_read(view: &Arc<Relation>, catalog: &dyn CatalogView) -> Result<Vec<(TableId, ColumnId)>> {
+    Ok(needs_of(view, catalog)?.read_by(view.id).collect())
+}
+
+/// Binds the query of a view, without looking into other views.
+fn needs_of(view: &Arc<Relation>, catalog: &dyn CatalogView) -> Result<Needs> {
+    let binder = Binder::new(catalog, "", Vec::new());
+    binder.is_definition.set(true);
+    binder.in_view(view, || binder.settled_query(&query_of(view)?, None, &None))?;
+    Ok(binder.needs.take())
 }

@@ -203,7 +203,7 @@ impl Written {
 
 impl Layer {
     fn check_option(&self) -> Option<&str> {
-        self.view.view()?.options.get(View::CHECK_OPTION).map(String::as_str)
+        self.view.view()?.options.get(View::CHECK_OPTION)
     }
 
     fn condition(&self, binder: &Binder<'_>, plan: &mut Plan) -> Result<Option<Expr>> {

@@ -5,9 +5,10 @@ use std::sync::{Arc, LazyLock};
 use super::{
     role::BOOTSTRAP_ROLE,
     routine::{Language, Parameter, Routine},
-    system::{PG_CATALOG, PG_CATALOG_OID},
+    system::{self, PG_CATALOG},
 };
 use crate::{
+    names::object_name,
     parse::{self, Body, OwnStatement, RoutineStatement},
     types::parse_type_name,
 };
@@ -34,19 +35,16 @@ fn read(statement: &Body, oid: u32) -> Option<Routine> {
         .iter()
         .map(|given| Some(Parameter { name: given.name.clone(), mode: given.mode, ty: ty(&given.ty)?, default: None }));
     let language = if create.options.language.as_ref()? == "sql" { Language::Sql } else { Language::PlPgSql };
+    let (schema, name) = object_name(&create.name).ok()?;
+    let schema = system::schemas().iter().find(|known| known.name == schema.as_deref().unwrap_or(PG_CATALOG))?;
     Some(Routine {
         oid,
-        schema_oid: PG_CATALOG_OID,
-        schema: PG_CATALOG.to_owned(),
+        schema_oid: schema.oid,
+        schema: schema.name.clone(),
         owner: BOOTSTRAP_ROLE.to_owned(),
         returns_set: create.returns_set,
         strict: create.options.strict == Some(true),
         body: create.options.body.as_ref()?.text.clone(),
-        ..Routine::new(
-            create.name.to_string(),
-            language,
-            parameters.collect::<Option<_>>()?,
-            ty(create.returns.as_ref()?)?,
-        )
+        ..Routine::new(name, language, parameters.collect::<Option<_>>()?, ty(create.returns.as_ref()?)?)
     })
 }

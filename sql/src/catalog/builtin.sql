@@ -63,7 +63,7 @@ BEGIN
     CASE $1::regclass::text
     WHEN 'pg_class' THEN
         RETURN (SELECT concat((SELECT format('column %s of ', attname) FROM pg_catalog.pg_attribute WHERE attrelid = $2 AND attnum = $3),
-            CASE relkind WHEN 'v' THEN 'view ' WHEN 'i' THEN 'index ' WHEN 'S' THEN 'sequence ' ELSE 'table ' END, oid::regclass)
+            CASE relkind WHEN 'v' THEN 'view ' WHEN 'm' THEN 'materialized view ' WHEN 'i' THEN 'index ' WHEN 'S' THEN 'sequence ' ELSE 'table ' END, oid::regclass)
             FROM pg_catalog.pg_class WHERE oid = $2);
     WHEN 'pg_type' THEN RETURN 'type ' || $2::regtype;
     WHEN 'pg_proc' THEN RETURN 'function ' || $2::regprocedure;
@@ -74,10 +74,68 @@ BEGIN
     WHEN 'pg_trigger' THEN
         RETURN (SELECT format('trigger %s on %s', tgname, pg_describe_object(1259, tgrelid, 0)) FROM pg_catalog.pg_trigger WHERE oid = $2);
     WHEN 'pg_rewrite' THEN
-        RETURN (SELECT 'rule _RETURN on view ' || ev_class::regclass FROM pg_catalog.pg_rewrite WHERE oid = $2);
+        RETURN (SELECT 'rule _RETURN on ' || pg_describe_object(1259, ev_class, 0) FROM pg_catalog.pg_rewrite WHERE oid = $2);
     WHEN 'pg_attrdef' THEN
         RETURN (SELECT 'default value for ' || pg_describe_object(1259, adrelid, adnum) FROM pg_catalog.pg_attrdef WHERE oid = $2);
     ELSE
         RAISE feature_not_supported USING MESSAGE = format('a description of objects of %s is not supported', $1::regclass);
     END CASE;
 END $$;
+
+-- The driver for JDBC finds the columns of keys and indexes by this one.
+CREATE FUNCTION information_schema._pg_expandarray(anyarray, OUT x anyelement, OUT n int4) RETURNS SETOF record LANGUAGE sql STRICT AS $$
+    SELECT item, place::int4 FROM unnest($1) WITH ORDINALITY items (item, place)
+$$;
+
+CREATE FUNCTION information_schema._pg_char_max_length(oid, int4) RETURNS int4 LANGUAGE sql STRICT AS $$
+    SELECT CASE WHEN $2 >= 0 THEN CASE WHEN $1 IN (1042, 1043) THEN $2 - 4 WHEN $1 IN (1560, 1562) THEN $2 END END
+$$;
+
+CREATE FUNCTION information_schema._pg_numeric_precision(oid, int4) RETURNS int4 LANGUAGE sql STRICT AS $$
+    SELECT CASE $1::int8 WHEN 20 THEN 64 WHEN 21 THEN 16 WHEN 23 THEN 32 WHEN 700 THEN 24 WHEN 701 THEN 53
+        WHEN 1700 THEN (nullif($2, -1) - 4) / 65536 END
+$$;
+
+CREATE FUNCTION information_schema._pg_numeric_scale(oid, int4) RETURNS int4 LANGUAGE sql STRICT AS $$
+    SELECT CASE WHEN $1 IN (20, 21, 23) THEN 0 WHEN $1 = 1700 THEN (nullif($2, -1) - 4) % 65536 END
+$$;
+
+-- Only the words that need quotes: drivers ask in order to know these.
+CREATE FUNCTION pg_get_keywords(OUT word text, OUT catcode "char", OUT barelabel bool, OUT catdesc text, OUT baredesc text)
+RETURNS SETOF record LANGUAGE sql AS $$
+    SELECT reserved, 'R'::"char", false, 'reserved', 'requires AS' FROM pg_catalog.pg_reserved_words() reserved
+$$;
+
+CREATE FUNCTION aclexplode(text[], OUT grantor oid, OUT grantee oid, OUT privilege_type text, OUT is_grantable bool)
+RETURNS SETOF record LANGUAGE sql STRICT AS $$
+    SELECT parts[3]::regrole::oid, coalesce(nullif(parts[1], '')::regrole::oid, 0::oid), known.name, strpos(parts[2], known.sign || '*') > 0
+    FROM unnest($1) WITH ORDINALITY items (item, place), regexp_match(item, '^(.*)=([a-zA-Z*]*)/(.*)$') parts,
+        unnest('{a,r,w,d,D,x,t,X,U,C,T,c}'::text[],
+            '{INSERT,SELECT,UPDATE,DELETE,TRUNCATE,REFERENCES,TRIGGER,EXECUTE,USAGE,CREATE,TEMPORARY,CONNECT}'::text[])
+            WITH ORDINALITY known (sign, name, bit_number)
+    WHERE strpos(parts[2], known.sign) > 0 ORDER BY place, bit_number
+$$;
+
+CREATE FUNCTION pg_index_column_has_property(regclass, int4, text) RETURNS bool LANGUAGE sql STRICT AS $$
+    SELECT CASE lower($3) WHEN 'orderable' THEN is_ordered WHEN 'returnable' THEN is_ordered
+        WHEN 'asc' THEN is_ordered AND flags & 1 = 0 WHEN 'desc' THEN is_ordered AND flags & 1 = 1
+        WHEN 'nulls_last' THEN is_ordered AND flags & 2 = 0 WHEN 'nulls_first' THEN is_ordered AND flags & 2 = 2 END
+    FROM (SELECT relam = 403, indoption[$2 - 1]::int4 FROM pg_catalog.pg_index JOIN pg_catalog.pg_class c ON c.oid = indexrelid
+        WHERE indexrelid = $1) key_part (is_ordered, flags)
+    WHERE flags IS NOT NULL
+$$;
+
+CREATE FUNCTION pg_tablespace_size(name) RETURNS int8 LANGUAGE sql STRICT AS $$
+    SELECT CASE $1 WHEN 'pg_default' THEN sum(pg_database_size(oid))::int8 WHEN 'pg_global' THEN 0 END FROM pg_catalog.pg_database
+$$;
+
+CREATE FUNCTION pg_relation_filenode(regclass) RETURNS oid LANGUAGE sql STRICT AS $$
+    SELECT relfilenode FROM pg_catalog.pg_class WHERE oid = $1 AND relkind NOT IN ('v', 'c')
+$$;
+
+-- Relations have no files of their own.
+CREATE FUNCTION pg_relation_filepath(regclass) RETURNS text LANGUAGE sql AS $$ SELECT NULL::text $$;
+
+CREATE FUNCTION pg_options_to_table(text[], OUT option_name text, OUT option_value text) RETURNS SETOF record LANGUAGE sql STRICT AS $$
+    SELECT split_part(item, '=', 1), substr(item, nullif(strpos(item, '='), 0) + 1) FROM unnest($1) item
+$$;

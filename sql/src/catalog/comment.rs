@@ -68,6 +68,8 @@ struct Shelf {
 
 impl Comments {
     pub fn insert(&mut self, comment: Comment) {
+        // It may have been about another column.
+        self.remove(comment.oid);
         let shelf = if class::is_shared(comment.subject.class) { &mut self.shared } else { &mut self.own };
         shelf.subjects.insert_mut(comment.oid, comment.subject);
         shelf.by_subject.insert_mut(comment.subject, comment);
@@ -138,8 +140,12 @@ impl Snapshot {
             whole(class::ROLE)
         } else if self.databases.get(oid).is_some() {
             whole(class::DATABASE)
-        } else if self.user_type(DataType(oid)).is_some() {
-            whole(class::TYPE)
+        } else if let Some(ty) = self.user_type(DataType(oid)) {
+            let fields = (1..).zip(ty.attributes().unwrap_or_default());
+            let fields = fields.map(|(column, _)| Subject { class: class::RELATION, object: oid, column });
+            let checks = ty.domain().into_iter().flat_map(|domain| &domain.checks);
+            let checks = checks.map(|check| Subject::whole(class::CONSTRAINT, check.oid));
+            whole(class::TYPE).into_iter().chain(fields).chain(checks).collect()
         } else if self.routines.get(oid).is_some() {
             whole(class::ROUTINE)
         } else if self.routines.trigger(oid).is_some() {

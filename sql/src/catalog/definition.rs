@@ -5,8 +5,8 @@ use std::{collections::BTreeSet, ops::ControlFlow};
 use sqlparser::ast::{self, TableFactor};
 
 use super::{
-    Relation, SessionCatalog, View,
-    descriptor::NamedRelation,
+    Relation, SessionCatalog,
+    descriptor::{Meanings, NamedRelation},
     snapshot::{Named, Snapshot},
 };
 use crate::{
@@ -19,17 +19,17 @@ use crate::{
 };
 
 /// As it was written, where that still means the same to whoever looks.
-pub fn view_definition(catalog: &SessionCatalog, view: &View) -> String {
-    let renamed = view.meanings.relations.iter().any(|named| {
+pub fn view_definition(catalog: &SessionCatalog, query: &str, meanings: &Meanings) -> String {
+    let renamed = meanings.relations.iter().any(|named| {
         let relation = catalog.snapshot.get(named.id);
         relation.is_some_and(|relation| !is_found(catalog, named) || !has_its_columns(relation, named))
     });
-    let rewritten = renamed.then(|| parse_query(&view.query)).flatten().map(|mut query| {
-        let mut renaming = Renaming { snapshot: &catalog.snapshot, view, queries: BTreeSet::new() };
+    let rewritten = renamed.then(|| parse_query(query)).flatten().map(|mut query| {
+        let mut renaming = Renaming { snapshot: &catalog.snapshot, meanings, queries: BTreeSet::new() };
         let _ = walk_mut(&mut query, &mut renaming);
         query.to_string()
     });
-    crate::parse::respelled(&with_names(&rewritten.unwrap_or_else(|| view.query.clone()), catalog))
+    crate::parse::respelled(&with_names(&rewritten.unwrap_or_else(|| query.to_owned()), catalog))
 }
 
 /// Whether the name as it was written leads there.
@@ -44,7 +44,7 @@ fn has_its_columns(relation: &Relation, named: &NamedRelation) -> bool {
 
 struct Renaming<'a> {
     snapshot: &'a Snapshot,
-    view: &'a View,
+    meanings: &'a Meanings,
     /// The names of WITH: they are no relations.
     queries: BTreeSet<String>,
 }
@@ -61,7 +61,7 @@ impl WalkerMut for Renaming<'_> {
             && let Ok((schema, table)) = object_name(name)
             && !(schema.is_none() && self.queries.contains(&table))
             && let Some(named) =
-                self.view.meanings.relations.iter().find(|named| (&named.schema, &named.name) == (&schema, &table))
+                self.meanings.relations.iter().find(|named| (&named.schema, &named.name) == (&schema, &table))
             && let Some(relation) = self.snapshot.get(named.id)
             && let Some(mut today) = today(relation, named)
         {

@@ -7,7 +7,10 @@ use auth::privilege::{Acl, Object};
 use base::{IndexId, TableId};
 use serde::{Deserialize, Serialize};
 
-use super::details::{TableDetails, or_default};
+use super::{
+    details::{Materialized, TableDetails, or_default},
+    remarks::Options,
+};
 use crate::types::DataType;
 
 /// Identifies a column within its table for ever; also its `attnum`. Dropped ids are not reused.
@@ -201,7 +204,10 @@ pub struct View {
     pub meanings: Meanings,
     /// The options of `WITH (…)`.
     #[serde(deserialize_with = "or_default")]
-    pub options: BTreeMap<String, String>,
+    pub options: Options,
+    /// OIDs of the collations that columns have from those of tables.
+    #[serde(deserialize_with = "or_default")]
+    pub collations: BTreeMap<ColumnId, u32>,
 }
 
 impl View {
@@ -256,6 +262,25 @@ impl Relation {
         match &self.kind {
             RelationKind::View(view) => Some(view),
             _ => None,
+        }
+    }
+
+    pub fn materialized(&self) -> Option<&Materialized> {
+        self.table()?.details.materialized.as_ref()
+    }
+
+    /// The query of a view, plain or materialized, and what the names in it stand for.
+    pub fn query(&self) -> Option<(&str, &Meanings)> {
+        let plain = self.view().map(|view| (&*view.query, &view.meanings));
+        plain.or_else(|| self.materialized().map(|view| (&*view.query, &view.meanings)))
+    }
+
+    /// OID of the collation that was named for a column.
+    pub fn collation(&self, column: ColumnId) -> Option<u32> {
+        match &self.kind {
+            RelationKind::Table(table) => table.details.remarks.columns.get(&column)?.collation,
+            RelationKind::View(view) => view.collations.get(&column).copied(),
+            RelationKind::Sequence(_) | RelationKind::System { .. } => None,
         }
     }
 

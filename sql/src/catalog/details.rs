@@ -2,16 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 
-use super::{Column, ColumnId, ForeignKey, Index, Relation, Table};
+use super::{
+    Column, ColumnId, ForeignKey, Index, Relation, Table,
+    descriptor::Meanings,
+    remarks::{Options, Remarks},
+};
+pub(super) use crate::types::user::or_default;
 use crate::{
     error::{SqlError, SqlState},
     types::DataType,
 };
 
 /// Fields are appended. A descriptor of an earlier version ends before them, and has none of it.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct TableDetails {
     /// Deferrable constraints by OID (a key's is that of its index), and whether they are deferred from the beginning.
     #[serde(deserialize_with = "or_default")]
@@ -33,7 +38,7 @@ pub struct TableDetails {
     pub columns: BTreeMap<ColumnId, ColumnDetails>,
     /// Storage parameters, which make none either.
     #[serde(deserialize_with = "or_default")]
-    pub options: BTreeMap<String, String>,
+    pub options: Options,
     /// OID of the index by which CLUSTER would order the rows. They have the order of the primary key; it is shown.
     #[serde(deserialize_with = "or_default")]
     pub clustered: Option<u32>,
@@ -57,6 +62,19 @@ pub struct TableDetails {
     /// `REPLICA IDENTITY`, where one was named: the letter of `pg_class.relreplident`, and the OID of its index.
     #[serde(deserialize_with = "or_default")]
     pub replica_identity: Option<(char, Option<u32>)>,
+    #[serde(deserialize_with = "or_default")]
+    pub materialized: Option<Materialized>,
+    #[serde(deserialize_with = "or_default")]
+    pub remarks: Remarks,
+}
+
+/// What makes a table a materialized view: nothing but `REFRESH` writes its rows.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Materialized {
+    /// False after `WITH NO DATA`: it cannot be read.
+    pub is_populated: bool,
+    pub query: String,
+    pub meanings: Meanings,
 }
 
 /// Why a constraint is not known to hold.
@@ -162,16 +180,18 @@ pub struct Computed<'t> {
     pub is_predicate: bool,
 }
 
-/// Reads what may not be there yet.
-pub(super) fn or_default<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(input: D) -> Result<T, D::Error> {
-    Ok(T::deserialize(input).unwrap_or_default())
-}
-
 impl TableDetails {
     /// Returns the texts of all that indexes and generated columns compute.
     pub(crate) fn texts(&mut self) -> impl Iterator<Item = &mut String> {
         let expressions = self.expressions.values_mut().flatten().map(|expression| &mut expression.text);
         expressions.chain(self.predicates.values_mut()).chain(self.generated.values_mut())
+    }
+
+    /// The same, and the query of a materialized view.
+    pub(crate) fn texts_and_query(&mut self) -> impl Iterator<Item = &mut String> {
+        let expressions = self.expressions.values_mut().flatten().map(|expression| &mut expression.text);
+        let query = self.materialized.iter_mut().map(|view| &mut view.query);
+        expressions.chain(self.predicates.values_mut()).chain(self.generated.values_mut()).chain(query)
     }
 
     /// The texts of what these indexes compute.
@@ -297,6 +317,7 @@ impl Table {
         let columns: Vec<ColumnId> = self.columns.iter().map(|column| column.id).collect();
         self.details.generated.retain(|id, _| columns.contains(id));
         self.details.columns.retain(|id, _| columns.contains(id));
+        self.details.remarks.tidy(&oids, &columns);
     }
 }
 

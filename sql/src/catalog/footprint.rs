@@ -119,7 +119,7 @@ impl Snapshot {
     fn routines_named_in(&self, relation: &Relation) -> impl Iterator<Item = u32> {
         let defaults = relation.columns().iter().filter_map(|column| column.default.as_deref());
         let checks = relation.table().into_iter().flat_map(|table| &table.checks).map(|check| &*check.expression);
-        let texts = defaults.chain(checks).chain(relation.view().map(|view| &*view.query));
+        let texts = defaults.chain(checks).chain(relation.query().map(|(query, _)| query));
         let texts: Vec<&str> = if self.routines.is_empty() { Vec::new() } else { texts.collect() };
         let named = self.routines.all().filter(move |routine| texts.iter().any(|text| text.contains(&routine.name)));
         named.map(|routine| routine.oid).collect::<Vec<u32>>().into_iter()
@@ -146,12 +146,12 @@ impl Footprint {
                 self.rests_on.extend(texts.flat_map(|text| named_relations(text)));
             }
             RelationKind::Sequence(sequence) => self.rests_on.extend(sequence.owned_by.map(|(table, _)| table.0)),
-            RelationKind::View(view) => {
-                self.rests_on.extend(view.meanings.relations.iter().map(|named| named.id.0));
-                let objects = view.meanings.objects.iter().filter(|object| object.ty == DataType::REGCLASS);
-                self.rests_on.extend(objects.map(|object| object.oid));
-            }
-            RelationKind::System { .. } => {}
+            RelationKind::View(_) | RelationKind::System { .. } => {}
+        }
+        if let Some((_, meanings)) = relation.query() {
+            self.rests_on.extend(meanings.relations.iter().map(|named| named.id.0));
+            let objects = meanings.objects.iter().filter(|object| object.ty == DataType::REGCLASS);
+            self.rests_on.extend(objects.map(|object| object.oid));
         }
     }
 }

@@ -15,6 +15,7 @@ pub mod details;
 pub mod extension;
 pub mod footprint;
 pub mod records;
+pub mod remarks;
 pub mod role;
 pub mod routine;
 pub mod snapshot;
@@ -67,6 +68,10 @@ pub trait CatalogView: Send + Sync {
     }
     /// Returns true if an extension was created in the schema: what is built in answers to names in it then.
     fn holds_extension(&self, _schema: &str) -> bool {
+        false
+    }
+    /// Returns true if an index has this name; without a schema, along the search path.
+    fn has_index(&self, _schema: Option<&str>, _name: &str) -> bool {
         false
     }
     /// The triggers of a table, in the order in which they fire.

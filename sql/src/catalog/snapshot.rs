@@ -439,6 +439,10 @@ impl CatalogView for SessionCatalog {
         }
     }
 
+    fn has_index(&self, schema: Option<&str>, name: &str) -> bool {
+        matches!(self.named(schema, name), Some(Named::Index { .. }))
+    }
+
     fn relation_by_id(&self, id: TableId) -> Option<Arc<Relation>> {
         self.snapshot.get(id).cloned().or_else(|| system::relation_by_id(id))
     }
@@ -471,7 +475,7 @@ impl CatalogView for SessionCatalog {
     fn routines(&self, schema: Option<&str>, name: &str) -> Vec<Arc<Routine>> {
         let routines = &self.snapshot.routines;
         let built_in = builtin::all()
-            .filter(|routine| routine.name == name && schema.is_none_or(|schema| schema == routine.schema));
+            .filter(|routine| routine.name == name && schema.unwrap_or(system::PG_CATALOG) == routine.schema);
         match schema {
             _ if routines.is_empty() => built_in.cloned().collect(),
             Some(schema) => built_in.chain(routines.named(self.meant(schema), name)).cloned().collect(),

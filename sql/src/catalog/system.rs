@@ -141,6 +141,7 @@ fn system_column(id: u16, name: &str, ty: DataType) -> Column {
 
 pub(crate) fn kind_word(relation: &Relation) -> &'static str {
     match relation.kind {
+        RelationKind::Table(_) if relation.materialized().is_some() => "materialized view",
         RelationKind::Table(_) => "table",
         RelationKind::Sequence(_) => "sequence",
         RelationKind::System { .. } if is_table(relation) => "table",

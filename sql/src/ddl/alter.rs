@@ -9,19 +9,22 @@ use super::{
     SchemaChange,
     backfill::{Rebuild, fill_index, rebuild_table},
     callers::must_be_callable,
-    column::{ColumnType, column_spec, column_type},
-    constraint::{Constraint, add_check, install_key, key_index, verify_check, verify_not_null, verify_unique},
+    column::column_spec,
+    constraint::{
+        Constraint, add_plain_constraint, install_key, key_index, verify_check, verify_not_null, verify_unique,
+    },
     create::{add_column_sequence, check_defaults, hidden_primary},
     domain::verify_domain_column,
-    drop::{Dependent, drop_all, drop_sequence, remove_foreign_key, remove_index, still_needed, users_of_index},
+    drop::{Dependent, drop_all, remove_foreign_key, remove_index, still_needed, users_of_index},
     foreign::{add_foreign_key, stored},
-    identity::{self, alter_identity_sequence},
-    index::rename_index,
-    index_key::{check_generated, generated_from, indexes_computing, retype_expressions},
+    identity,
+    index::{alter_index, index_named},
+    index_key::{check_generated, generated_from, indexes_computing},
     no_column, no_relation,
     online::{add_constraint, is_for_job, set_not_null_by_job, validate_constraint, verify_now},
     owner::{give_relation, must_own_relation},
     rename::{rename_column, rename_constraint, rename_relation},
+    sequences::owned_sequences,
     table::{must_be_settled, note_replica_identity, note_unlogged},
     table_mut, table_of,
     trigger::enable_triggers,
@@ -29,20 +32,17 @@ use super::{
 };
 use crate::{
     bind,
-    catalog::{CatalogView, Column, ColumnId, IndexKind, Relation, deparse, snapshot::Named},
+    catalog::{CatalogView, Column, ColumnId, IndexKind, Relation, deparse},
     error::{Result, SqlError, SqlState},
-    names::{fold, object_name, quote_identifier},
-    parse::roles::RoleName,
+    names::{fold, object_name},
+    parse::{TableOperation, roles::RoleName},
     types::Value,
 };
 
 pub(super) async fn alter_table(change: &mut SchemaChange<'_>, alter: &ast::AlterTable) -> Result<()> {
-    // ALTER TABLE renames indexes too.
-    if let [Op::RenameTable { table_name }] = &alter.operations[..] {
-        let (schema, name) = object_name(&alter.name)?;
-        if let Some(Named::Index { table, oid }) = change.catalog.named(schema.as_deref(), &name) {
-            return rename_index(change, table, oid, &new_table_name(table_name)?);
-        }
+    // ALTER TABLE does for indexes too.
+    if let (Some(index), [operation]) = (index_named(change, &alter.name)?, &alter.operations[..]) {
+        return alter_index(change, index, &TableOperation::Other(Box::new(operation.clone())));
     }
     let Some(id) = find_to_alter(change, &alter.name, alter.if_exists)? else { return Ok(()) };
     for operation in &alter.operations {
@@ -76,9 +76,12 @@ pub(super) async fn apply_operation(change: &mut SchemaChange<'_>, id: TableId, 
         Op::RenameTable { table_name } => return rename_relation(change, relation, &new_table_name(table_name)?),
         Op::OwnerTo { .. } => return change_owner(change, relation, operation),
         _ if relation.view().is_some() => return alter_view(change, relation, operation),
+        // Sequences are as durable as their tables.
+        Op::SetLogged if relation.table().is_none() => return Ok(()),
         _ => {}
     }
-    if relation.table().is_none() {
+    let is_for_tables = !matches!(operation, Op::RenameColumn { .. });
+    if relation.table().is_none() || relation.materialized().is_some() && is_for_tables {
         let message = format!("\"{}\" is not a table", relation.name);
         return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message));
     }
@@ -113,6 +116,7 @@ pub(super) async fn apply_operation(change: &mut SchemaChange<'_>, id: TableId, 
         | Op::EnableAlwaysTrigger { .. }
         | Op::EnableReplicaTrigger { .. }
         | Op::DisableTrigger { .. } => enable_triggers(change, &relation, operation),
+        Op::DisableRowLevelSecurity | Op::NoForceRowLevelSecurity => Ok(()),
         other => Err(SqlError::unsupported(format!("ALTER TABLE … {other}"))),
     }
 }
@@ -143,6 +147,7 @@ async fn add_column(
     table.columns.push(spec.column.clone());
     table.domains.extend(spec.domain.map(|domain| (column_id, domain)));
     table.details.generated.extend(spec.generated.clone().map(|text| (column_id, text)));
+    table.details.remarks.columns.extend(spec.remarks().map(|remarks| (column_id, remarks)));
     check_generated(change, &Arc::new(new.clone()))?;
     if let Some(wanted) = &spec.sequence {
         add_column_sequence(change, &mut new, column_id, wanted).await?;
@@ -180,9 +185,9 @@ async fn add_column(
                 let key = add_foreign_key(change, id, constraint).await?;
                 verify_now(change, id, key).await?;
             }
-            Constraint::Check { name, text, column } => {
+            Constraint::Check { .. } => {
                 let mut relation = stored(change, id)?;
-                add_check(change, &mut relation, name, text, column.as_deref()).await?;
+                add_plain_constraint(change, &mut relation, constraint).await?;
                 if let Some(check) = table_of(&relation)?.checks.last().cloned() {
                     verify_check(change, &relation, &check).await?;
                 }
@@ -308,10 +313,7 @@ pub(super) async fn drop_column(
     table.columns.retain(|other| other.id != column.id);
     table.domains.remove(&column.id);
     change.put(relation)?;
-    match column.owned_sequence {
-        Some(sequence) => drop_sequence(change, sequence).await,
-        None => Ok(()),
-    }
+    drop_all(change, owned_sequences(change, id, Some(column.id)), cascade).await
 }
 
 /// The checks that mention a column.
@@ -418,10 +420,9 @@ async fn alter_column(
             table_mut(&mut relation)?.columns[position].default = None;
             change.put(relation).map(|_| ())
         }
-        AlterColumnOperation::SetDataType { data_type, using, .. } => {
-            change_type(change, relation, position, data_type, using.as_ref()).await
+        AlterColumnOperation::SetDataType { .. } | AlterColumnOperation::AddGenerated { .. } => {
+            Err(SqlError::internal("an operation that is read otherwise"))
         }
-        AlterColumnOperation::AddGenerated { .. } => Err(SqlError::internal("an identity column, read otherwise")),
     }
 }
 
@@ -431,67 +432,6 @@ async fn set_not_null(change: &mut SchemaChange<'_>, mut relation: Relation, nam
         column.not_null |= column.name == name;
     }
     change.put(relation).map(|_| ())
-}
-
-async fn change_type(
-    change: &mut SchemaChange<'_>,
-    old: Relation,
-    position: usize,
-    data_type: &ast::DataType,
-    using: Option<&ast::Expr>,
-) -> Result<()> {
-    let column = &old.columns()[position];
-    let name = column.name.clone();
-    let ColumnType { ty, typmod, domain, serial } = column_type(change, &name, data_type)?;
-    if serial {
-        let message = format!("type \"{data_type}\" does not exist");
-        return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, message));
-    }
-    if column.identity.is_some() {
-        identity::check_type(ty)?;
-    }
-    if let Some(view) = views_reading(change, old.id, column.id).first() {
-        let message = "cannot alter type of a column used by a view or rule";
-        return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message)
-            .detail(format!("rule _RETURN on view {} depends on column \"{name}\"", view.name)));
-    }
-    if let Some(default) = &column.default
-        && let Err(error) = bind::bind_expression(default, None, Some((ty, typmod)), &change.catalog)
-        && error.state() == SqlState::DATATYPE_MISMATCH
-    {
-        let message = format!("default for column \"{name}\" cannot be cast automatically to type {ty}");
-        return Err(SqlError::new(SqlState::DATATYPE_MISMATCH, message));
-    }
-    let text = using.map_or_else(|| quote_identifier(&name), deparse::expression);
-    must_be_callable(change, &text, Some(&old))?;
-    let bound = bind::bind_expression(&text, Some(&Arc::new(old.clone())), Some((ty, typmod)), &change.catalog)
-        .map_err(|error| match using {
-            None if error.state() == SqlState::DATATYPE_MISMATCH => {
-                let shown = crate::types::format_type(ty, typmod);
-                let message = format!("column \"{name}\" cannot be cast automatically to type {shown}");
-                SqlError::new(SqlState::DATATYPE_MISMATCH, message)
-                    .hint(format!("You might need to specify \"USING {name}::{shown}\"."))
-            }
-            _ => error,
-        })?;
-    let mut new = old.clone();
-    let table = table_mut(&mut new)?;
-    let changed = &mut table.columns[position];
-    (changed.ty, changed.typmod, changed.missing) = (ty, typmod, None);
-    let id = changed.id;
-    table.domains.remove(&id);
-    table.domains.extend(domain.map(|domain| (id, domain)));
-    for index in &mut table.indexes {
-        index.id = change.key_space().await?;
-    }
-    retype_expressions(change, &mut new)?;
-    let rebuild = Rebuild { convert: Some((position, bound)), ..Rebuild::default() };
-    rebuild_table(change, &old, new, rebuild).await?;
-    verify_domain_column(change, old.id, &name).await?;
-    if column.identity.is_some() {
-        alter_identity_sequence(change, column, Vec::new(), None, Some(data_type.clone())).await?;
-    }
-    check_defaults(change, &stored(change, old.id)?)
 }
 
 fn change_owner(change: &mut SchemaChange<'_>, relation: Relation, operation: &Op) -> Result<()> {
@@ -509,7 +449,7 @@ enum Filler {
     EachRow,
 }
 
-fn new_table_name(name: &ast::RenameTableNameKind) -> Result<String> {
+pub(super) fn new_table_name(name: &ast::RenameTableNameKind) -> Result<String> {
     let (ast::RenameTableNameKind::As(name) | ast::RenameTableNameKind::To(name)) = name;
     Ok(object_name(name)?.1)
 }

@@ -47,7 +47,7 @@ pub(super) fn with_text(change: &SchemaChange<'_>, on: &str, uses: &dyn Fn(&str)
     let mut found = Vec::new();
     for relation in change.catalog.snapshot.relations() {
         let (whole, on) = (|| Arc::clone(relation), || on.to_owned());
-        if relation.view().is_some_and(|view| uses(&view.query)) {
+        if relation.query().is_some_and(|(query, _)| uses(query)) {
             found.push(Dependent::View { view: whole(), on: on() });
         }
         let Some(table) = relation.table() else { continue };
@@ -159,7 +159,7 @@ pub(super) fn texts(relation: &mut Relation) -> Vec<&mut String> {
             let defaults = table.columns.iter_mut().filter_map(|column| column.default.as_mut());
             defaults
                 .chain(table.checks.iter_mut().map(|check| &mut check.expression))
-                .chain(table.details.texts())
+                .chain(table.details.texts_and_query())
                 .collect()
         }
         RelationKind::View(view) => vec![&mut view.query],

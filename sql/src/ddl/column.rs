@@ -7,12 +7,13 @@ use super::{
     constraint::{Constraint, ForeignSpec, KeySpec},
     domain::base_of,
     identity,
+    parameters::collation_for,
     types::may_use_type,
 };
 use crate::{
-    catalog::{Column, ColumnId, deparse, descriptor::Identity, types::data_type},
+    catalog::{Column, ColumnId, deparse, descriptor::Identity, remarks::ColumnRemarks, types::data_type},
     error::{Result, SqlError, SqlState},
-    names::{fold, is_bytewise_collation, object_name},
+    names::fold,
     types::{DataType, registry},
 };
 
@@ -23,6 +24,8 @@ pub struct ColumnSpec {
     pub sequence: Option<WantedSequence>,
     /// The expression that it is computed by.
     pub generated: Option<String>,
+    /// OID of the collation that was named.
+    pub collation: Option<u32>,
 }
 
 /// The type of a column as it was written.
@@ -68,6 +71,7 @@ pub(super) fn column_spec(
         domain,
         sequence: serial.then(|| WantedSequence { ty, name: None, options: Vec::new() }),
         generated: None,
+        collation: None,
     };
     let mut null = false;
     for option in &definition.options {
@@ -112,6 +116,10 @@ pub(super) fn column_type(change: &SchemaChange<'_>, column: &str, written: &ast
 }
 
 impl ColumnSpec {
+    pub fn remarks(&self) -> Option<ColumnRemarks> {
+        self.collation.map(|oid| ColumnRemarks { collation: Some(oid), ..ColumnRemarks::default() })
+    }
+
     fn option(&mut self, table: &str, option: &ast::ColumnOptionDef, constraints: &mut Vec<Constraint>) -> Result<()> {
         let given = option.name.as_ref().map(fold);
         let named = |inner: &Option<ast::Ident>| given.clone().or_else(|| inner.as_ref().map(fold));
@@ -138,7 +146,8 @@ impl ColumnSpec {
             ColumnOption::Check(check) => constraints.push(Constraint::Check {
                 name: named(&check.name),
                 text: deparse::expression(&check.expr),
-                column: Some(name),
+
+                no_inherit: check.no_inherit,
             }),
             ColumnOption::ForeignKey(key) => {
                 let mut spec = ForeignSpec::new(key)?;
@@ -161,12 +170,7 @@ impl ColumnSpec {
             ColumnOption::Generated { .. } => {
                 return Err(SqlError::unsupported("a generated column that is not STORED"));
             }
-            ColumnOption::Collation(collation) => {
-                if !is_bytewise_collation(&object_name(collation)?.1) {
-                    let message = format!("collation {collation} for encoding \"UTF8\" does not exist");
-                    return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, message));
-                }
-            }
+            ColumnOption::Collation(collation) => self.collation = Some(collation_for(self.column.ty, collation)?),
             ColumnOption::Comment(_) => {}
             other => return Err(SqlError::unsupported(format!("the column option {other}"))),
         }

@@ -4,12 +4,14 @@ use sqlparser::ast;
 
 use super::{
     SchemaChange,
+    composite::composite_named,
     foreign::stored,
     no_column, no_schema,
     owner::{must_own, must_own_relation},
     role::{DENIED, find_role, is_superuser, may_create_roles},
     routine::find_routine,
     trigger::find_trigger,
+    types::own_type,
 };
 use crate::{
     catalog::{
@@ -24,10 +26,12 @@ use crate::{
     names::object_name,
     parse::{self, Commented, roles::RoleName},
     types::DataType,
+    views::PLPGSQL_OID,
 };
 
 /// Kind, name, catalog and OID of built-in objects that have names.
-const BUILT_IN: [(&str, &str, u32, u32); 9] = [
+const BUILT_IN: [(&str, &str, u32, u32); 10] = [
+    ("language", "plpgsql", class::LANGUAGE, PLPGSQL_OID),
     ("language", "internal", class::LANGUAGE, 12),
     ("language", "sql", class::LANGUAGE, 14),
     ("tablespace", "pg_default", class::TABLESPACE, 1663),
@@ -61,6 +65,21 @@ pub(super) async fn comment_on(change: &mut SchemaChange<'_>, comment: &parse::C
     change.store(Stored::Comment(Comment { oid, subject, text }))
 }
 
+/// The attribute at `position` of a composite type goes, and those behind it get other numbers.
+pub(super) fn move_up_comments(change: &mut SchemaChange<'_>, ty: DataType, position: usize) -> Result<()> {
+    let comments = change.catalog.snapshot.comments.of_database();
+    let is_behind =
+        |comment: &&Comment| comment.subject.object == ty.0 && usize::from(comment.subject.column) > position;
+    for mut comment in comments.filter(is_behind).cloned().collect::<Vec<_>>() {
+        change.remove(comment.oid)?;
+        comment.subject.column -= 1;
+        if usize::from(comment.subject.column) > position {
+            change.store(Stored::Comment(comment))?;
+        }
+    }
+    Ok(())
+}
+
 fn remove_comment(change: &mut SchemaChange<'_>, subject: Subject) -> Result<()> {
     match change.catalog.snapshot.comments.get(subject).map(|comment| comment.oid) {
         Some(oid) => change.remove(oid),
@@ -81,6 +100,15 @@ fn subject(change: &mut SchemaChange<'_>, object: &Commented) -> Result<Option<S
             })?;
             must_own(change, &relation.owner, "relation", &relation.name)?;
             Subject::whole(class::CONSTRAINT, oid)
+        }
+        Commented::DomainConstraint { name, domain } => {
+            let ty = own_type(change, domain)?;
+            let check = ty.domain().and_then(|domain| domain.checks.iter().find(|check| check.name == *name));
+            let message = format!("constraint \"{name}\" for domain {} does not exist", ty.name);
+            Subject::whole(
+                class::CONSTRAINT,
+                check.ok_or_else(|| SqlError::new(SqlState::UNDEFINED_OBJECT, message))?.oid,
+            )
         }
         Commented::Schema(name) => {
             let schemas = change.catalog.schemas();
@@ -178,6 +206,13 @@ fn commented_column(change: &SchemaChange<'_>, name: &ast::ObjectName) -> Result
     let column = table.0.pop().filter(|_| !table.0.is_empty());
     let column = column.ok_or_else(|| SqlError::new(SqlState::SYNTAX_ERROR, "column name must be qualified"))?;
     let (_, column) = object_name(&ast::ObjectName(vec![column]))?;
+    if let Some(ty) = composite_named(change, &table)? {
+        let found = (1..).zip(ty.attributes().unwrap_or_default()).find(|(_, field)| field.name == column);
+        let message = format!("column \"{column}\" of relation \"{}\" does not exist", ty.name);
+        let (column, _) = found.ok_or_else(|| SqlError::new(SqlState::UNDEFINED_COLUMN, message))?;
+        must_own(change, &ty.owner, "relation", &ty.name)?;
+        return Ok(Subject { class: class::RELATION, object: ty.oid.0, column });
+    }
     let relation = change.find(&table)?;
     if let RelationKind::Sequence(_) = relation.kind {
         let message = format!("cannot set comment on relation \"{}\"", relation.name);

@@ -9,18 +9,30 @@ use sqlparser::ast;
 
 use super::{
     SchemaChange,
+    comment::move_up_comments,
+    fields::{check_mentions, check_other_mentions, rename_field},
     types::{may_use_type, put_type},
 };
 use crate::{
-    catalog::{Column, Relation, types::data_type},
+    catalog::{CatalogView, Column, Relation, types::data_type},
     error::{Result, SqlError, SqlState},
     expr::functions::record::FIELDS_MAX,
+    names::object_name,
     parse::types::{AttributeChange, NewAttribute},
     types::{
         DataType, UserType,
         user::{Attribute, Definition},
     },
 };
+
+/// Returns the composite type of this name, where the name of a relation would do as well.
+pub(super) fn composite_named(change: &SchemaChange<'_>, name: &ast::ObjectName) -> Result<Option<Arc<UserType>>> {
+    let (schema, name) = object_name(name)?;
+    change.may_look_into(schema.as_deref())?;
+    let found =
+        change.catalog.type_named(schema.as_deref(), &name).and_then(|ty| change.catalog.snapshot.user_type(ty));
+    Ok(found.filter(|ty| ty.attributes().is_some()).cloned())
+}
 
 pub(super) fn new_attributes(change: &SchemaChange<'_>, new: &[NewAttribute]) -> Result<Vec<Attribute>> {
     if new.len() > FIELDS_MAX {
@@ -57,9 +69,19 @@ pub(super) fn alter_attributes(
     changes: &[AttributeChange],
 ) -> Result<()> {
     for alteration in changes {
+        let before = change.catalog.clone();
         alter_attribute(change, &mut ty, alteration)?;
+        put_type(change, ty.clone())?;
+        let field = match alteration {
+            AttributeChange::Add(_) => continue,
+            AttributeChange::Rename { from, to } => rename_field(change, &before, ty.oid, from, to).map(|()| from)?,
+            AttributeChange::Drop { name, .. } | AttributeChange::Type((name, _)) => {
+                check_mentions(change, &before, name).map(|()| name)?
+            }
+        };
+        check_other_mentions(change, &types_holding(change, ty.oid), field)?;
     }
-    put_type(change, ty)
+    Ok(())
 }
 
 fn alter_attribute(change: &mut SchemaChange<'_>, ty: &mut UserType, alteration: &AttributeChange) -> Result<()> {
@@ -102,6 +124,7 @@ fn alter_attribute(change: &mut SchemaChange<'_>, ty: &mut UserType, alteration:
         AttributeChange::Drop { name, if_exists } => match find(attributes, name) {
             Ok(position) => {
                 check_unused(change, oid, &type_name, &[])?;
+                move_up_comments(change, oid, position)?;
                 attributes.remove(position);
             }
             Err(error) if *if_exists => {

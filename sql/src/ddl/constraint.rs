@@ -9,28 +9,28 @@ use super::{
     SchemaChange,
     callers::must_be_callable,
     names::{self, free_name},
+    parameters::{OF_INDEXES, set_parameters},
     qualified, table_mut, table_of,
 };
 use crate::{
     bind,
     catalog::{
-        CheckConstraint, ColumnId, Index, IndexColumn, IndexKind, Relation, Table, deparse, details::Unvalidated,
+        CheckConstraint, ColumnId, Index, IndexColumn, IndexKind, Relation, Table, TableDetails, deparse,
+        details::Unvalidated,
     },
     error::{Result, SqlError, SqlState},
     names::fold,
-    parse,
+    parse::{
+        self,
+        storage::{self, Parameter},
+    },
     types::{DataType, Value},
 };
 
 /// A constraint as asked for, of a column or of the table.
 pub enum Constraint {
     Key(KeySpec),
-    Check {
-        name: Option<String>,
-        text: String,
-        /// The column that it was written behind.
-        column: Option<String>,
-    },
+    Check { name: Option<String>, text: String, no_inherit: bool },
     Foreign(ForeignSpec),
 }
 
@@ -38,6 +38,7 @@ pub struct KeySpec {
     pub name: Option<String>,
     pub columns: Vec<String>,
     pub include: Vec<String>,
+    pub parameters: Vec<Parameter>,
     pub primary: bool,
     /// `NULLS NOT DISTINCT`.
     pub nulls_are_equal: bool,
@@ -60,7 +61,25 @@ pub struct ForeignSpec {
 
 impl KeySpec {
     pub fn new(name: Option<String>, columns: Vec<String>, primary: bool) -> KeySpec {
-        KeySpec { name, columns, include: Vec::new(), primary, deferrable: None, nulls_are_equal: false }
+        KeySpec {
+            name,
+            columns,
+            include: Vec::new(),
+            parameters: Vec::new(),
+            primary,
+            deferrable: None,
+            nulls_are_equal: false,
+        }
+    }
+
+    /// Notes what the descriptor of the key's index has no place for.
+    fn describe(&self, index: u32, details: &mut TableDetails) -> Result<()> {
+        details.indexes.entry(index).or_default().nulls_are_equal = self.nulls_are_equal;
+        if let Some(deferred) = self.deferrable {
+            details.deferrable.insert(index, deferred);
+            details.primary_key = details.primary_key.or(self.primary.then_some(index));
+        }
+        set_parameters(&mut details.remarks.indexes.entry(index).or_default().options, OF_INDEXES, &self.parameters)
     }
 
     pub fn timed(self, characteristics: Option<&ast::ConstraintCharacteristics>) -> Result<KeySpec> {
@@ -104,18 +123,23 @@ impl Constraint {
     pub fn of_table(constraint: &TableConstraint) -> Result<Constraint> {
         Ok(match constraint {
             TableConstraint::PrimaryKey(key) => {
-                let spec = KeySpec::new(key.name.as_ref().map(fold), key_columns(&key.columns)?, true);
+                let mut spec = KeySpec::new(key.name.as_ref().map(fold), key_columns(&key.columns)?, true);
+                (spec.include, spec.parameters) =
+                    (key.include.iter().map(fold).collect(), storage::of_key(&key.index_options));
                 Constraint::Key(spec.timed(key.characteristics.as_ref())?)
             }
             TableConstraint::Unique(key) => {
                 let mut spec = KeySpec::new(key.name.as_ref().map(fold), key_columns(&key.columns)?, false);
+                (spec.include, spec.parameters) =
+                    (key.include.iter().map(fold).collect(), storage::of_key(&key.index_options));
                 spec.nulls_are_equal = key.nulls_distinct == ast::NullsDistinctOption::NotDistinct;
                 Constraint::Key(spec.timed(key.characteristics.as_ref())?)
             }
             TableConstraint::Check(check) => Constraint::Check {
                 name: check.name.as_ref().map(fold),
                 text: deparse::expression(&check.expr),
-                column: None,
+
+                no_inherit: check.no_inherit,
             },
             TableConstraint::ForeignKey(key) => Constraint::Foreign(ForeignSpec::new(key)?),
             other => return Err(SqlError::unsupported(format!("the constraint {other}"))),
@@ -143,8 +167,10 @@ pub(super) async fn add_plain_constraint(
             install_key(table_mut(relation)?, index);
             Ok(())
         }
-        Constraint::Check { name, text, column } => {
-            add_check(change, relation, name, text, column.as_deref()).await.map(drop)
+        Constraint::Check { name, text, no_inherit } => {
+            let oid = add_check(change, relation, name, text).await?;
+            table_mut(relation)?.details.remarks.uninherited.extend(no_inherit.then_some(oid));
+            Ok(())
         }
         Constraint::Foreign(_) => Err(SqlError::internal("foreign keys come last")),
     }
@@ -191,17 +217,17 @@ pub(super) async fn key_index(change: &mut SchemaChange<'_>, relation: &mut Rela
             name.clone()
         }
         None if spec.primary => free_name(change, &schema, &table_name, None, "pkey", &taken),
-        None => free_name(change, &schema, &table_name, Some(&spec.columns.join("_")), "key", &taken),
+        None => free_name(
+            change,
+            &schema,
+            &table_name,
+            Some(&[&spec.columns[..], &spec.include].concat().join("_")),
+            "key",
+            &taken,
+        ),
     };
     let id = change.key_space().await?;
-    if spec.nulls_are_equal {
-        table_mut(relation)?.details.indexes.entry(id.0).or_default().nulls_are_equal = true;
-    }
-    if let Some(deferred) = spec.deferrable {
-        let details = &mut table_mut(relation)?.details;
-        details.deferrable.insert(id.0, deferred);
-        details.primary_key = details.primary_key.or(spec.primary.then_some(id.0));
-    }
+    spec.describe(id.0, &mut table_mut(relation)?.details)?;
     let immediate = spec.deferrable.is_none();
     Ok(Index {
         id,
@@ -222,7 +248,6 @@ pub(super) async fn add_check(
     relation: &mut Relation,
     name: Option<String>,
     text: String,
-    column: Option<&str>,
 ) -> Result<u32> {
     let bound = bind::bind_expression(&text, Some(&Arc::new(relation.clone())), None, &change.catalog)?;
     must_be_callable(change, &text, Some(relation))?;
@@ -239,7 +264,7 @@ pub(super) async fn add_check(
             let slots = bound.columns();
             let only = match &slots[..] {
                 [slot] => table.columns.get(*slot).map(|column| column.name.clone()),
-                _ => column.map(str::to_owned),
+                _ => None,
             };
             names::free_among(&relation.name, only.as_deref(), "check", &taken)
         }

@@ -13,6 +13,7 @@ use super::{
     index_key::check_generated,
     like::{columns_like, complete_like},
     names::free_name,
+    parameters::{OF_TABLES, set_parameters},
     qualified,
     sequences::{sequence_of, store_sequence},
     table_mut,
@@ -23,7 +24,7 @@ use crate::{
     catalog::{Column, ColumnId, Index, Relation, RelationKind, Schema, Table, TableDetails},
     error::{Result, SqlError, SqlState},
     names::{always_quoted, object_name},
-    parse::{Body, Like},
+    parse::{Body, Like, storage},
     types::DataType,
 };
 
@@ -54,12 +55,18 @@ pub(super) async fn create_table(change: &mut SchemaChange<'_>, create: &ast::Cr
     }
     let mut relation =
         new_table(change, &schema, &name, specs.iter().map(|spec| spec.column.clone()).collect()).await?;
-    table_mut(&mut relation)?.details.is_unlogged = create.unlogged;
+    note_storage(&mut relation, create)?;
     finish_table(change, relation, specs, constraints).await?;
     for like in &models {
         complete_like(change, like, &create.name).await?;
     }
     Ok(())
+}
+
+fn note_storage(relation: &mut Relation, create: &ast::CreateTable) -> Result<()> {
+    let details = &mut table_mut(relation)?.details;
+    details.is_unlogged = create.unlogged;
+    set_parameters(&mut details.options, OF_TABLES, &storage::of_relation(&create.table_options)?)
 }
 
 /// Whether the name is in use: an error, or with `IF NOT EXISTS` a notice.
@@ -90,7 +97,7 @@ pub(super) fn is_no_type(change: &SchemaChange<'_>, schema: &str, name: &str) ->
 }
 
 /// A table without constraints, keyed by a hidden row id. Not stored yet.
-async fn new_table(
+pub(super) async fn new_table(
     change: &mut SchemaChange<'_>,
     schema: &Schema,
     name: &str,
@@ -138,6 +145,11 @@ async fn finish_table(
         if let Some(text) = &spec.generated {
             table_mut(&mut relation)?.details.generated.insert(spec.column.id, text.clone());
         }
+        table_mut(&mut relation)?
+            .details
+            .remarks
+            .columns
+            .extend(spec.remarks().map(|remarks| (spec.column.id, remarks)));
         if let Some(wanted) = &spec.sequence {
             add_column_sequence(change, &mut relation, spec.column.id, wanted).await?;
         }
@@ -197,7 +209,7 @@ pub(super) async fn create_table_as(change: &mut SchemaChange<'_>, create: &ast:
         return Err(SqlError::new(SqlState::SYNTAX_ERROR, "too many column names were specified"));
     }
     let mut relation = new_table(change, &schema, &name, columns).await?;
-    table_mut(&mut relation)?.details.is_unlogged = create.unlogged;
+    note_storage(&mut relation, create)?;
     let relation = change.put(relation)?;
     change.settle_for_good().await?;
     if matches!(&create.with_data, Some(with_data) if !with_data.data) {

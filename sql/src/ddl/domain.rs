@@ -57,7 +57,9 @@ pub(super) async fn create_domain(
     if let Some(default) = &domain.default {
         bind::bind_expression(default, None, Some((base, typmod)), &change.catalog)?;
     }
-    create_type(change, name, Kind::Domain, Definition::Domain(domain)).await
+    let collation =
+        new.collation.as_ref().map(|collation| super::parameters::collation_for(base, collation)).transpose()?;
+    create_type(change, name, Kind::Domain, Definition::Domain(domain), collation).await
 }
 
 /// Of a domain or an array of one: itself, and what it is made of in the end.

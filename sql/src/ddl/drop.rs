@@ -9,12 +9,14 @@ use super::{
     SchemaChange,
     alter::drop_column,
     cascade::shown_name,
+    create::nextval_text,
     extension::remove_extension,
     foreign::stored,
     identity::identity_of,
     no_relation, no_schema,
     owner::{may_drop, must_own},
     routine::remove_routine,
+    sequences::{disown, owned_sequences},
     standard_body,
     table::must_be_settled,
     table_mut, table_of,
@@ -52,7 +54,7 @@ impl Dependent {
     pub(super) fn describe(&self) -> (String, &str) {
         match self {
             Dependent::ForeignKey { table, name, on } => (format!("constraint {name} on table {}", table.name), on),
-            Dependent::View { view, on } => (format!("view {}", view.name), on),
+            Dependent::View { view, on } => (format!("{} {}", kind_word(view), view.name), on),
             Dependent::Default { table, column, on } => {
                 (format!("default value for column {column} of table {}", table.name), on)
             }
@@ -73,6 +75,7 @@ pub(super) async fn drop_objects(change: &mut SchemaChange<'_>, syntax: &Ast) ->
     match object_type {
         ObjectType::Table => drop_relations(change, names, *if_exists, *cascade, "table").await,
         ObjectType::View => drop_relations(change, names, *if_exists, *cascade, "view").await,
+        ObjectType::MaterializedView => drop_relations(change, names, *if_exists, *cascade, "materialized view").await,
         ObjectType::Sequence => drop_relations(change, names, *if_exists, *cascade, "sequence").await,
         ObjectType::Index => {
             for name in names {
@@ -118,11 +121,8 @@ async fn drop_relations(
                 return Err(SqlError::new(SqlState("42501"), message));
             }
             Some(relation) if kind_word(&relation) != kind => {
-                let hint = match kind_word(&relation) {
-                    "table" => "Use DROP TABLE to remove a table.",
-                    "view" => "Use DROP VIEW to remove a view.",
-                    _ => "Use DROP SEQUENCE to remove a sequence.",
-                };
+                let hint =
+                    format!("Use DROP {} to remove a {}.", kind_word(&relation).to_uppercase(), kind_word(&relation));
                 let article = if kind == "index" { "an" } else { "a" };
                 let message = format!("\"{name}\" is not {article} {kind}");
                 return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message).hint(hint));
@@ -140,8 +140,7 @@ async fn drop_relations(
 
 /// The sequence of an identity column goes with the column only.
 fn is_no_identity(change: &SchemaChange<'_>, relation: &Relation) -> Result<()> {
-    let RelationKind::Sequence(sequence) = &relation.kind else { return Ok(()) };
-    let Some((table, column)) = identity_of(change, sequence) else { return Ok(()) };
+    let Some((table, column)) = identity_of(change, relation) else { return Ok(()) };
     let on = format!("column {} of table {}", column.name, table.name);
     let message = format!("cannot drop sequence {} because {on} requires it", relation.name);
     Err(SqlError::new(SqlState::DEPENDENT_OBJECTS_STILL_EXIST, message).hint(format!("You can drop {on} instead.")))
@@ -253,8 +252,10 @@ fn dependents(change: &SchemaChange<'_>, target: &Relation, dropped: &BTreeSet<T
     if let RelationKind::Sequence(_) = target.kind {
         let literal = format!("'{}'::regclass", target.id.0);
         let uses = |column: &&Column| {
-            column.owned_sequence == Some(target.id)
-                || column.default.as_ref().is_some_and(|default| default.contains(&literal))
+            // Defaults of earlier versions have the name.
+            column.default.as_ref().is_some_and(|default| {
+                default.contains(&literal) || *default == nextval_text(&target.schema, &target.name)
+            })
         };
         for table in change.catalog.snapshot.relations().filter(|table| !dropped.contains(&table.id)) {
             for column in table.columns().iter().filter(uses) {
@@ -262,6 +263,9 @@ fn dependents(change: &SchemaChange<'_>, target: &Relation, dropped: &BTreeSet<T
                 dependents.push(Dependent::Default { table, column: column.name.clone(), on: on.clone() });
             }
         }
+    }
+    for sequence in owned_sequences(change, target.id, None) {
+        dependents.extend(self::dependents(change, &sequence, dropped));
     }
     dependents.extend(standard_body::users(change, target.id.0, &on));
     let views = dependent_views(change, &[target.id]).into_iter().filter(|view| !dropped.contains(&view.id));
@@ -278,13 +282,14 @@ pub(super) async fn drop_relation(change: &mut SchemaChange<'_>, id: TableId) ->
             for index in &table.indexes {
                 discard(change, id, index.id).await?;
             }
-            for column in &table.columns {
-                if let Some(sequence) = column.owned_sequence {
-                    drop_sequence(change, sequence).await?;
-                }
+            for sequence in owned_sequences(change, id, None) {
+                drop_sequence(change, sequence.id).await?;
             }
         }
-        RelationKind::Sequence(_) => return drop_sequence(change, id).await,
+        RelationKind::Sequence(_) => {
+            disown(change, id)?;
+            return drop_sequence(change, id).await;
+        }
         RelationKind::View(_) | RelationKind::System { .. } => {}
     }
     change.remove(id.0)
@@ -316,7 +321,6 @@ fn remove_default(change: &mut SchemaChange<'_>, id: TableId, column: &str) -> R
     for other in &mut table_mut(&mut relation)?.columns {
         if other.name == column {
             other.default = None;
-            other.owned_sequence = None;
         }
     }
     change.put(relation).map(|_| ())

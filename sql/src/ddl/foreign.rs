@@ -136,6 +136,12 @@ fn named_columns(table: &Table, names: &[String]) -> Result<Vec<ColumnId>> {
     names.iter().map(find).collect()
 }
 
+/// Fails with 42804 if the columns of a stored key do not go with those that it refers to.
+pub(super) fn check_key_types(change: &SchemaChange<'_>, table: &Table, key: &ForeignKey) -> Result<()> {
+    let parent = stored(change, key.referenced_table)?;
+    check_types(table, &key.columns, table_of(&parent)?, &key.referenced_columns, &key.name)
+}
+
 fn check_types(table: &Table, columns: &[ColumnId], parent: &Table, referenced: &[ColumnId], name: &str) -> Result<()> {
     for (column, other) in columns.iter().zip(referenced) {
         let (Some(column), Some(other)) = (table.column(*column), parent.column(*other)) else { continue };

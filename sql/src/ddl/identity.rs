@@ -9,25 +9,41 @@ use super::{
     create::{add_column_sequence, is_taken},
     drop::drop_sequence,
     foreign::stored,
+    index::{alter_index, index_named},
     no_column,
+    retype::verify_keys,
     sequences::alter_sequence,
     table::change_table,
     table_mut,
 };
 use crate::{
-    catalog::{Column, Identity, Relation, Sequence},
+    catalog::{Column, Identity, Relation, RelationKind, Sequence, system::kind_word},
     error::{Result, SqlError, SqlState},
     names::{fold, object_name},
-    parse::{AlterIdentity, AlterSequence, IdentityChange, TableOperation},
+    parse::{AlterIdentity, AlterSequence, IdentityChange, TableChange, TableOperation},
     types::DataType,
 };
 
 pub(super) async fn alter_identity(change: &mut SchemaChange<'_>, alter: &AlterIdentity) -> Result<()> {
-    let Some(id) = find_to_alter(change, &alter.table, alter.if_exists)? else { return Ok(()) };
-    if let Some(other) = change.catalog.snapshot.get(id).filter(|relation| alter.is_view && relation.view().is_none()) {
-        return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("\"{}\" is not a view", other.name)));
+    if let Some(index) = index_named(change, &alter.table)?
+        && matches!(alter.tag, "ALTER TABLE" | "ALTER INDEX")
+    {
+        return alter.operations.iter().try_for_each(|operation| alter_index(change, index, operation));
     }
+    let Some(id) = find_to_alter(change, &alter.table, alter.if_exists)? else { return Ok(()) };
+    let (relation, kind) = (stored(change, id)?, alter.tag["ALTER ".len()..].to_lowercase());
+    if kind != "table" && kind != kind_word(&relation) {
+        let article = if kind == "index" { "an" } else { "a" };
+        return Err(SqlError::new(
+            SqlState::WRONG_OBJECT_TYPE,
+            format!("\"{}\" is not {article} {kind}", relation.name),
+        ));
+    }
+    let mut retyped = Vec::new();
     for operation in &alter.operations {
+        if let TableOperation::Own(TableChange::Type { column, .. }) = operation {
+            retyped.push(fold(column));
+        }
         match operation {
             TableOperation::Other(operation) => apply_operation(change, id, operation).await?,
             TableOperation::Own(alteration) => change_table(change, id, alteration).await?,
@@ -36,7 +52,7 @@ pub(super) async fn alter_identity(change: &mut SchemaChange<'_>, alter: &AlterI
             }
         }
     }
-    Ok(())
+    if retyped.is_empty() { Ok(()) } else { verify_keys(change, id, &retyped).await }
 }
 
 async fn change_identity(
@@ -45,6 +61,9 @@ async fn change_identity(
     name: &str,
     alteration: &IdentityChange,
 ) -> Result<()> {
+    if kind_word(&relation) != "table" {
+        return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("\"{}\" is not a table", relation.name)));
+    }
     let Some(position) = relation.columns().iter().position(|column| column.name == name) else {
         return Err(no_column(&relation, name));
     };
@@ -96,8 +115,8 @@ pub(super) async fn alter_identity_sequence(
     };
     let name = [&sequence.schema, &sequence.name].map(|part| ast::Ident::with_quote('"', part));
     let name = ast::ObjectName::from(name.to_vec());
-    let (owned_by, rename_to, owner_to) = (None, None, None);
-    let alter = AlterSequence { name, if_exists: false, options, data_type, restart, owned_by, rename_to, owner_to };
+
+    let alter = AlterSequence { name, if_exists: false, options, data_type, restart, owned_by: None };
     alter_sequence(change, &alter).await
 }
 
@@ -142,10 +161,11 @@ async fn generate(
 }
 
 /// The identity column that draws from a sequence, with its table.
-pub(super) fn identity_of<'a>(change: &'a SchemaChange<'_>, sequence: &Sequence) -> Option<(&'a Relation, &'a Column)> {
-    let (table, column) = sequence.owned_by?;
+pub(super) fn identity_of<'a>(change: &'a SchemaChange<'_>, sequence: &Relation) -> Option<(&'a Relation, &'a Column)> {
+    let RelationKind::Sequence(Sequence { owned_by: Some((table, _)), .. }) = sequence.kind else { return None };
     let table = change.catalog.snapshot.get(table)?;
-    let column = table.columns().iter().find(|other| other.id == column && other.identity.is_some())?;
+    let column =
+        table.columns().iter().find(|other| other.owned_sequence == Some(sequence.id) && other.identity.is_some())?;
     Some((table, column))
 }
 
@@ -163,6 +183,11 @@ pub(super) fn check_type(ty: DataType) -> Result<()> {
 
 /// What is done to columns in general must leave an identity column one.
 pub(super) fn check_operation(relation: &Relation, column: &Column, operation: &AlterColumnOperation) -> Result<()> {
+    let sets_default = matches!(operation, AlterColumnOperation::SetDefault { .. } | AlterColumnOperation::DropDefault);
+    if sets_default && relation.table().is_some_and(|table| table.details.generated.contains_key(&column.id)) {
+        let message = format!("column \"{}\" of relation \"{}\" is a generated column", column.name, relation.name);
+        return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
+    }
     let breaks = match operation {
         AlterColumnOperation::DropNotNull
         | AlterColumnOperation::SetDefault { .. }

@@ -1,28 +1,34 @@
 //! CREATE INDEX and ALTER INDEX.
 
+use base::TableId;
 use sqlparser::ast;
 use txn::SpanMode;
 
 use super::{
     SchemaChange,
+    alter::new_table_name,
     backfill::fill_index,
     constraint,
     foreign::stored,
     index_key::index_key,
     names::free_name,
-    no_relation,
     online::{enter_job, is_for_job},
     owner::{must_own, must_own_relation},
+    parameters::{OF_INDEXES, set_parameters},
     table_mut, table_of,
 };
 use crate::{
     catalog::{Index, IndexKind, snapshot::Named},
     error::{Result, SqlError, SqlState},
     names::{fold, object_name},
+    parse::{TableChange, TableOperation, storage},
 };
 
 pub(super) async fn create_index(change: &mut SchemaChange<'_>, create: &ast::CreateIndex) -> Result<()> {
-    let relation = change.find_table(&create.table_name)?;
+    let relation = match change.find(&create.table_name)? {
+        view if view.materialized().is_some() => view,
+        _ => change.find_table(&create.table_name)?,
+    };
     must_own_relation(change, &relation)?;
     match create.concurrently {
         true => change.hold_between_writers(relation.id).await?,
@@ -73,27 +79,50 @@ pub(super) async fn create_index(change: &mut SchemaChange<'_>, create: &ast::Cr
     fill_index(change, &changed, &index).await
 }
 
+/// Returns the table and the OID of the index of this name, if it is one.
+pub(super) fn index_named(change: &SchemaChange<'_>, name: &ast::ObjectName) -> Result<Option<(TableId, u32)>> {
+    let (schema, name) = object_name(name)?;
+    Ok(match change.catalog.named(schema.as_deref(), &name) {
+        Some(Named::Index { table, oid }) => Some((table, oid)),
+        _ => None,
+    })
+}
+
 pub(super) fn alter_index(
     change: &mut SchemaChange<'_>,
-    name: &ast::ObjectName,
-    operation: &ast::AlterIndexOperation,
+    (table, oid): (TableId, u32),
+    operation: &TableOperation,
 ) -> Result<()> {
-    let ast::AlterIndexOperation::RenameIndex { index_name } = operation;
-    let (schema, name) = object_name(name)?;
-    let (_, new_name) = object_name(index_name)?;
-    match change.catalog.named(schema.as_deref(), &name) {
-        Some(Named::Index { table, oid }) => rename_index(change, table, oid, &new_name),
-        _ => Err(no_relation(schema.as_deref(), &name)),
+    let mut relation = stored(change, table)?;
+    let name = table_of(&relation)?
+        .indexes
+        .iter()
+        .find(|index| index.oid == oid)
+        .map_or(String::new(), |index| index.name.clone());
+    must_own(change, &relation.owner, "index", &name)?;
+    let refused =
+        || SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("this ALTER cannot be performed on index \"{name}\""));
+    match operation {
+        TableOperation::Own(TableChange::Tablespace(name)) => storage::must_be_default_tablespace(name),
+        TableOperation::Own(TableChange::Options(given)) => {
+            let remarks = table_mut(&mut relation)?.details.remarks.indexes.entry(oid).or_default();
+            set_parameters(&mut remarks.options, OF_INDEXES, given)?;
+            change.put(relation).map(drop)
+        }
+        TableOperation::Other(operation) => match &**operation {
+            ast::AlterTableOperation::RenameTable { table_name } => {
+                rename_index(change, table, oid, &new_table_name(table_name)?)
+            }
+            // An index belongs to whom its table belongs.
+            ast::AlterTableOperation::OwnerTo { .. } => Ok(()),
+            _ => Err(refused()),
+        },
+        _ => Err(refused()),
     }
 }
 
 /// Gives an index, and the constraint it may back, another name.
-pub(super) fn rename_index(
-    change: &mut SchemaChange<'_>,
-    table: base::TableId,
-    oid: u32,
-    new_name: &str,
-) -> Result<()> {
+pub(super) fn rename_index(change: &mut SchemaChange<'_>, table: TableId, oid: u32, new_name: &str) -> Result<()> {
     let mut relation = stored(change, table)?;
     let known = relation.table().and_then(|table| table.indexes.iter().find(|index| index.oid == oid));
     must_own(change, &relation.owner, "index", known.map_or("?", |index| &index.name))?;

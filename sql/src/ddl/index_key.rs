@@ -5,16 +5,25 @@ use std::sync::Arc;
 
 use sqlparser::ast;
 
-use super::{SchemaChange, callers::must_be_callable, index_method, literal::settle_times, table_mut, table_of};
+use super::{
+    SchemaChange,
+    callers::must_be_callable,
+    index_method,
+    literal::settle_times,
+    parameters::{OF_INDEXES, collation_for, set_parameters},
+    table_mut, table_of,
+};
 use crate::{
     bind,
     catalog::{
         ColumnId, IndexColumn, Relation, Table, deparse,
         details::{IndexExpression, IndexOptions, TableDetails},
+        remarks::IndexRemarks,
     },
     error::{Result, SqlError, SqlState},
     expr::{Expr, function::Volatility},
     names::fold,
+    parse::storage,
 };
 
 pub(super) struct IndexKey {
@@ -24,6 +33,7 @@ pub(super) struct IndexKey {
     expressions: Vec<IndexExpression>,
     predicate: Option<String>,
     options: IndexOptions,
+    remarks: IndexRemarks,
 }
 
 impl IndexKey {
@@ -33,6 +43,7 @@ impl IndexKey {
             details.expressions.insert(index, self.expressions);
         }
         details.indexes.insert(index, self.options);
+        details.remarks.indexes.insert(index, self.remarks);
         details.predicates.extend(self.predicate.map(|predicate| (index, predicate)));
     }
 }
@@ -44,10 +55,16 @@ pub(super) fn index_key(
 ) -> Result<IndexKey> {
     let table = table_of(relation)?;
     let options = index_method::options(create)?;
+    let mut remarks = IndexRemarks::default();
+    set_parameters(&mut remarks.options, OF_INDEXES, &storage::of_index(&create.with))?;
     let mut key =
-        IndexKey { options, columns: Vec::new(), names: Vec::new(), expressions: Vec::new(), predicate: None };
+        IndexKey { options, remarks, columns: Vec::new(), names: Vec::new(), expressions: Vec::new(), predicate: None };
     for wanted in &create.columns {
-        let (column, ty) = match &wanted.column.expr {
+        let (expr, collation) = match strip(&wanted.column.expr) {
+            ast::Expr::Collate { expr, collation } => (strip(expr), Some(collation)),
+            expr => (expr, None),
+        };
+        let (column, ty) = match expr {
             ast::Expr::Identifier(ident) => {
                 let found = column_named(table, &fold(ident))?;
                 key.names.push(found.name.clone());
@@ -61,6 +78,9 @@ pub(super) fn index_key(
                 (ColumnId::EXPRESSION, ty)
             }
         };
+        if let Some(collation) = collation {
+            key.remarks.collations.insert(key.columns.len(), collation_for(ty, collation)?);
+        }
         index_method::check_class(&key.options, key.columns.len(), ty)?;
         let descending = matches!(wanted.column.options.sort, Some(ast::OrderBySort::Desc));
         let nulls_first = wanted.column.options.nulls_first.unwrap_or(descending);
@@ -83,6 +103,10 @@ fn index_expression(change: &SchemaChange<'_>, relation: &Arc<Relation>, expr: &
     must_be_callable(change, &text, Some(relation))?;
     let name = match strip(expr) {
         ast::Expr::Function(function) => function.name.0.last().map(ToString::to_string),
+        ast::Expr::CompoundFieldAccess { access_chain, .. } => match access_chain.last() {
+            Some(ast::AccessExpr::Dot(ast::Expr::Identifier(field))) => Some(fold(field)),
+            _ => None,
+        },
         _ => None,
     };
     Ok(IndexExpression { name: name.unwrap_or_else(|| "expr".to_owned()), text, ty: bound.ty() })

@@ -54,11 +54,15 @@ pub(super) fn put_renamed_label(change: &mut SchemaChange<'_>, ty: UserType, fro
 
 /// Whether the relation cannot be used because a meaningless text is no label of this type.
 fn is_label(change: &SchemaChange<'_>, relation: Relation, ty: DataType) -> bool {
-    let mut catalog = change.catalog.clone();
-    let name = relation.clone();
-    Arc::make_mut(&mut catalog.snapshot).put(Stored::Relation(relation));
     let wanted = format!("enum {ty}: \"{MEANINGLESS}\"");
-    bind_uses(&name, &catalog).is_err_and(|error| error.fields().message.contains(&wanted))
+    failure_with(&change.catalog, relation).is_some_and(|error| error.fields().message.contains(&wanted))
+}
+
+/// Returns why a relation could not be used if it were so.
+pub(super) fn failure_with(catalog: &SessionCatalog, relation: Relation) -> Option<SqlError> {
+    let mut catalog = catalog.clone();
+    Arc::make_mut(&mut catalog.snapshot).put(Stored::Relation(relation.clone()));
+    bind_uses(&relation, &catalog).err()
 }
 
 /// What still has the old name, such as an array in a literal, is an error now and not when somebody uses the table.
@@ -102,9 +106,10 @@ fn replaced(text: &str, at: usize, old: &str, new: &str) -> String {
 }
 
 /// Binds a statement that needs all expressions of the relation.
-fn bind_uses(relation: &Relation, catalog: &SessionCatalog) -> Result<()> {
+pub(super) fn bind_uses(relation: &Relation, catalog: &SessionCatalog) -> Result<()> {
     let name = qualified(relation);
     let text = match &relation.kind {
+        RelationKind::Table(_) if relation.materialized().is_some() => bind::refill_text(&name),
         RelationKind::Table(_) => format!("INSERT INTO {name} DEFAULT VALUES"),
         RelationKind::View(_) => format!("SELECT * FROM {name}"),
         RelationKind::Sequence(_) | RelationKind::System { .. } => return Ok(()),

@@ -6,20 +6,25 @@ use sqlparser::ast::{self, SequenceOptions};
 use super::{
     SchemaChange,
     column::{ColumnSpec, WantedSequence},
+    composite::composite_named,
     constraint::{Constraint, KeySpec},
+    domain::base_of,
     index::create_index,
     role::acting,
+    table_of,
+    types::may_use_type,
 };
 use crate::{
     access::Needs,
     catalog::{
-        CatalogView, Column, ColumnId, Relation, RelationKind, Table,
+        CatalogView, Column, ColumnId, Index, Relation, RelationKind, Table,
         comment::{Comment, Subject, class},
         store::Stored,
     },
-    error::{Result, SqlError},
+    error::{Result, SqlError, SqlState},
     parse::{self, Body, Like, Part},
-    views::functions::index_definition,
+    types::user::Attribute,
+    views::index_text::index_definition,
 };
 
 /// The columns, of which `taken` stand before them; constraints are appended.
@@ -29,7 +34,21 @@ pub(super) fn columns_like(
     taken: usize,
     constraints: &mut Vec<Constraint>,
 ) -> Result<Vec<ColumnSpec>> {
+    if let Some(ty) = composite_named(change, &like.model)? {
+        may_use_type(change, ty.oid)?;
+        let column = |(position, field): (usize, &Attribute)| {
+            let (domain, ty, typmod) = base_of(change, (field.ty, field.typmod))?;
+            let column = Column::plain(ColumnId((taken + position + 1) as u16), field.name.clone(), ty, typmod);
+            Ok(ColumnSpec { column, domain, sequence: None, generated: None, collation: None })
+        };
+        return ty.attributes().unwrap_or_default().iter().enumerate().map(column).collect();
+    }
     let model = change.find(&like.model)?;
+    if let RelationKind::Sequence(_) = model.kind {
+        let message = format!("relation \"{}\" is invalid in LIKE clause", model.name);
+        return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message)
+            .detail("This operation is not supported for sequences."));
+    }
     let mut needs = Needs::default();
     model.columns().iter().for_each(|column| needs.column(None, &model, Privileges::SELECT, column.id));
     needs.check(&change.catalog.snapshot, acting(change))?;
@@ -53,6 +72,7 @@ pub(super) fn columns_like(
             },
             domain: model.table().and_then(|table| table.domains.get(&column.id).copied()),
             sequence: sequence.and_then(|sequence| sequence_like(&sequence)),
+            collation: model.collation(column.id),
             generated: generated.and_then(|generated| generated.get(&column.id).cloned()),
         });
     }
@@ -61,6 +81,9 @@ pub(super) fn columns_like(
 
 /// What can only be made once the table is there.
 pub(super) async fn complete_like(change: &mut SchemaChange<'_>, like: &Like, name: &ast::ObjectName) -> Result<()> {
+    if composite_named(change, &like.model)?.is_some() {
+        return Ok(());
+    }
     let model = change.find(&like.model)?;
     let Some(table) = model.table() else { return Ok(()) };
     let plain = table.indexes.iter().filter(|index| !index.constraint && !index.hidden_row_id && index.is_whole());
@@ -75,24 +98,47 @@ pub(super) async fn complete_like(change: &mut SchemaChange<'_>, like: &Like, na
         }
     }
     if like.includes(Part::Comments) {
-        copy_comments(change, &model, name).await?;
+        copy_comments(change, like, &model, name).await?;
     }
     Ok(())
 }
 
-/// Those of the columns.
-async fn copy_comments(change: &mut SchemaChange<'_>, model: &Relation, name: &ast::ObjectName) -> Result<()> {
+async fn copy_comments(
+    change: &mut SchemaChange<'_>,
+    like: &Like,
+    model: &Relation,
+    name: &ast::ObjectName,
+) -> Result<()> {
     let copy = change.find(name)?;
-    for column in model.columns() {
-        let Some(twin) = copy.columns().iter().find(|twin| twin.name == column.name) else { continue };
-        let of_column = |relation: &Relation, column: &Column| Subject {
-            column: column.id.0,
-            ..Subject::whole(class::RELATION, relation.id.0)
+    let (old, new) = (table_of(model)?, table_of(&copy)?);
+    let mut twins = Vec::new();
+    for column in &old.columns {
+        let subject =
+            |of: &Relation, column: &Column| Subject { class: class::RELATION, object: of.id.0, column: column.id.0 };
+        let twin = new.columns.iter().find(|twin| twin.name == column.name);
+        twins.extend(twin.map(|twin| (subject(model, column), subject(&copy, twin))));
+    }
+    for check in old.checks.iter().filter(|_| like.includes(Part::Constraints)) {
+        let subject = |oid| Subject::whole(class::CONSTRAINT, oid);
+        twins.extend(new.constraint_oid(&check.name).map(|twin| (subject(check.oid), subject(twin))));
+    }
+    for index in old.indexes.iter().filter(|_| like.includes(Part::Indexes)) {
+        // The copy of an index has a name of its own.
+        let shape = |table: &Table, index: &Index| {
+            (index.unique, table.key_parts(index, str::to_owned), table.details.predicates.get(&index.oid).cloned())
         };
+        let subject = |index: &Index| Subject::whole(class::RELATION, index.oid);
+        twins.extend(
+            new.indexes
+                .iter()
+                .find(|twin| shape(new, twin) == shape(old, index))
+                .map(|twin| (subject(index), subject(twin))),
+        );
+    }
+    for (original, subject) in twins {
         let comments = &change.catalog.snapshot.comments;
-        let text = comments.get(of_column(model, column)).map(|comment| comment.text.clone());
-        if let Some(text) = text {
-            let comment = Comment { oid: change.oid().await?, subject: of_column(&copy, twin), text };
+        if let (Some(comment), None) = (comments.get(original).cloned(), comments.get(subject)) {
+            let comment = Comment { oid: change.oid().await?, subject, ..comment };
             change.store(Stored::Comment(comment))?;
         }
     }
@@ -103,7 +149,12 @@ fn constraints_like(like: &Like, table: &Table) -> Vec<Constraint> {
     let mut constraints = Vec::new();
     if like.includes(Part::Constraints) {
         constraints.extend(table.checks.iter().filter(|check| !table.is_provisional(check.oid)).map(|check| {
-            Constraint::Check { name: Some(check.name.clone()), text: check.expression.clone(), column: None }
+            Constraint::Check {
+                name: Some(check.name.clone()),
+                text: check.expression.clone(),
+
+                no_inherit: table.details.remarks.uninherited.contains(&check.oid),
+            }
         }));
     }
     let name = |id| table.column(id).map(|column| column.name.clone());

@@ -4,28 +4,77 @@ use sqlparser::ast;
 
 use super::{
     SchemaChange,
-    owner::must_own_relation,
+    foreign::stored,
+    no_column, no_relation, no_schema,
+    owner::{must_own, must_own_relation},
     role::{DENIED, acts_as, is_superuser},
+    table::note_cluster,
 };
-use crate::error::{Result, SqlError, SqlState};
+use crate::{
+    catalog::{CatalogView, Relation, snapshot::Named, system::is_system_schema},
+    error::{Result, SqlError, SqlState},
+    names::object_name,
+    parse::Maintained,
+};
 
 /// There is nothing to do, but the tables must exist, and belong to whoever names them.
-pub(super) fn maintain(change: &mut SchemaChange<'_>, tag: &str, relations: &[ast::ObjectName]) -> Result<()> {
+pub(super) fn maintain(change: &mut SchemaChange<'_>, tag: &str, objects: &[Maintained]) -> Result<()> {
     if tag == "CHECKPOINT" && !is_superuser(change) {
         return Err(SqlError::new(DENIED, "must be superuser to do CHECKPOINT"));
     }
-    for name in relations {
-        let relation = change.find(name)?;
-        match tag {
-            "VACUUM" | "ANALYZE" => {
-                if !acts_as(change, &relation.owner) && !owns_database(change) {
-                    let (name, what) = (&relation.name, tag.to_lowercase());
-                    let message = format!("skipping \"{name}\" --- only table or database owner can {what} it");
-                    change.warning(SqlState("01000"), message);
+    for object in objects {
+        match object {
+            Maintained::Table(name, columns) => maintain_table(change, tag, name, columns)?,
+            Maintained::Ordered(name, index) => {
+                let relation = change.find(name)?;
+                must_own_relation(change, &relation)?;
+                note_cluster(change, Relation::clone(&relation), Some(index))?;
+            }
+            Maintained::Index(name) => {
+                let (schema, name) = object_name(name)?;
+                change.may_look_into(schema.as_deref())?;
+                match change.catalog.named(schema.as_deref(), &name) {
+                    Some(Named::Index { table, .. }) => {
+                        must_own(change, &stored(change, table)?.owner, "index", &name)?
+                    }
+                    Some(Named::Relation(_)) => {
+                        return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("\"{name}\" is not an index")));
+                    }
+                    None => return Err(no_relation(schema.as_deref(), &name)),
                 }
             }
-            _ => must_own_relation(change, &relation)?,
+            Maintained::Schema(name) => {
+                let schema = change.catalog.schemas().into_iter().find(|schema| schema.name == *name);
+                must_own(change, &schema.ok_or_else(|| no_schema(name))?.owner, "schema", name)?;
+            }
+            Maintained::Database(name) if *name != change.catalog.snapshot.database().name => {
+                return Err(SqlError::new(
+                    SqlState::FEATURE_NOT_SUPPORTED,
+                    "can only reindex the currently open database",
+                ));
+            }
+            Maintained::Database(name) => {
+                must_own(change, &change.catalog.snapshot.database().owner, "database", name)?
+            }
         }
+    }
+    Ok(())
+}
+
+fn maintain_table(change: &mut SchemaChange<'_>, tag: &str, name: &ast::ObjectName, columns: &[String]) -> Result<()> {
+    let (schema, plain) = object_name(name)?;
+    // `vacuumdb` names the tables of the system too.
+    let of_system = change.catalog.relation(schema.as_deref(), &plain).filter(|found| is_system_schema(&found.schema));
+    let relation = of_system.map_or_else(|| change.find(name), Ok)?;
+    if let Some(unknown) = columns.iter().find(|name| relation.columns().iter().all(|column| column.name != **name)) {
+        return Err(no_column(&relation, unknown));
+    }
+    if !matches!(tag, "VACUUM" | "ANALYZE") {
+        return must_own_relation(change, &relation);
+    }
+    if !acts_as(change, &relation.owner) && !owns_database(change) {
+        let message = format!("skipping \"{plain}\" --- only table or database owner can {} it", tag.to_lowercase());
+        change.warning(SqlState("01000"), message);
     }
     Ok(())
 }

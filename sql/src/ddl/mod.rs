@@ -21,6 +21,7 @@ mod databases;
 mod domain;
 mod drop;
 mod extension;
+mod fields;
 mod foreign;
 mod grant;
 mod identity;
@@ -32,12 +33,15 @@ mod labels;
 mod like;
 mod literal;
 mod maintain;
+mod materialized;
 mod names;
 mod online;
 mod owner;
+mod parameters;
 mod pass;
 mod rename;
 mod renumber;
+mod retype;
 mod role;
 mod routine;
 mod schema;
@@ -78,7 +82,7 @@ use crate::{
     exec,
     names::always_quoted,
     optimize,
-    parse::{Body, OwnStatement},
+    parse::{Body, Maintained, OwnStatement},
     security::audit,
     shared::{Canceller, Database, cache},
     types::Row,
@@ -119,6 +123,8 @@ pub struct ChangeState {
 pub enum Sequel {
     /// The INSERT of CREATE TABLE AS.
     Fill(String),
+    /// The INSERT into a materialized view. It runs as the view's owner, who has chosen the functions that it calls.
+    Refresh { text: String, owner: String, is_new: bool },
     /// A query, and the error if it finds a row.
     Forbid(String, SqlError),
 }
@@ -220,20 +226,22 @@ pub enum Done {
 /// Whether the statement changes the catalog (the others of the same class are accepted and do nothing, or are refused).
 pub fn changes_catalog(body: &Body) -> bool {
     match body {
-        Body::Sql(syntax) => !matches!(**syntax, Ast::Vacuum(_) | Ast::Analyze(_)),
+        Body::Sql(_) => true,
         Body::Own(own) => {
-            let changes = matches!(
-                **own,
-                OwnStatement::AlterSequence(_)
-                    | OwnStatement::AlterIdentity(_)
-                    | OwnStatement::AlterExtension { .. }
-                    | OwnStatement::Comment(_)
-                    | OwnStatement::Schema(_)
-                    | OwnStatement::Role(_)
-                    | OwnStatement::Type(_)
-                    | OwnStatement::Database(_)
-                    | OwnStatement::Routine(_)
-            );
+            let changes = matches!(&**own, OwnStatement::Maintenance { objects, .. } if matches!(objects[..], [Maintained::Ordered(..)]))
+                || matches!(
+                    **own,
+                    OwnStatement::AlterSequence(_)
+                        | OwnStatement::AlterIdentity(_)
+                        | OwnStatement::Materialized(_)
+                        | OwnStatement::AlterExtension { .. }
+                        | OwnStatement::Comment(_)
+                        | OwnStatement::Schema(_)
+                        | OwnStatement::Role(_)
+                        | OwnStatement::Type(_)
+                        | OwnStatement::Database(_)
+                        | OwnStatement::Routine(_)
+                );
             changes && !own.is_do()
         }
         Body::SplitAt { .. } | Body::Empty => false,
@@ -255,16 +263,16 @@ pub fn tag(body: &Body) -> &'static str {
         Ast::CreateSchema { .. } => "CREATE SCHEMA",
         Ast::CreateSequence { .. } => "CREATE SEQUENCE",
         Ast::AlterTable(_) => "ALTER TABLE",
-        Ast::AlterIndex { .. } => "ALTER INDEX",
+
         Ast::AlterSchema(_) => "ALTER SCHEMA",
         Ast::Truncate(_) => "TRUNCATE TABLE",
         Ast::CreateExtension(_) => "CREATE EXTENSION",
         Ast::DropExtension(_) => "DROP EXTENSION",
-        Ast::Vacuum(_) => "VACUUM",
-        Ast::Analyze(_) => "ANALYZE",
+
         Ast::Drop { object_type, .. } => match object_type {
             ast::ObjectType::Table => "DROP TABLE",
             ast::ObjectType::View => "DROP VIEW",
+            ast::ObjectType::MaterializedView => "DROP MATERIALIZED VIEW",
             ast::ObjectType::Index => "DROP INDEX",
             ast::ObjectType::Schema => "DROP SCHEMA",
             ast::ObjectType::Sequence => "DROP SEQUENCE",
@@ -342,7 +350,10 @@ impl SchemaChange<'_> {
             }
             Body::Own(own) => {
                 match &**own {
-                    OwnStatement::Maintenance { tag, relations } => maintain::maintain(self, tag, relations)?,
+                    OwnStatement::Maintenance { tag, objects } => maintain::maintain(self, tag, objects)?,
+                    OwnStatement::Materialized(statement) => {
+                        Box::pin(materialized::materialized_statement(self, statement)).await?
+                    }
                     OwnStatement::AlterSequence(alter) => sequences::alter_sequence(self, alter).await?,
                     OwnStatement::AlterIdentity(alter) => identity::alter_identity(self, alter).await?,
                     OwnStatement::TransferLeader { range, node } => split::transfer_leader(self, *range, *node).await?,
@@ -375,11 +386,10 @@ impl SchemaChange<'_> {
             }
             Ast::CreateSequence { .. } => sequences::create_sequence(self, syntax).await?,
             Ast::AlterTable(alter) => alter::alter_table(self, alter).await?,
-            Ast::AlterIndex { name, operation } => index::alter_index(self, name, operation)?,
+
             Ast::Truncate(truncate) => truncate::truncate(self, truncate).await?,
             Ast::Drop { .. } => drop::drop_objects(self, syntax).await?,
-            // Nothing is collected yet.
-            Ast::Vacuum(_) | Ast::Analyze(_) => {}
+
             Ast::CreateType { .. } | Ast::CreateDomain(_) => return Err(SqlError::unsupported("CREATE TYPE")),
             Ast::CreateExtension(create) => extension::create_extension(self, create).await?,
             Ast::DropExtension(drop) => extension::drop_extensions(self, drop).await?,
@@ -508,7 +518,7 @@ impl SchemaChange<'_> {
     /// An existing table.
     fn find_table(&self, name: &ast::ObjectName) -> Result<Arc<Relation>> {
         let found = self.find(name)?;
-        if found.table().is_none() {
+        if found.table().is_none() || found.materialized().is_some() {
             let message = format!("\"{}\" is not a table", found.name);
             return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message));
         }

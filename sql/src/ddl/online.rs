@@ -81,8 +81,9 @@ pub(super) async fn add_constraint(
             return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
         }
         Constraint::Key(spec) => return add_key(change, relation, spec).await,
-        Constraint::Check { name, text, column } => {
-            let oid = add_check(change, &mut relation, name, text, column.as_deref()).await?;
+        Constraint::Check { name, text, no_inherit } => {
+            let oid = add_check(change, &mut relation, name, text).await?;
+            table_mut(&mut relation)?.details.remarks.uninherited.extend(no_inherit.then_some(oid));
             change.put(relation)?;
             oid
         }
@@ -153,7 +154,7 @@ async fn stand_in_for_not_null(
     columns: &[String],
 ) -> Result<u32> {
     let names: Vec<String> = columns.iter().map(|name| always_quoted(name)).collect();
-    let oid = add_check(change, relation, None, format!("num_nulls({}) = 0", names.join(", ")), None).await?;
+    let oid = add_check(change, relation, None, format!("num_nulls({}) = 0", names.join(", "))).await?;
     let table = table_mut(relation)?;
     let ids = include_columns(table, columns)?;
     table.details.unvalidated.insert(oid, Unvalidated::NotNull(ids));
@@ -167,7 +168,9 @@ async fn add_key(change: &mut SchemaChange<'_>, old: Relation, spec: KeySpec) ->
     if spec.deferrable.is_none() && is_alone && is_for_job(change, &old).await? {
         index.kind = IndexKind::Building;
         if spec.primary {
+            let remarks = table_of(&new)?.details.remarks.clone();
             new = with_shadows(change, old, &spec, index.oid).await?;
+            table_mut(&mut new)?.details.remarks = remarks;
             index.include = new.columns().iter().map(|column| column.id).collect();
         }
         let (id, oid) = (new.id, index.oid);

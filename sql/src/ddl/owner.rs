@@ -91,9 +91,8 @@ pub(super) fn give_relation(change: &mut SchemaChange<'_>, relation: Relation, t
         }
     }
     // What belongs to its columns goes along.
-    let sequences: Vec<_> = relation.columns().iter().filter_map(|column| column.owned_sequence).collect();
-    for sequence in sequences {
-        let sequence = stored(change, sequence)?;
+    for sequence in super::sequences::owned_sequences(change, relation.id, None) {
+        let sequence = stored(change, sequence.id)?;
         change_relation_owner(change, sequence, &owner)?;
     }
     change_relation_owner(change, relation, &owner)

@@ -8,13 +8,14 @@ use super::{
     alter::checks_using,
     constraint::constraint_names,
     create::{is_no_type, nextval_text},
+    fields::rename_field,
     foreign::stored,
     index::rename_index,
     index_key::indexes_computing,
     table_mut, table_of,
 };
 use crate::{
-    catalog::{Relation, RelationKind, deparse},
+    catalog::{Relation, RelationKind, deparse, types::row_type},
     error::{Result, SqlError, SqlState},
     names::fold,
     parse::walk,
@@ -28,21 +29,22 @@ pub(super) fn rename_relation(change: &mut SchemaChange<'_>, mut relation: Relat
     if !matches!(relation.kind, RelationKind::Sequence(_)) {
         is_no_type(change, &relation.schema, new_name)?;
     }
+    let old_default = Some(nextval_text(&relation.schema, &relation.name));
     relation.name = new_name.to_owned();
     let relation = change.put(relation)?;
-    // Columns that draw from a sequence name it in their default.
+    // Defaults of earlier versions have the name of their sequence, and not its OID.
     if let RelationKind::Sequence(_) = relation.kind {
         let users: Vec<TableId> = change
             .catalog
             .snapshot
             .relations()
-            .filter(|table| table.columns().iter().any(|column| column.owned_sequence == Some(relation.id)))
+            .filter(|table| table.columns().iter().any(|column| column.default == old_default))
             .map(|table| table.id)
             .collect();
         for user in users {
             let mut table = stored(change, user)?;
             for column in &mut table_mut(&mut table)?.columns {
-                if column.owned_sequence == Some(relation.id) {
+                if column.default == old_default {
                     column.default = Some(nextval_text(&relation.schema, &relation.name));
                 }
             }
@@ -78,7 +80,9 @@ pub(super) fn rename_column(change: &mut SchemaChange<'_>, mut relation: Relatio
     for check in table.checks.iter_mut().filter(|check| checks.contains(&check.oid)) {
         check.expression = renamed(&check.expression, old, new)?;
     }
-    change.put(relation).map(|_| ())
+    let before = change.catalog.clone();
+    let relation = change.put(relation)?;
+    row_type(&relation).map_or(Ok(()), |ty| rename_field(change, &before, ty, old, new))
 }
 
 pub(super) fn rename_constraint(

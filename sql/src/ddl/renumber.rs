@@ -5,7 +5,9 @@ use std::{collections::BTreeMap, mem::take};
 use base::{IndexId, TableId};
 
 use crate::{
-    catalog::{Relation, RelationKind, Routine, Table, TableDetails, Trigger, View, store::Stored},
+    catalog::{
+        Relation, RelationKind, Routine, Table, TableDetails, Trigger, View, descriptor::Meanings, store::Stored,
+    },
     types::{
         DataType, Value,
         user::{Definition, Kind, UserType},
@@ -179,9 +181,13 @@ impl Renumbering {
         self.keys(&mut details.predicates);
         self.keys(&mut details.indexes);
         self.keys(&mut details.unvalidated);
-        let mut full_matches = Vec::from_iter(details.full_matches.iter().copied());
-        full_matches.iter_mut().for_each(|oid| self.oid(oid));
-        details.full_matches = full_matches.into_iter().collect();
+        self.keys(&mut details.remarks.indexes);
+        for oids in [&mut details.full_matches, &mut details.remarks.uninherited] {
+            *oids = oids.iter().map(|oid| self.of(*oid)).collect();
+        }
+        if let Some(view) = &mut details.materialized {
+            self.query(&mut view.query, &mut view.meanings);
+        }
         for expression in details.expressions.values_mut().flatten() {
             self.text(&mut expression.text);
             self.ty(&mut expression.ty);
@@ -193,9 +199,13 @@ impl Renumbering {
 
     fn view(&self, view: &mut View) {
         view.columns.iter_mut().for_each(|column| self.ty(&mut column.ty));
-        self.text(&mut view.query);
-        view.meanings.relations.iter_mut().for_each(|named| self.id(&mut named.id));
-        view.meanings.objects.iter_mut().for_each(|named| self.oid(&mut named.oid));
+        self.query(&mut view.query, &mut view.meanings);
+    }
+
+    fn query(&self, query: &mut String, meanings: &mut Meanings) {
+        self.text(query);
+        meanings.relations.iter_mut().for_each(|named| self.id(&mut named.id));
+        meanings.objects.iter_mut().for_each(|named| self.oid(&mut named.oid));
     }
 
     fn user_type(&self, ty: &mut UserType) {

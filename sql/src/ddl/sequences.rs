@@ -1,5 +1,7 @@
 //! CREATE SEQUENCE, and the sequences behind columns.
 
+use std::sync::Arc;
+
 use base::TableId;
 use sqlparser::ast::{self, SequenceOptions, Statement as Ast};
 
@@ -9,19 +11,18 @@ use super::{
     foreign::stored,
     identity::identity_of,
     no_column,
-    owner::{give_relation, must_own_relation},
-    rename::rename_relation,
+    owner::must_own_relation,
     temporary::schema_for,
     truncate::{locked_sequence, write_sequence},
 };
 use crate::{
     catalog::{
-        CatalogView, ColumnId, RelationKind, Schema, Sequence,
+        CatalogView, ColumnId, Relation, RelationKind, Schema, Sequence,
         store::{self, SequenceState},
     },
     error::{Result, SqlError, SqlState},
     names::object_name,
-    parse::{AlterSequence, roles::RoleName},
+    parse::AlterSequence,
     types::{DataType, parse_type_name},
 };
 
@@ -30,7 +31,7 @@ pub(super) async fn create_sequence(change: &mut SchemaChange<'_>, syntax: &Ast)
         return Err(SqlError::internal("not CREATE SEQUENCE"));
     };
     let (schema, name) = object_name(name)?;
-    let schema: std::sync::Arc<Schema> = schema_for(change, *temporary, schema.as_deref(), &name).await?;
+    let schema: Arc<Schema> = schema_for(change, *temporary, schema.as_deref(), &name).await?;
     if is_taken(change, &schema, &name, *if_not_exists)? {
         return Ok(());
     }
@@ -65,17 +66,12 @@ pub(super) async fn alter_sequence(change: &mut SchemaChange<'_>, alter: &AlterS
         return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message));
     };
     must_own_relation(change, &relation)?;
-    if let Some(new_name) = &alter.rename_to {
-        return rename_relation(change, stored(change, relation.id)?, &crate::names::fold(new_name));
-    }
+
     let mut changed = stored(change, relation.id)?;
-    if let Some(owner) = &alter.owner_to {
-        let owner = RoleName::Named(crate::names::fold(owner));
-        return give_relation(change, changed, &owner);
-    }
+
     let mut sequence = altered(&name, old, alter)?;
     if let Some(owner) = &alter.owned_by {
-        if let Some((table, _)) = identity_of(change, old) {
+        if let Some((table, _)) = identity_of(change, &relation) {
             return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "cannot change ownership of identity sequence")
                 .detail(format!("Sequence \"{name}\" is linked to table \"{}\".", table.name)));
         }
@@ -152,7 +148,8 @@ fn own(change: &mut SchemaChange<'_>, column: &ast::ObjectName, sequence: TableI
     let (table, column) = owner_column(change, column)?;
     let mut relation = stored(change, table)?;
     for other in &mut super::table_mut(&mut relation)?.columns {
-        if other.id == column {
+        // An identity column goes on drawing from its own.
+        if other.id == column && other.identity.is_none() {
             other.owned_sequence = Some(sequence);
         }
     }
@@ -160,8 +157,23 @@ fn own(change: &mut SchemaChange<'_>, column: &ast::ObjectName, sequence: TableI
     Ok((table, column))
 }
 
+/// The sequences that belong to a table, or to one column of it. A column may have several, and knows of its latest only.
+pub(super) fn owned_sequences(
+    change: &SchemaChange<'_>,
+    table: TableId,
+    column: Option<ColumnId>,
+) -> Vec<Arc<Relation>> {
+    let is_owned = |relation: &&Arc<Relation>| match &relation.kind {
+        RelationKind::Sequence(Sequence { owned_by: Some((of, id)), .. }) => {
+            *of == table && column.is_none_or(|column| column == *id)
+        }
+        _ => false,
+    };
+    change.catalog.snapshot.relations().filter(is_owned).cloned().collect()
+}
+
 /// Nobody owns the sequence any more.
-fn disown(change: &mut SchemaChange<'_>, sequence: TableId) -> Result<()> {
+pub(super) fn disown(change: &mut SchemaChange<'_>, sequence: TableId) -> Result<()> {
     let owners: Vec<TableId> = change
         .catalog
         .snapshot

@@ -3,27 +3,27 @@
 use base::TableId;
 use sqlparser::ast;
 
-use super::{SchemaChange, foreign::stored, no_column, table_mut, table_of, view::set_view_options};
-use crate::{
-    catalog::{Relation, RelationKind, details::ColumnDetails},
-    error::{Result, SqlError, SqlState},
-    names::fold,
-    parse::TableChange,
+use super::{
+    SchemaChange,
+    foreign::stored,
+    no_column,
+    parameters::{OF_COLUMNS, OF_TABLES, set_parameters},
+    retype::change_type,
+    sequences::owned_sequences,
+    table_mut, table_of,
+    view::set_view_options,
 };
-
-/// Storage parameters of tables besides those of autovacuum. They are kept and shown.
-const OPTIONS: [&str; 6] = [
-    "fillfactor",
-    "parallel_workers",
-    "toast_tuple_target",
-    "user_catalog_table",
-    "log_autovacuum_min_duration",
-    "vacuum_truncate",
-];
+use crate::{
+    catalog::{Relation, RelationKind, details::ColumnDetails, remarks::ColumnRemarks, snapshot::TEMPORARY},
+    error::{Result, SqlError, SqlState},
+    names::{fold, is_temporary},
+    parse::{TableChange, storage::must_be_default_tablespace},
+};
 
 pub(super) async fn change_table(change: &mut SchemaChange<'_>, id: TableId, alteration: &TableChange) -> Result<()> {
     let relation = stored(change, id)?;
     must_be_settled(change, &relation, "ALTER TABLE")?;
+    must_apply(&relation, alteration)?;
     match alteration {
         TableChange::Constraint { name, deferrable } => retime_constraint(change, relation, name, *deferrable),
         TableChange::Statistics { column, target } => {
@@ -37,9 +37,51 @@ pub(super) async fn change_table(change: &mut SchemaChange<'_>, id: TableId, alt
             drop_expression(change, relation, &fold(column), *if_exists)
         }
         TableChange::Options(options) => set_options(change, relation, options),
+        TableChange::Type { column, data_type, collation, using } => {
+            change_type(change, relation, &fold(column), data_type, collation.as_ref(), using.as_deref()).await
+        }
+        TableChange::Compression { column, method } => remark_on_column(change, relation, column, |remarks| {
+            remarks.compression = *method;
+            Ok(())
+        }),
+        TableChange::ColumnOptions { column, options } => remark_on_column(change, relation, column, |remarks| {
+            set_parameters(&mut remarks.options, OF_COLUMNS, options)
+        }),
+        TableChange::Tablespace(name) => must_be_default_tablespace(name),
+        TableChange::Nothing => Ok(()),
         TableChange::Schema(name) => move_to_schema(change, relation, name),
         TableChange::Cluster(index) => note_cluster(change, relation, index.as_deref()),
     }
+}
+
+/// Fails with 42809 if a relation of this kind cannot be changed so.
+fn must_apply(relation: &Relation, alteration: &TableChange) -> Result<()> {
+    let applies = match alteration {
+        TableChange::Schema(_) => true,
+        TableChange::Options(_) => relation.table().is_some() || relation.view().is_some(),
+        TableChange::Type { .. } | TableChange::Constraint { .. } | TableChange::DropExpression { .. } => {
+            relation.table().is_some() && relation.materialized().is_none()
+        }
+        _ => relation.table().is_some(),
+    };
+    if applies {
+        Ok(())
+    } else {
+        Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("\"{}\" is not a table", relation.name)))
+    }
+}
+
+fn remark_on_column(
+    change: &mut SchemaChange<'_>,
+    mut relation: Relation,
+    name: &ast::Ident,
+    remark: impl FnOnce(&mut ColumnRemarks) -> Result<()>,
+) -> Result<()> {
+    let name = fold(name);
+    let id =
+        relation.columns().iter().find(|column| column.name == name).ok_or_else(|| no_column(&relation, &name))?.id;
+    remark(table_mut(&mut relation)?.details.remarks.columns.entry(id).or_default())?;
+    change.put(relation).map(drop)
 }
 
 /// Makes a generated column an ordinary one that keeps its values.
@@ -82,25 +124,11 @@ fn set_options(
     mut relation: Relation,
     options: &[(String, Option<String>)],
 ) -> Result<()> {
-    let known = |name: &str| {
-        let name = name.strip_prefix("toast.").unwrap_or(name);
-        name.starts_with("autovacuum_") || OPTIONS.contains(&name)
-    };
-    let details = &mut table_mut(&mut relation)?.details;
-    for (name, value) in options {
-        if !known(name) {
-            let message = format!("unrecognized parameter \"{name}\"");
-            return Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message));
-        }
-        match value {
-            Some(value) => details.options.insert(name.clone(), value.clone()),
-            None => details.options.remove(name),
-        };
-    }
+    set_parameters(&mut table_mut(&mut relation)?.details.options, OF_TABLES, options)?;
     change.put(relation).map(|_| ())
 }
 
-fn note_cluster(change: &mut SchemaChange<'_>, mut relation: Relation, name: Option<&str>) -> Result<()> {
+pub(super) fn note_cluster(change: &mut SchemaChange<'_>, mut relation: Relation, name: Option<&str>) -> Result<()> {
     table_mut(&mut relation)?.details.clustered = name.map(|name| index_oid(&relation, name)).transpose()?;
     change.put(relation).map(drop)
 }
@@ -136,15 +164,25 @@ fn index_oid(relation: &Relation, name: &str) -> Result<u32> {
 
 /// Moves a table with its indexes and the sequences of its columns.
 fn move_to_schema(change: &mut SchemaChange<'_>, relation: Relation, name: &str) -> Result<()> {
+    if is_temporary(&relation.schema) || name == TEMPORARY || is_temporary(name) {
+        return Err(SqlError::new(
+            SqlState::FEATURE_NOT_SUPPORTED,
+            "cannot move objects into or out of temporary schemas",
+        ));
+    }
+    if matches!(&relation.kind, RelationKind::Sequence(sequence) if sequence.owned_by.is_some()) {
+        return Err(SqlError::new(
+            SqlState::FEATURE_NOT_SUPPORTED,
+            "cannot move an owned sequence into another schema",
+        ));
+    }
     let schema = change.target_schema(Some(name), &relation.name)?;
     if schema.oid == relation.schema_oid {
         return Ok(());
     }
-    let owned = relation.columns().iter().filter_map(|column| column.owned_sequence);
+    let owned = owned_sequences(change, relation.id, None);
     let mut moving = vec![relation.clone()];
-    for sequence in owned {
-        moving.push(stored(change, sequence)?);
-    }
+    moving.extend(owned.iter().map(|sequence| Relation::clone(sequence)));
     for mut relation in moving {
         let indexes = relation.table().into_iter().flat_map(|table| &table.indexes).map(|index| &index.name);
         let mut names = std::iter::once(&relation.name).chain(indexes);

@@ -226,6 +226,7 @@ fn skip_foreign_keys(change: &mut SchemaChange<'_>, mut relation: Relation, skip
 fn check_relation(create: &CreateTrigger, relation: &Relation) -> Result<()> {
     let is_instead = create.timing == Timing::InsteadOf;
     let (what, detail) = match relation.kind {
+        _ if relation.materialized().is_some() => ("cannot have triggers", "Only tables and views can."),
         RelationKind::Table(_) if is_instead => ("is a table", "Tables cannot have INSTEAD OF triggers."),
         RelationKind::View(_) if create.each_row && !is_instead => {
             ("is a view", "Views cannot have row-level BEFORE or AFTER triggers.")

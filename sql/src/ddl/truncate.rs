@@ -52,7 +52,7 @@ pub(super) async fn truncate(change: &mut SchemaChange<'_>, truncate: &ast::Trun
     Ok(())
 }
 
-async fn empty(change: &mut SchemaChange<'_>, id: TableId, restart: bool) -> Result<()> {
+pub(super) async fn empty(change: &mut SchemaChange<'_>, id: TableId, restart: bool) -> Result<()> {
     let mut relation = stored(change, id)?;
     let count = table_of(&relation)?.indexes.len();
     for position in 0..count {

@@ -40,11 +40,11 @@ pub(super) async fn type_statement(change: &mut SchemaChange<'_>, statement: &Ty
     match statement {
         TypeStatement::CreateEnum { name, labels } => {
             let definition = Definition::Enum(new_labels(change, labels).await?);
-            create_type(change, name, Kind::Enum, definition).await
+            create_type(change, name, Kind::Enum, definition, None).await
         }
         TypeStatement::CreateComposite { name, attributes } => {
             let definition = Definition::Composite(new_attributes(change, attributes)?);
-            create_type(change, name, Kind::Composite, definition).await
+            create_type(change, name, Kind::Composite, definition, None).await
         }
         TypeStatement::CreateDomain { name, domain } => create_domain(change, name, domain).await,
         TypeStatement::Alter { name, change: alteration, .. } => alter_type(change, name, alteration).await,
@@ -58,9 +58,10 @@ pub(super) async fn create_type(
     name: &ast::ObjectName,
     kind: Kind,
     definition: Definition,
+    collation: Option<u32>,
 ) -> Result<()> {
     let (schema, name) = object_name(name)?;
-    let schema = change.target_schema(schema.as_deref(), &name)?;
+    let schema = super::temporary::schema_for(change, false, schema.as_deref(), &name).await?;
     if !is_type_name_free(&change.catalog, &schema.name, &name) {
         return Err(exists(&name));
     }
@@ -78,6 +79,7 @@ pub(super) async fn create_type(
             owner: change.environment.eval.session.user.clone(),
             acl: initial_acl(change, Object::Type, schema.oid),
             definition,
+            collation,
         },
     )
 }
@@ -308,8 +310,8 @@ pub(super) fn type_dependents(change: &SchemaChange<'_>, ty: DataType, on: &str)
     let routines = change.catalog.snapshot.routines.all().filter(takes).cloned();
     dependents.extend(routines.map(|routine| Dependent::Routine { routine, on: on.clone() }));
     for relation in change.catalog.snapshot.relations() {
-        if let Some(view) = relation.view() {
-            if mentions(&view.query) || view.columns.iter().any(|column| uses(column.ty)) {
+        if let Some((query, _)) = relation.query() {
+            if mentions(query) || relation.columns().iter().any(|column| uses(column.ty)) {
                 dependents.push(Dependent::View { view: Arc::clone(relation), on: on.clone() });
             }
             continue;

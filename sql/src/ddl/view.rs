@@ -15,30 +15,33 @@ use super::{
     foreign::stored,
     literal::{read_literal, settle_times, settle_types},
     owner::must_own_relation,
-    qualified,
     temporary::schema_for,
 };
 use crate::{
-    access::Needs,
     bind::{self, BindOptions},
     catalog::{
         Column, ColumnId, Relation, RelationKind, View, deparse,
         descriptor::{Meanings, NamedObject},
+        remarks::Options,
         snapshot::Named,
     },
     error::{Result, SqlError, SqlState},
     names::{fold, is_temporary, object_name},
-    parse::{Body, Event},
+    parse::{
+        Event,
+        storage::{self, Parameter},
+    },
     types::{DataType, FormatOptions, Value, decode_text, registry, user::Kind},
 };
 
 pub(super) async fn create_view(change: &mut SchemaChange<'_>, create: &ast::CreateView) -> Result<()> {
     if create.materialized {
-        return Err(SqlError::unsupported("CREATE MATERIALIZED VIEW"));
+        return Err(SqlError::new(SqlState::SYNTAX_ERROR, "syntax error at or near \"MATERIALIZED\""));
     }
     let (schema, name) = object_name(&create.name)?;
     let names: Vec<String> = create.columns.iter().map(|column| fold(&column.name)).collect();
-    let mut view = View { options: view_options(&create.options)?, ..bind_view(change, &create.query, &names)? };
+    let mut view = bind_view(change, &create.query, &names)?;
+    set_options(&mut view.options, &storage::of_relation(&create.options)?)?;
     let rests_on_temporary = schema.is_none() && reads_temporary(change, &view);
     if rests_on_temporary && !create.temporary {
         change.notice(SqlState("00000"), format!("view \"{name}\" will be a temporary view"));
@@ -75,7 +78,7 @@ pub(super) async fn create_view(change: &mut SchemaChange<'_>, create: &ast::Cre
 
 fn put_view(change: &mut SchemaChange<'_>, relation: Relation) -> Result<()> {
     let relation = change.put(relation)?;
-    if relation.view().is_some_and(|view| view.options.contains_key(View::CHECK_OPTION))
+    if relation.view().is_some_and(|view| view.options.get(View::CHECK_OPTION).is_some())
         && let Err(error) = bind::updatable_columns(&relation, Event::Insert, &change.catalog)
         && error.fields().message.ends_with(&format!("\"{}\"", relation.name))
     {
@@ -93,12 +96,7 @@ pub(super) fn set_view_options(
     options: &[(String, Option<String>)],
 ) -> Result<()> {
     if let RelationKind::View(view) = &mut relation.kind {
-        for (name, value) in options {
-            match value {
-                Some(value) => view.options.insert(name.clone(), option_value(name, value)?),
-                None => view.options.remove(name),
-            };
-        }
+        set_options(&mut view.options, options)?;
     }
     put_view(change, relation)
 }
@@ -140,12 +138,12 @@ pub(super) fn alter_view(
     change.put(relation).map(drop)
 }
 
-fn reads_temporary(change: &SchemaChange<'_>, view: &View) -> bool {
+pub(super) fn reads_temporary(change: &SchemaChange<'_>, view: &View) -> bool {
     let mut read = view.meanings.relations.iter().filter_map(|named| change.catalog.snapshot.get(named.id));
     read.any(|relation| is_temporary(&relation.schema))
 }
 
-fn bind_view(change: &SchemaChange<'_>, query: &ast::Query, names: &[String]) -> Result<View> {
+pub(super) fn bind_view(change: &SchemaChange<'_>, query: &ast::Query, names: &[String]) -> Result<View> {
     let ctes = query.with.iter().flat_map(|with| &with.cte_tables);
     if ctes.into_iter().any(|cte| changes_rows(&cte.query)) {
         let message = "views must not contain data-modifying statements in WITH";
@@ -167,6 +165,7 @@ fn bind_view(change: &SchemaChange<'_>, query: &ast::Query, names: &[String]) ->
         return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
     }
     let mut columns: Vec<Column> = Vec::new();
+    let mut collations = BTreeMap::new();
     for (position, output) in outputs.into_iter().enumerate() {
         let name = names.get(position).cloned().unwrap_or(output.name);
         if columns.iter().any(|other| other.name == name) {
@@ -174,13 +173,18 @@ fn bind_view(change: &SchemaChange<'_>, query: &ast::Query, names: &[String]) ->
             return Err(SqlError::new(SqlState::DUPLICATE_COLUMN, message));
         }
         let ty = if output.ty == DataType::UNKNOWN { DataType::TEXT } else { output.ty };
-        columns.push(Column::plain(ColumnId(position as u16 + 1), name, ty, output.typmod));
+        let id = ColumnId(position as u16 + 1);
+        let collation = output
+            .origin
+            .and_then(|(of, column)| change.catalog.snapshot.get(TableId(of))?.collation(ColumnId(column)));
+        collations.extend(collation.map(|collation| (id, collation)));
+        columns.push(Column::plain(id, name, ty, output.typmod));
     }
     let mut kept = query.clone();
     settle_types(change, &mut kept);
     settle_times(change, &mut kept, &literals)?;
     qualify_routines(change, &mut kept);
-    Ok(View { columns, query: kept.to_string(), meanings, options: BTreeMap::new() })
+    Ok(View { columns, query: kept.to_string(), meanings, options: Options::default(), collations })
 }
 
 /// Looks up what literals name.
@@ -195,32 +199,19 @@ fn named_objects(change: &SchemaChange<'_>, literals: &[(DataType, String)]) -> 
 /// The views whose own texts read a column of a table.
 pub(super) fn views_reading(change: &SchemaChange<'_>, table: TableId, column: ColumnId) -> Vec<Arc<Relation>> {
     let mut views = dependent_views(change, &[table]);
-    views.retain(|view| {
-        let needs = needs_of(change, &format!("SELECT FROM {}", qualified(view)));
-        // What cannot be read any more may use anything.
-        needs.map_or(true, |needs| needs.view_reads(view.id, table, column))
-    });
+    // What cannot be read any more may use anything.
+    views.retain(|view| bind::columns_read(view, &change.catalog).map_or(true, |read| read.contains(&(table, column))));
     views
-}
-
-fn needs_of(change: &SchemaChange<'_>, query: &str) -> Result<Needs> {
-    let parsed = crate::parse::parse(query)?;
-    let Some(Body::Sql(syntax)) = parsed.first().map(|parsed| &parsed.body) else {
-        return Err(SqlError::internal("an internal query is not a statement"));
-    };
-    let options = BindOptions { source: query, parameters: &[] };
-    Ok(bind::bind_statement(syntax, &change.catalog, &options)?.needs)
 }
 
 /// The views that rest on one of these relations, directly or through other views.
 pub(super) fn dependent_views(change: &SchemaChange<'_>, ids: &[TableId]) -> Vec<Arc<Relation>> {
     let snapshot = &change.catalog.snapshot;
     let mut resting: BTreeSet<TableId> = ids.iter().copied().collect();
-    let rests_on = |view: &View, resting: &BTreeSet<TableId>| {
-        let meanings = &view.meanings;
+    let rests_on = |(query, meanings): (&str, &Meanings), resting: &BTreeSet<TableId>| {
         let objects = meanings.objects.iter().filter(|object| object.ty == DataType::REGCLASS);
         let row_types = resting.iter().filter_map(|id| Kind::Row.oid(u64::from(id.0)));
-        if row_types.flat_map(|ty| [Some(ty), ty.array()]).flatten().any(|ty| view.query.contains(&ty.to_string())) {
+        if row_types.flat_map(|ty| [Some(ty), ty.array()]).flatten().any(|ty| query.contains(&ty.to_string())) {
             return true;
         }
         let mut named =
@@ -228,8 +219,8 @@ pub(super) fn dependent_views(change: &SchemaChange<'_>, ids: &[TableId]) -> Vec
         named.any(|id| resting.contains(&id))
     };
     loop {
-        let views = snapshot.relations().filter_map(|relation| Some((relation.id, relation.view()?)));
-        let more = views.filter(|(id, view)| !resting.contains(id) && rests_on(view, &resting)).map(|(id, _)| id);
+        let views = snapshot.relations().filter_map(|relation| Some((relation.id, relation.query()?)));
+        let more = views.filter(|(id, view)| !resting.contains(id) && rests_on(*view, &resting)).map(|(id, _)| id);
         let more: Vec<TableId> = more.collect();
         if more.is_empty() {
             break;
@@ -240,16 +231,11 @@ pub(super) fn dependent_views(change: &SchemaChange<'_>, ids: &[TableId]) -> Vec
     found.cloned().collect()
 }
 
-fn view_options(written: &ast::CreateTableOptions) -> Result<BTreeMap<String, String>> {
-    let ast::CreateTableOptions::With(options) = written else { return Ok(BTreeMap::new()) };
-    let read = |option: &ast::SqlOption| {
-        let (name, value) = match option {
-            ast::SqlOption::KeyValue { key, value } => (fold(key), value.to_string()),
-            other => (other.to_string(), "true".to_owned()),
-        };
-        option_value(&name, value.trim_matches('\'')).map(|value| (name, value))
-    };
-    options.iter().map(read).collect()
+fn set_options(options: &mut Options, given: &[Parameter]) -> Result<()> {
+    for (name, value) in given {
+        options.set(name, value.as_ref().map(|value| option_value(name, value)).transpose()?);
+    }
+    Ok(())
 }
 
 /// Checks an option of a view, and returns its value as it is kept.

@@ -33,6 +33,10 @@ pub enum Commented {
         name: String,
         table: ast::ObjectName,
     },
+    DomainConstraint {
+        name: String,
+        domain: ast::ObjectName,
+    },
     Schema(String),
     Database(String),
     Role(String),
@@ -126,7 +130,7 @@ fn object(parser: &mut Parser<'_>) -> Result<Commented, ParserError> {
         if !word(parser, "DOMAIN") {
             return Ok(Commented::Constraint { name, table: parser.parse_object_name(false)? });
         }
-        other(parser, "CONSTRAINT ON DOMAIN".to_owned())
+        Ok(Commented::DomainConstraint { name, domain: parser.parse_object_name(false)? })
     } else {
         const OTHERS: [&str; 14] = [
             "AGGREGATE",

@@ -9,7 +9,7 @@ use sqlparser::{
 };
 
 use super::{
-    Body, Comment, Commented, grants,
+    Body, Comment, Commented, Maintained, MaterializedAction, grants,
     own::{OwnStatement, Read},
     roles::{Parse, expect, identifier, setting, skip, word, words},
     walk,
@@ -175,7 +175,13 @@ pub(super) fn take_databases(body: &mut Body, tokens: &[TokenWithSpan]) -> Vec<V
         }
         Body::SplitAt { relation, .. } => take(relation),
         Body::Own(own) => match &mut **own {
-            OwnStatement::Maintenance { relations, .. } => relations.iter_mut().for_each(take),
+            OwnStatement::Maintenance { objects, .. } => {
+                objects.iter_mut().filter_map(Maintained::relation).for_each(take)
+            }
+            OwnStatement::Materialized(statement) => match &mut statement.action {
+                MaterializedAction::Create(create) => take(&mut create.name),
+                MaterializedAction::Refresh { name, .. } => take(name),
+            },
             OwnStatement::AlterSequence(alter) => take(&mut alter.name),
             OwnStatement::AlterIdentity(alter) => take(&mut alter.table),
             OwnStatement::Comment(comment) => {

@@ -12,17 +12,18 @@ use sqlparser::{
 use super::{
     depth,
     own::{Options, OwnStatement, Read},
-    rescue::is_word,
+    rescue::{is_word, starts},
+    roles::words,
     table::{self, TableChange},
 };
 
-/// ALTER TABLE with an operation on an identity column, and perhaps others.
+/// ALTER TABLE with an operation that the parser does not know, and perhaps others; or ALTER of another kind of relation.
 #[derive(Clone, Debug)]
 pub struct AlterIdentity {
     pub table: ast::ObjectName,
     pub if_exists: bool,
-    /// It was written as ALTER VIEW.
-    pub is_view: bool,
+    /// The first words of the statement, which say what kind of relation it is about.
+    pub tag: &'static str,
     pub operations: Vec<TableOperation>,
 }
 
@@ -52,10 +53,14 @@ pub enum IdentityChange {
     },
 }
 
-/// Reads ALTER TABLE if it is about identity columns. `tokens` are the whole statement.
+/// Reads ALTER of a relation, unless the parser or `own` knows all of it. `tokens` are the whole statement.
 pub(super) fn read(parser: &mut Parser<'_>, tokens: &[TokenWithSpan]) -> Option<Result<Read, ParserError>> {
-    let is_about = is_word(&tokens[1], "VIEW")
-        || (0..tokens.len()).any(|at| changes_identity(&tokens[at..]) || table::begins(&tokens[at..]));
+    let anywhere = |begins: fn(&[TokenWithSpan]) -> bool| (0..tokens.len()).any(|at| begins(&tokens[at..]));
+    let is_about = if is_word(&tokens[1], "SEQUENCE") {
+        anywhere(|rest| starts(rest, &["SET"]) || starts(rest, &["RENAME", "TO"]) || starts(rest, &["OWNER", "TO"]))
+    } else {
+        !is_word(&tokens[1], "TABLE") || anywhere(changes_identity) || anywhere(table::begins)
+    };
     is_about.then(|| alter_table(parser).map(Read::Own))
 }
 
@@ -73,12 +78,16 @@ fn changes_identity(tokens: &[TokenWithSpan]) -> bool {
 
 fn alter_table(parser: &mut Parser<'_>) -> Result<OwnStatement, ParserError> {
     parser.expect_keyword(Keyword::ALTER)?;
-    let is_view = is_word(&parser.next_token(), "VIEW");
+    const TAGS: [&str; 5] = ["ALTER TABLE", "ALTER VIEW", "ALTER INDEX", "ALTER SEQUENCE", "ALTER MATERIALIZED VIEW"];
+    let next = parser.peek_token();
+    let Some(tag) = TAGS.into_iter().find(|tag| words(parser, &Vec::from_iter(tag.split(' ').skip(1)))) else {
+        return parser.expected("a kind of relation", next);
+    };
     let if_exists = parser.parse_keywords(&[Keyword::IF, Keyword::EXISTS]);
     let _only = parser.parse_keyword(Keyword::ONLY);
     let table = parser.parse_object_name(false)?;
     let operations = parser.parse_comma_separated(operation)?;
-    Ok(OwnStatement::AlterIdentity(AlterIdentity { table, if_exists, is_view, operations }))
+    Ok(OwnStatement::AlterIdentity(AlterIdentity { table, if_exists, tag, operations }))
 }
 
 fn operation(parser: &mut Parser<'_>) -> Result<TableOperation, ParserError> {

@@ -15,7 +15,6 @@ const OBJECTS: &[&[&str]] = &[
     &["EVENT", "TRIGGER"],
     &["FOREIGN"],
     &["LANGUAGE"],
-    &["MATERIALIZED", "VIEW"],
     &["OPERATOR"],
     &["POLICY"],
     &["PUBLICATION"],
@@ -34,12 +33,10 @@ const CLAUSES: &[&[&str]] = &[
     &["DETACH", "PARTITION"],
     &["BETWEEN", "SYMMETRIC"],
     &["GROUP", "BY", "DISTINCT"],
-    &["REFRESH", "MATERIALIZED", "VIEW"],
     &["SEARCH", "BREADTH", "FIRST"],
     &["SEARCH", "DEPTH", "FIRST"],
     &["SECURITY", "LABEL"],
-    &["SET", "COMPRESSION"],
-    &["SET", "TABLESPACE"],
+    &["ALL", "IN", "TABLESPACE"],
     &["PREPARE", "TRANSACTION"],
 ];
 

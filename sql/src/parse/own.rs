@@ -19,6 +19,8 @@ use super::transaction::{self, TransactionStatement};
 use super::types::{self, TypeStatement};
 use super::{
     comment::{self, Comment},
+    maintenance::{self, Maintained},
+    materialized::{self, MaterializedStatement},
     rescue::is_word,
 };
 
@@ -28,8 +30,9 @@ pub enum OwnStatement {
     /// VACUUM, ANALYZE, REINDEX, CLUSTER, CHECKPOINT: there is nothing to do, but the tables must exist.
     Maintenance {
         tag: &'static str,
-        relations: Vec<ast::ObjectName>,
+        objects: Vec<Maintained>,
     },
+    Materialized(MaterializedStatement),
     AlterSequence(AlterSequence),
     AlterIdentity(AlterIdentity),
     /// `ALTER EXTENSION name SET SCHEMA schema`, or `UPDATE [TO version]`.
@@ -65,8 +68,8 @@ impl OwnStatement {
         match self {
             OwnStatement::Maintenance { tag, .. } => tag,
             OwnStatement::AlterSequence(_) => "ALTER SEQUENCE",
-            OwnStatement::AlterIdentity(alter) if alter.is_view => "ALTER VIEW",
-            OwnStatement::AlterIdentity(_) => "ALTER TABLE",
+            OwnStatement::AlterIdentity(alter) => alter.tag,
+            OwnStatement::Materialized(statement) => statement.tag(),
             OwnStatement::AlterExtension { .. } => "ALTER EXTENSION",
             OwnStatement::Schema(_) => "CREATE SCHEMA",
             OwnStatement::TransferLeader { .. } => "ALTER RANGE",
@@ -114,8 +117,6 @@ pub struct AlterSequence {
     pub restart: Option<Option<ast::Expr>>,
     /// `OWNED BY`; `None` within: NONE.
     pub owned_by: Option<Option<ast::ObjectName>>,
-    pub rename_to: Option<ast::Ident>,
-    pub owner_to: Option<ast::Ident>,
 }
 
 /// What was read.
@@ -128,18 +129,19 @@ pub(super) enum Read {
 pub(super) fn read(parser: &mut Parser<'_>, tokens: &[TokenWithSpan]) -> Option<Result<Read, ParserError>> {
     let words: Vec<String> = (0..2).map(|at| parser.peek_nth_token(at).token.to_string().to_uppercase()).collect();
     match (words[0].as_str(), words[1].as_str()) {
-        ("VACUUM", _) => Some(maintenance(parser, "VACUUM")),
-        ("ANALYZE" | "ANALYSE", _) => Some(maintenance(parser, "ANALYZE")),
-        ("CHECKPOINT", _) => Some(maintenance(parser, "CHECKPOINT")),
-        ("CLUSTER", _) => Some(maintenance(parser, "CLUSTER")),
-        ("REINDEX", "TABLE" | "(") => Some(maintenance(parser, "REINDEX")),
+        ("VACUUM", _) => Some(maintenance::read(parser, "VACUUM")),
+        ("ANALYZE" | "ANALYSE", _) => Some(maintenance::read(parser, "ANALYZE")),
+        ("CHECKPOINT", _) => Some(maintenance::read(parser, "CHECKPOINT")),
+        ("CLUSTER", _) => Some(maintenance::read(parser, "CLUSTER")),
+        ("REINDEX", _) => Some(maintenance::read(parser, "REINDEX")),
         ("CREATE", "SEQUENCE") => Some(create_sequence(parser)),
         ("CREATE", "UNLOGGED" | "TEMP" | "TEMPORARY") if is_word(&parser.peek_nth_token(2), "SEQUENCE") => {
             Some(create_sequence(parser))
         }
         ("ALTER", "EXTENSION") => Some(alter_extension(parser)),
-        ("ALTER", "SEQUENCE") => Some(alter_sequence(parser)),
-        ("ALTER", "TABLE") => identity::read(parser, tokens),
+        ("CREATE", "MATERIALIZED") | ("REFRESH", _) => Some(materialized::read(parser)),
+        ("ALTER", "SEQUENCE") => identity::read(parser, tokens).or_else(|| Some(alter_sequence(parser))),
+        ("ALTER", "TABLE" | "INDEX" | "MATERIALIZED") => identity::read(parser, tokens),
         ("ALTER", "VIEW") => roles::read(parser).or_else(|| identity::read(parser, tokens)),
         ("ALTER", "RANGE") => Some(transfer_leader(parser)),
         (verb @ ("CREATE" | "ALTER" | "DROP"), what @ ("TYPE" | "DOMAIN")) => {
@@ -150,32 +152,6 @@ pub(super) fn read(parser: &mut Parser<'_>, tokens: &[TokenWithSpan]) -> Option<
         ("FETCH" | "MOVE", _) => cursor::read(parser),
         _ => transaction::read(parser).or_else(|| roles::read(parser)).or_else(|| routine::read(parser)),
     }
-}
-
-fn maintenance(parser: &mut Parser<'_>, tag: &'static str) -> Result<Read, ParserError> {
-    parser.next_token();
-    loop {
-        let word = parser.peek_token().token.to_string().to_uppercase();
-        let option = ["FULL", "FREEZE", "VERBOSE", "ANALYZE", "ANALYSE", "TABLE", "CONCURRENTLY"];
-        if option.contains(&word.as_str()) {
-            parser.next_token();
-        } else if parser.peek_token().token == Token::LParen {
-            skip_parentheses(parser)?;
-        } else {
-            break;
-        }
-    }
-    let mut relations = Vec::new();
-    while parser.peek_token().token != Token::EOF {
-        relations.push(parser.parse_object_name(false)?);
-        if parser.peek_token().token == Token::LParen {
-            skip_parentheses(parser)?;
-        }
-        if !parser.consume_token(&Token::Comma) {
-            break;
-        }
-    }
-    Ok(Read::Own(OwnStatement::Maintenance { tag, relations }))
 }
 
 fn alter_extension(parser: &mut Parser<'_>) -> Result<Read, ParserError> {
@@ -202,21 +178,6 @@ fn transfer_leader(parser: &mut Parser<'_>) -> Result<Read, ParserError> {
     }
     let node = parser.parse_literal_uint()?;
     Ok(Read::Own(OwnStatement::TransferLeader { range, node }))
-}
-
-fn skip_parentheses(parser: &mut Parser<'_>) -> Result<(), ParserError> {
-    let mut depth = 0;
-    loop {
-        match parser.next_token().token {
-            Token::LParen => depth += 1,
-            Token::RParen => depth -= 1,
-            Token::EOF => return parser.expected("a closing parenthesis", parser.peek_token()),
-            _ => {}
-        }
-        if depth == 0 {
-            return Ok(());
-        }
-    }
 }
 
 /// The options that CREATE and ALTER SEQUENCE share, in any order.
@@ -321,15 +282,8 @@ fn alter_sequence(parser: &mut Parser<'_>) -> Result<Read, ParserError> {
     parser.next_token();
     let if_exists = parser.parse_keywords(&[Keyword::IF, Keyword::EXISTS]);
     let name = parser.parse_object_name(false)?;
-    let (mut rename_to, mut owner_to) = (None, None);
     let mut options = Options::default();
-    if parser.parse_keywords(&[Keyword::RENAME, Keyword::TO]) {
-        rename_to = Some(parser.parse_identifier()?);
-    } else if parser.parse_keywords(&[Keyword::OWNER, Keyword::TO]) {
-        owner_to = Some(parser.parse_identifier()?);
-    } else {
-        while options.read(parser)? {}
-    }
+    while options.read(parser)? {}
     Ok(Read::Own(OwnStatement::AlterSequence(AlterSequence {
         name,
         if_exists,
@@ -337,7 +291,5 @@ fn alter_sequence(parser: &mut Parser<'_>) -> Result<Read, ParserError> {
         data_type: options.data_type,
         restart: options.restart,
         owned_by: options.owned_by,
-        rename_to,
-        owner_to,
     })))
 }

@@ -12,7 +12,7 @@
 //! | `INSERT INTO t … OVERRIDING USER VALUE` | `INSERT INTO TABLE t …` |
 //! | `INSERT INTO t … OVERRIDING SYSTEM VALUE` | `INSERT OVERWRITE INTO t …` |
 //! | `AS IDENTITY (START 5 INCREMENT 2)` | `AS IDENTITY (INCREMENT 2 START 5)` |
-//! | `VACUUM (…) ANALYZE t` | `VACUUM t` (there is nothing to vacuum) |
+//! | `COPY … (FORCE_QUOTE *)` | `COPY … (FORCE_QUOTE ("*"))` |
 //! | `FROM ONLY t` | `FROM t` |
 //! | `INTERVAL(2) '1 day'` | `'1 day'::INTERVAL(2)` |
 //! | `inet '10.0.0.1'` | `'10.0.0.1'::inet` |
@@ -38,6 +38,7 @@ const CLAUSES: &[Rewrite] = &[
     like::rewrite,
     exclusion::rewrite,
     table_query,
+    all_quoted,
     spellings::null_test,
     spellings::trim_spaces,
     spellings::rows_from,
@@ -62,12 +63,7 @@ pub(super) fn rescue(tokens: Vec<TokenWithSpan>) -> Vec<TokenWithSpan> {
     let closings = CLOSINGS.map(|(word, rewrite)| tokens.iter().any(|token| is_word(token, word)).then_some(rewrite));
     let mut output: Vec<TokenWithSpan> = Vec::with_capacity(tokens.len());
     let mut rest = tokens.as_slice();
-    if let Some((vacuum, options)) = rest.split_first()
-        && is_word(vacuum, "VACUUM")
-    {
-        output.push(vacuum.clone());
-        rest = after_options(options);
-    }
+
     while let Some((token, tail)) = rest.split_first() {
         if let Some(length) = locking::rewrite(rest, &mut output) {
             rest = &rest[length..];
@@ -154,20 +150,6 @@ fn identity_options(tokens: &[TokenWithSpan]) -> Option<(Vec<TokenWithSpan>, usi
     if is_list { super::identity::in_order(tokens) } else { None }
 }
 
-/// What follows the options of VACUUM, in parentheses or as words.
-fn after_options(mut rest: &[TokenWithSpan]) -> &[TokenWithSpan] {
-    if rest.first().is_some_and(|token| token.token == Token::LParen) {
-        let end = rest.iter().position(|token| token.token == Token::RParen);
-        rest = end.map_or(rest, |end| &rest[end + 1..]);
-    }
-    let option =
-        |token: &TokenWithSpan| ["FULL", "FREEZE", "VERBOSE", "ANALYZE"].iter().any(|word| is_word(token, word));
-    while rest.first().is_some_and(option) {
-        rest = &rest[1..];
-    }
-    rest
-}
-
 /// Whether this is `ALTER TABLE|INDEX name SPLIT AT …`; true for an index.
 pub(super) fn is_split_at(tokens: &[TokenWithSpan]) -> Option<bool> {
     let is_index = starts(tokens, &["ALTER", "INDEX"]);
@@ -230,6 +212,19 @@ fn copy_switch(output: &[TokenWithSpan], token: &TokenWithSpan) -> Option<TokenW
     let words = [("ON", "TRUE"), ("OFF", "FALSE")];
     let (_, word) = words.iter().find(|(word, _)| is_word(token, word))?;
     Some(TokenWithSpan { token: Token::make_keyword(word), span: token.span })
+}
+
+/// The `*` of `FORCE_QUOTE *` and `FORCE QUOTE *`.
+fn all_quoted(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let star = rest.first().filter(|token| token.token == Token::Mul && starts(output, &["COPY"]))?;
+    let name = Token::make_word("*", Some('"'));
+    let tokens = match &output[..] {
+        [.., option] if is_word(option, "FORCE_QUOTE") => vec![Token::LParen, name, Token::RParen],
+        [.., force, quote] if is_word(force, "FORCE") && is_word(quote, "QUOTE") => vec![name],
+        _ => return None,
+    };
+    output.extend(tokens.into_iter().map(|token| TokenWithSpan { token, span: star.span }));
+    Some(1)
 }
 
 /// `rest` is `AS (name type, …)` after the call of a function: the function's name, which is the alias that the parser misses.

@@ -97,7 +97,7 @@ pub(super) fn variadic(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) 
 /// Beginnings of statements, and what they are read as.
 pub(super) fn beginning(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
     const FORMS: [(&[&str], &[&str]); 6] = [
-        (&["ALTER", "INDEX", "IF", "EXISTS"], &["ALTER", "TABLE", "IF", "EXISTS"]),
+        (&["SET", "SCHEMA"], &["SET", "search_path", "TO"]),
         (&["RESET", "TIME", "ZONE"], &["RESET", "timezone"]),
         (&["SET", "LOCAL", "SESSION", "AUTHORIZATION"], &["SET", "LOCAL", "session_authorization", "TO"]),
         (&["SET", "ROLE", "TO", "DEFAULT"], &["SET", "ROLE", "NONE"]),

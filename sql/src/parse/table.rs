@@ -11,8 +11,8 @@ use super::{
     identity::TableOperation,
     rescue::is_word,
     roles::{expect, identifier, list, word, words},
+    storage::Parameter,
 };
-use crate::names::{is_bytewise_collation, object_name};
 
 #[derive(Clone, Debug)]
 pub enum TableChange {
@@ -32,7 +32,7 @@ pub enum TableChange {
         storage: char,
     },
     /// `SET (name = value, …)` and `RESET (name, …)`, where values are missing.
-    Options(Vec<(String, Option<String>)>),
+    Options(Vec<Parameter>),
     Schema(String),
     /// `ALTER COLUMN name DROP EXPRESSION`.
     DropExpression {
@@ -41,6 +41,26 @@ pub enum TableChange {
     },
     /// `CLUSTER ON index` and `SET WITHOUT CLUSTER`.
     Cluster(Option<String>),
+    /// `ALTER COLUMN name [SET DATA] TYPE`.
+    Type {
+        column: ast::Ident,
+        data_type: Box<ast::DataType>,
+        collation: Option<ast::ObjectName>,
+        using: Option<Box<ast::Expr>>,
+    },
+    /// `ALTER COLUMN name SET COMPRESSION`, by its letter in the catalog.
+    Compression {
+        column: ast::Ident,
+        method: Option<char>,
+    },
+    /// `ALTER COLUMN name SET (…)` and `RESET (…)`.
+    ColumnOptions {
+        column: ast::Ident,
+        options: Vec<Parameter>,
+    },
+    Tablespace(String),
+    /// What holds of every table: `SET WITHOUT OIDS`, `SET ACCESS METHOD heap`.
+    Nothing,
 }
 
 /// Whether one of these begins here.
@@ -49,12 +69,14 @@ pub(super) fn begins(tokens: &[TokenWithSpan]) -> bool {
     let opens = |at: usize| tokens.get(at).is_some_and(|token| token.token == Token::LParen);
     if word(0, "ALTER") {
         let at = if word(1, "COLUMN") { 3 } else { 2 };
-        let set = word(at, "SET") && ["STATISTICS", "STORAGE", "DATA"].iter().any(|next| word(at + 1, next));
+        let set = word(at, "SET")
+            && ["STATISTICS", "STORAGE", "DATA", "COMPRESSION"].iter().any(|next| word(at + 1, next))
+            || (word(at, "SET") || word(at, "RESET")) && opens(at + 1);
         return word(1, "CONSTRAINT") || word(at, "TYPE") || set || word(at, "DROP") && word(at + 1, "EXPRESSION");
     }
-    let clusters =
-        (word(0, "CLUSTER") && word(1, "ON")) || (word(0, "SET") && word(1, "WITHOUT") && word(2, "CLUSTER"));
-    clusters || (word(0, "SET") && (opens(1) || word(1, "SCHEMA"))) || (word(0, "RESET") && opens(1))
+    let sets =
+        word(0, "SET") && (opens(1) || ["SCHEMA", "WITHOUT", "TABLESPACE", "ACCESS"].iter().any(|next| word(1, next)));
+    sets || (word(0, "CLUSTER") && word(1, "ON")) || (word(0, "RESET") && opens(1))
 }
 
 pub(super) fn read(parser: &mut Parser<'_>) -> Result<TableOperation, ParserError> {
@@ -72,10 +94,21 @@ pub(super) fn read(parser: &mut Parser<'_>) -> Result<TableOperation, ParserErro
     if words(parser, &["SET", "SCHEMA"]) {
         return own(TableChange::Schema(identifier(parser)?));
     }
+    if words(parser, &["SET", "TABLESPACE"]) {
+        return own(TableChange::Tablespace(identifier(parser)?));
+    }
+    if words(parser, &["SET", "WITHOUT", "OIDS"]) || words(parser, &["SET", "ACCESS", "METHOD", "HEAP"]) {
+        return own(TableChange::Nothing);
+    }
     if word(parser, "ALTER") {
         word(parser, "COLUMN");
         return column(parser);
     }
+    own(TableChange::Options(options(parser)?))
+}
+
+/// `SET (…)` or `RESET (…)`.
+fn options(parser: &mut Parser<'_>) -> Result<Vec<Parameter>, ParserError> {
     let sets = is_word(&parser.next_token(), "SET");
     parser.expect_token(&Token::LParen)?;
     let mut options = list(parser, option)?;
@@ -83,7 +116,7 @@ pub(super) fn read(parser: &mut Parser<'_>) -> Result<TableOperation, ParserErro
         value.get_or_insert_with(|| "true".to_owned());
     }
     parser.expect_token(&Token::RParen)?;
-    own(TableChange::Options(options))
+    Ok(options)
 }
 
 fn option(parser: &mut Parser<'_>) -> Result<(String, Option<String>), ParserError> {
@@ -121,19 +154,24 @@ fn column(parser: &mut Parser<'_>) -> Result<TableOperation, ParserError> {
         let storage = if *kind == "extended" { 'x' } else { kind.chars().next().unwrap_or('p') };
         return Ok(TableOperation::Own(TableChange::Storage { column, storage }));
     }
-    let had_set = words(parser, &["SET", "DATA"]);
-    expect(parser, "TYPE")?;
-    let data_type = parser.parse_data_type()?;
-    if word(parser, "COLLATE") {
-        // There is one order of text, whatever it is called.
-        if !object_name(&parser.parse_object_name(false)?).is_ok_and(|(_, name)| is_bytewise_collation(&name)) {
-            let token = parser.peek_token();
-            return parser.expected("the collation \"C\"", token);
-        }
+    if words(parser, &["SET", "COMPRESSION"]) {
+        let next = parser.next_token();
+        let methods = [("default", None), ("pglz", Some('p')), ("lz4", Some('l'))];
+        let Some((_, method)) = methods.into_iter().find(|(name, _)| is_word(&next, name)) else {
+            return parser.expected("a method of compression", next);
+        };
+        return Ok(TableOperation::Own(TableChange::Compression { column, method }));
     }
-    let using = if word(parser, "USING") { Some(parser.parse_expr().and_then(depth::checked)?) } else { None };
-    let op = ast::AlterColumnOperation::SetDataType { data_type, using, had_set };
-    Ok(TableOperation::Other(Box::new(ast::AlterTableOperation::AlterColumn { column_name: column, op })))
+    if !is_word(&parser.peek_token(), "TYPE") && parser.peek_nth_token(1).token == Token::LParen {
+        return Ok(TableOperation::Own(TableChange::ColumnOptions { column, options: options(parser)? }));
+    }
+    words(parser, &["SET", "DATA"]);
+    expect(parser, "TYPE")?;
+    let data_type = Box::new(parser.parse_data_type()?);
+    let collation = word(parser, "COLLATE").then(|| parser.parse_object_name(false)).transpose()?;
+    let using =
+        word(parser, "USING").then(|| parser.parse_expr().and_then(depth::checked).map(Box::new)).transpose()?;
+    Ok(TableOperation::Own(TableChange::Type { column, data_type, collation, using }))
 }
 
 /// `[NOT] DEFERRABLE`, `INITIALLY IMMEDIATE|DEFERRED`, in any order: whether the constraint is deferrable, and then whether it is

@@ -77,6 +77,7 @@ pub enum TypeChange {
 
 #[derive(Clone, Debug)]
 pub struct NewDomain {
+    pub collation: Option<ast::ObjectName>,
     pub base: ast::DataType,
     pub default: Option<ast::Expr>,
     pub not_null: bool,
@@ -229,14 +230,19 @@ fn starts(parser: &Parser<'_>, expected: &[&str]) -> bool {
 
 fn new_domain(parser: &mut Parser<'_>) -> Parse<NewDomain> {
     word(parser, "AS");
-    let mut domain = NewDomain { base: parser.parse_data_type()?, default: None, not_null: false, checks: Vec::new() };
+    let mut domain = NewDomain {
+        base: parser.parse_data_type()?,
+        collation: None,
+        default: None,
+        not_null: false,
+        checks: Vec::new(),
+    };
     let mut null = false;
     loop {
         let name = if word(parser, "CONSTRAINT") { Some(identifier(parser)?) } else { None };
         let next = parser.peek_token();
         if word(parser, "COLLATE") {
-            // Text compares by bytes, whatever it is called.
-            parser.parse_object_name(false)?;
+            domain.collation = Some(parser.parse_object_name(false)?);
         } else if word(parser, "DEFAULT") {
             domain.default = Some(default(parser)?);
         } else if parser.parse_keyword(Keyword::NULL) {

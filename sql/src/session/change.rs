@@ -8,7 +8,7 @@ use super::{
     Portal, Session,
     job::Later,
     portal::Run,
-    program::run_text,
+    program::{run_text, run_text_as},
     run::{Advance, read_only},
     state::failed_block,
     temporary::{have_temporary_schema, is_temporary, note_on_commit},
@@ -62,6 +62,10 @@ fn run_sequels(session: &mut Session) -> base::BoxFuture<'_, Result<Option<Strin
         for sequel in std::mem::take(&mut session.transaction().ok_or_else(failed_block)?.changes.sequels) {
             match sequel {
                 ddl::Sequel::Fill(text) => tag = Some(format!("SELECT {}", run_text(session, &text).await?)),
+                ddl::Sequel::Refresh { text, owner, is_new } => {
+                    let count = run_text_as(session, &owner, &text).await?;
+                    tag = is_new.then(|| format!("SELECT {count}"));
+                }
                 ddl::Sequel::Forbid(text, error) if run_text(session, &text).await? > 0 => return Err(error),
                 ddl::Sequel::Forbid(..) => {}
             }
@@ -116,7 +120,8 @@ async fn check_not_in_use(session: &mut Session, command: &str, before: &Snapsho
     let mut in_use = session.programs.in_use.clone();
     let cursors = session.transaction().into_iter().flat_map(|transaction| transaction.cursors.values());
     in_use.extend(cursors.flat_map(|cursor| cursor.relations()));
-    let reshapes = ["ALTER TABLE", "CREATE INDEX", "DROP", "TRUNCATE"].iter().any(|start| command.starts_with(start));
+    let reshapes =
+        ["ALTER TABLE", "CREATE INDEX", "DROP", "TRUNCATE", "REFRESH"].iter().any(|start| command.starts_with(start));
     if in_use.is_empty() || !reshapes {
         return Ok(());
     }

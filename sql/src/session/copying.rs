@@ -181,6 +181,7 @@ fn find_table(catalog: &dyn CatalogView, name: &ast::ObjectName) -> Result<Arc<R
         .relation(schema.as_deref(), &plain)
         .ok_or_else(|| SqlError::new(SqlState::UNDEFINED_TABLE, format!("relation \"{name}\" does not exist")))?;
     let what = match relation.kind {
+        RelationKind::Table(_) if relation.materialized().is_some() => "materialized view",
         RelationKind::Table(_) => return Ok(relation),
         RelationKind::Sequence(_) => "sequence",
         RelationKind::View(_) | RelationKind::System { .. } => "view",

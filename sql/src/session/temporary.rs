@@ -17,7 +17,7 @@ use crate::{
     },
     error::{Result, SqlError},
     names::{TEMPORARY_PREFIX, always_quoted, fold, temporary_number},
-    parse::{Body, OwnStatement, RoutineStatement},
+    parse::{Body, OwnStatement, RoutineStatement, types::TypeStatement},
     shared::database::Database,
     types::ClientInfo,
 };
@@ -126,11 +126,20 @@ pub(super) fn is_temporary(body: &Body) -> bool {
     {
         return names_it(&create.name);
     }
+    if let Body::Own(own) = body
+        && let OwnStatement::Type(
+            TypeStatement::CreateEnum { name, .. }
+            | TypeStatement::CreateComposite { name, .. }
+            | TypeStatement::CreateDomain { name, .. },
+        ) = &**own
+    {
+        return names_it(name);
+    }
     let Body::Sql(syntax) = body else { return false };
     match &**syntax {
         Ast::CreateTable(create) => create.temporary || names_it(&create.name),
         Ast::CreateView(create) => create.temporary || names_it(&create.name),
-        Ast::CreateSequence { temporary, .. } => *temporary,
+        Ast::CreateSequence { temporary, name, .. } => *temporary || names_it(name),
         _ => false,
     }
 }

@@ -39,6 +39,7 @@ pub(super) fn classify(body: &Body) -> Class {
                 OwnStatement::Maintenance { .. }
                 | OwnStatement::AlterSequence(_)
                 | OwnStatement::AlterIdentity(_)
+                | OwnStatement::Materialized(_)
                 | OwnStatement::TransferLeader { .. }
                 | OwnStatement::AlterExtension { .. }
                 | OwnStatement::Comment(_)

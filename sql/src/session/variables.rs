@@ -66,7 +66,8 @@ impl Variables {
 
     /// The functions that look into `catalog` or change settings.
     pub(super) fn functions(&self, catalog: SessionCatalog) -> SessionFunctions {
-        SessionFunctions::new(Arc::clone(&self.database), catalog, Arc::clone(&self.pending_settings))
+        let quotes_all = self.settings.is_on("quote_all_identifiers");
+        SessionFunctions::new(Arc::clone(&self.database), catalog, Arc::clone(&self.pending_settings), quotes_all)
     }
 
     fn bare_view(&self) -> SessionView {

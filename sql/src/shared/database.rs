@@ -101,6 +101,8 @@ impl Default for Options {
 pub struct Database {
     pub(crate) client: TxnClient,
     pub(crate) options: Options,
+    /// When this gateway was started, by the wall clock.
+    pub(crate) started_micros: i64,
     pub(crate) memory: Arc<MemoryPool>,
     pub(crate) catalog: CatalogCache,
     pub(crate) sequences: Arc<SequenceCache>,
@@ -125,6 +127,7 @@ impl Database {
             conflicts: ConflictStatistics::default(),
             memory: MemoryPool::new(options.memory_bytes_max),
             presence: Presence::new(client.clone()),
+            started_micros: client.runtime.wall_micros(),
             client,
             options,
             refusals: Arc::default(),

@@ -21,6 +21,10 @@ impl StatementSequences {
     /// The bytes that something takes. Where whole ranges belong to it, they are known and include old versions; of a range that it
     /// shares with others its rows are read and counted.
     pub(crate) async fn measure(&self, size: Size, args: &[Value], txn: &mut Txn) -> Result<Value> {
+        // A relation has no forks but the one of its rows.
+        if matches!(args, [Value::Oid(_), Value::Text(fork)] if &**fork != "main") {
+            return Ok(bytes(0));
+        }
         let ranges = self.ranges().await?;
         let snapshot = &self.catalog.snapshot;
         let spans: Vec<Span> = if size == Size::Database {

@@ -30,6 +30,15 @@ pub struct SessionView {
 }
 
 impl SessionView {
+    /// Returns generated SQL as the setting `quote_all_identifiers` wants it.
+    pub fn quoted(&self, sql: String) -> String {
+        if self.settings.get("quote_all_identifiers").is_some_and(|on| on == "on") {
+            crate::names::quote_all(&sql)
+        } else {
+            sql
+        }
+    }
+
     /// Whether `session_replication_role` has switched off foreign keys and ordinary triggers.
     pub fn is_replica(&self) -> bool {
         self.settings.get("session_replication_role").is_some_and(|role| role == "replica")

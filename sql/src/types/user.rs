@@ -19,7 +19,7 @@ use std::borrow::Cow;
 
 use auth::privilege::Acl;
 use base::TableId;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use super::{DataType, enumeration};
 
@@ -103,6 +103,9 @@ pub struct UserType {
     /// Who may make columns of it; `None`: everybody.
     pub acl: Option<Acl>,
     pub definition: Definition,
+    /// OID of the collation that was named for a domain. A descriptor of an earlier version ends before it.
+    #[serde(deserialize_with = "or_default")]
+    pub collation: Option<u32>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -178,6 +181,11 @@ pub trait UserTypes: Send + Sync {
 
     /// As `format_type` shows it: with its schema unless the search path finds it.
     fn type_name(&self, ty: DataType) -> Option<String>;
+}
+
+/// Reads a last field of a descriptor, which one of an earlier version does not have.
+pub(crate) fn or_default<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(input: D) -> Result<T, D::Error> {
+    Ok(T::deserialize(input).unwrap_or_default())
 }
 
 /// A type without its name. See the module's documentation.

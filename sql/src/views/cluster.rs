@@ -60,6 +60,21 @@ impl SystemViews {
             };
             let read_only = matches!(known.map(|known| known.kind), Some(Kind::ReadOnly));
             let default = known.map_or(Value::Null, |known| text(known.default));
+            // Here numbers are without their units.
+            let value =
+                known.filter(|_| unit.is_some()).map_or(value, |known| self.settings.get(known.name).to_owned());
+            let at_start = self.settings.at_start(&name);
+            let source = match (self.settings.is_set(&name), at_start) {
+                (true, _) => "session",
+                (false, Some(_)) => "client",
+                (false, None) => "default",
+            };
+            let (min, max) = match known.map(|known| known.kind) {
+                Some(Kind::Int(min, max) | Kind::Millis(min, max) | Kind::KiloBytes(min, max)) => {
+                    (text(min.to_string()), text(max.to_string()))
+                }
+                _ => (Value::Null, Value::Null),
+            };
             output.row([
                 ("name", text(name)),
                 ("setting", text(value)),
@@ -68,10 +83,12 @@ impl SystemViews {
                 ("short_desc", text(description)),
                 ("context", text(if read_only { "internal" } else { "user" })),
                 ("vartype", text(kind)),
-                ("source", text("session")),
+                ("source", text(source)),
+                ("min_val", min),
+                ("max_val", max),
                 ("enumvals", choices),
                 ("boot_val", default.clone()),
-                ("reset_val", default),
+                ("reset_val", at_start.map_or(default, text)),
                 ("pending_restart", flag(false)),
             ]);
         }

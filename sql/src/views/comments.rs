@@ -14,12 +14,18 @@ fn built_in() -> impl Iterator<Item = (u32, u32, &'static str)> {
     let extensions = extensions
         .into_iter()
         .filter_map(|(oid, name)| Available::named(name).map(|available| (extension::CLASS, oid, available.comment)));
-    extensions.chain([(class::SCHEMA, PG_CATALOG_OID, "system catalog schema")])
+    extensions.chain([
+        (class::SCHEMA, PG_CATALOG_OID, "system catalog schema"),
+        (class::LANGUAGE, super::PLPGSQL_OID, "PL/pgSQL procedural language"),
+    ])
 }
 
 impl SystemViews {
     pub(super) fn pg_description(&self, output: &mut Output<'_>) {
-        for (class, object, comment) in built_in() {
+        let is_kept = |(class, object, _): &(u32, u32, &str)| {
+            self.catalog.snapshot.comments.get(Subject::whole(*class, *object)).is_none()
+        };
+        for (class, object, comment) in built_in().filter(is_kept) {
             output.row([
                 ("objoid", oid(object)),
                 ("classoid", oid(class)),

@@ -2,9 +2,13 @@
 
 use std::sync::Arc;
 
+use base::TableId;
+
+use super::objects::REWRITE_OID;
 use crate::{
     bind::{self, Subject},
-    catalog::{Relation, RelationKind, SessionCatalog, definition::view_definition},
+    catalog::{ColumnId, Relation, RelationKind, SessionCatalog, definition::view_definition},
+    names::quote_identifier,
     types::user::with_names,
 };
 
@@ -17,7 +21,9 @@ pub(super) fn expression(catalog: &SessionCatalog, text: &str, subject: Subject<
 pub(super) fn view(catalog: &SessionCatalog, relation: &Arc<Relation>, is_pretty: bool) -> String {
     match bind::show_view(relation, is_pretty, catalog) {
         Some(shown) => format!("{};", with_names(&shown, catalog)),
-        None => relation.view().map_or(String::new(), |view| format!(" {};", view_definition(catalog, view))),
+        None => relation
+            .query()
+            .map_or(String::new(), |(query, meanings)| format!(" {};", view_definition(catalog, query, meanings))),
     }
 }
 
@@ -39,4 +45,23 @@ pub(super) fn with_shown_index(
         }
     }
     shown
+}
+
+/// Returns the columns of its table that a kept expression reads.
+pub(super) fn columns_in(catalog: &SessionCatalog, relation: &Arc<Relation>, text: &str) -> Vec<ColumnId> {
+    let slots = bind::bind_expression(text, Some(relation), None, catalog).map_or(Vec::new(), |bound| bound.columns());
+    slots.into_iter().filter_map(|slot| Some(relation.columns().get(slot)?.id)).collect()
+}
+
+/// Returns the rule that `pg_rewrite` lists for a view.
+pub(super) fn rule(catalog: &SessionCatalog, oid: u32, is_pretty: bool) -> Option<String> {
+    let relation = catalog.snapshot.get(TableId(oid ^ REWRITE_OID)).filter(|relation| relation.query().is_some())?;
+    let name = match is_pretty {
+        true => catalog.shown_name(relation),
+        false => format!("{}.{}", quote_identifier(&relation.schema), quote_identifier(&relation.name)),
+    };
+    Some(format!(
+        "CREATE RULE \"_RETURN\" AS\n    ON SELECT TO {name} DO INSTEAD {}",
+        view(catalog, relation, is_pretty)
+    ))
 }

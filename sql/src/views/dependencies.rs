@@ -11,7 +11,10 @@ use super::{
 };
 use crate::{
     bind,
-    catalog::{ColumnId, Relation, SessionCatalog, Snapshot, Table, comment::class, extension, footprint, system},
+    catalog::{
+        ColumnId, Relation, RelationKind, Sequence, SessionCatalog, Snapshot, Table, comment::class, extension,
+        footprint, system,
+    },
     names::always_quoted,
     types::DataType,
 };
@@ -94,19 +97,29 @@ impl Dependencies<'_, '_> {
     fn relation(&mut self, relation: &Arc<Relation>, catalog: &SessionCatalog) {
         let whole = (class::RELATION, relation.id.0, 0);
         self.add(whole, (class::SCHEMA, relation.schema_oid, 0), 'n');
-        if let Some(view) = relation.view() {
+        if let Some((query, meanings)) = relation.query() {
             let rule = (REWRITE_OID, relation.id.0 ^ REWRITE_OID, 0);
             self.add(rule, whole, 'i');
-            self.text(rule, &view.query);
-            for named in view.meanings.objects.iter().filter(|named| named.ty == DataType::REGCLASS) {
+            self.text(rule, query);
+            for named in meanings.objects.iter().filter(|named| named.ty == DataType::REGCLASS) {
                 self.add(rule, (class::RELATION, named.oid, 0), 'n');
             }
-            if view.query.contains("GROUP BY") {
+            if query.contains("GROUP BY") {
                 bind::grouping_keys(relation, catalog)
                     .into_iter()
                     .for_each(|key| self.add(rule, (class::CONSTRAINT, key, 0), 'n'));
             }
-            view.meanings.relations.iter().for_each(|read| self.add(rule, (class::RELATION, read.id.0, 0), 'n'));
+            let columns = bind::columns_read(relation, catalog).unwrap_or_default();
+            columns.iter().for_each(|(of, column)| self.add(rule, (class::RELATION, of.0, column.0), 'n'));
+            for read in meanings.relations.iter().filter(|read| columns.iter().all(|(of, _)| *of != read.id)) {
+                self.add(rule, (class::RELATION, read.id.0, 0), 'n');
+            }
+        }
+        if let RelationKind::Sequence(Sequence { owned_by: Some((table, column)), .. }) = relation.kind {
+            let mut columns = self.snapshot.get(table).into_iter().flat_map(|table| table.columns());
+            let is_identity =
+                columns.any(|column| column.identity.is_some() && column.owned_sequence == Some(relation.id));
+            self.add(whole, (class::RELATION, table.0, column.0), if is_identity { 'i' } else { 'a' });
         }
         for column in relation.columns() {
             let (address, default) =
@@ -115,17 +128,10 @@ impl Dependencies<'_, '_> {
             if ty.user_kind().is_some() {
                 self.add(address, (class::TYPE, ty.0, 0), 'n');
             }
-            let sequence = column.owned_sequence.map(|sequence| (class::RELATION, sequence.0, 0));
-            sequence
-                .into_iter()
-                .for_each(|sequence| self.add(sequence, address, if column.identity.is_some() { 'i' } else { 'a' }));
+
             if let (Some(text), None) = (&column.default, column.identity) {
                 self.add(default, address, 'a');
                 self.text(default, text);
-                sequence
-                    .filter(|(_, owned, _)| footprint::named_relations(text).all(|named| named != *owned))
-                    .into_iter()
-                    .for_each(|sequence| self.add(default, sequence, 'n'));
             }
         }
         relation.table().into_iter().for_each(|table| self.constraints(relation.id, table));

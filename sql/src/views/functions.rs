@@ -8,6 +8,7 @@ use parking_lot::Mutex;
 
 use super::{
     comments, definition,
+    index_text::{column_list, index_definition, key_definition, timing_text},
     privileges::{self, Privileged},
     routine_text,
     types::{INPUT_FUNCTIONS, function_oid},
@@ -15,11 +16,11 @@ use super::{
 use crate::{
     bind::Subject,
     catalog::{
-        CatalogView, Column, ColumnId, ForeignKey, ForeignKeyAction, Index, Relation, SessionCatalog, Snapshot, Table,
-        snapshot::Named, types,
+        CatalogView, Column, ForeignKey, ForeignKeyAction, Relation, SessionCatalog, Snapshot, Table, snapshot::Named,
+        types,
     },
     error::{Result, SqlError, SqlState},
-    names::quote_identifier,
+    names::{is_temporary, quote_all, quote_identifier},
     settings,
     shared::Database,
     types::{
@@ -35,6 +36,8 @@ pub struct SessionFunctions {
     database: Arc<Database>,
     catalog: SessionCatalog,
     pending: Arc<Mutex<Vec<PendingSetting>>>,
+    /// `quote_all_identifiers`.
+    quotes_all: bool,
 }
 
 impl SessionFunctions {
@@ -42,8 +45,9 @@ impl SessionFunctions {
         database: Arc<Database>,
         catalog: SessionCatalog,
         pending: Arc<Mutex<Vec<PendingSetting>>>,
+        quotes_all: bool,
     ) -> SessionFunctions {
-        SessionFunctions { database, catalog, pending }
+        SessionFunctions { database, catalog, pending, quotes_all }
     }
 
     fn snapshot(&self) -> &Snapshot {
@@ -127,7 +131,10 @@ impl SessionFunctions {
             }
             let validity = if table.is_validated(oid) { "" } else { " NOT VALID" };
             if let Some(check) = table.checks.iter().find(|check| check.oid == oid) {
-                return Value::text(check_definition(&check.expression, Subject::Row(relation)) + validity);
+                let inheritance = if table.details.remarks.uninherited.contains(&oid) { " NO INHERIT" } else { "" };
+                return Value::text(
+                    check_definition(&check.expression, Subject::Row(relation)) + inheritance + validity,
+                );
             }
             if let Some(key) = table.foreign_keys.iter().find(|key| key.oid == oid) {
                 return Value::text(self.foreign_key_definition(table, key) + validity);
@@ -164,7 +171,14 @@ impl SessionFunctions {
             relation.columns().iter().find(owned).cloned()
         });
         let shown = column.and_then(|column| shown_default(&self.catalog, &column));
-        let subject = self.snapshot().get(TableId(oid)).map_or(Subject::Value(DataType::TEXT), Subject::Row);
+        // That of a domain is about no relation.
+        let domains = self.snapshot().types().filter_map(|ty| ty.domain()).filter(|_| oid == 0);
+        let base = domains
+            .filter(|domain| domain.checks.iter().any(|check| check.expression == **stored))
+            .map(|domain| domain.base)
+            .next();
+        let subject =
+            self.snapshot().get(TableId(oid)).map_or(Subject::Value(base.unwrap_or(DataType::TEXT)), Subject::Row);
         Value::text(definition::expression(&self.catalog, shown.as_deref().unwrap_or(stored), subject, is_pretty(args)))
     }
 
@@ -175,7 +189,7 @@ impl SessionFunctions {
         };
         let is_pretty = matches!(args, [_, Value::Bool(true) | Value::Int4(_)]);
         relation
-            .filter(|relation| relation.view().is_some())
+            .filter(|relation| relation.query().is_some())
             .map_or(Value::Null, |view| Value::text(definition::view(&self.catalog, &view, is_pretty)))
     }
 
@@ -204,6 +218,15 @@ impl SessionFunctions {
         Ok(sequence.map_or(Value::Null, |sequence| {
             Value::text(format!("{}.{}", quote_identifier(&sequence.schema), quote_identifier(&sequence.name)))
         }))
+    }
+
+    fn description(&self, function: &str, args: &[Value]) -> Value {
+        let catalog = match args.get(1) {
+            Some(Value::Text(name)) => Some(&**name),
+            _ => None,
+        };
+        let (object, is_shared) = (oid_arg(args, 0).unwrap_or(0), function == "shobj_description");
+        comments::description(self.snapshot(), object, catalog, is_shared).map_or(Value::Null, Value::text)
     }
 
     fn user_by_oid(&self, oid: u32) -> Value {
@@ -264,14 +287,18 @@ impl SessionFunctions {
     }
 }
 
-impl CatalogFunctions for SessionFunctions {
-    fn call(&self, name: &str, args: &[Value], session: &SessionView) -> Result<Value> {
+impl SessionFunctions {
+    fn answer(&self, name: &str, args: &[Value], session: &SessionView) -> Result<Value> {
         let oid = oid_arg(args, 0);
+        let own_temporary = || Some(self.snapshot().schema(session.temporary_schema.as_ref()?)?.oid);
         Ok(match name {
             "pg_get_indexdef" => self.index_def(args),
             "pg_get_constraintdef" => self.constraint_def(args),
             "pg_get_expr" => self.expression_text(args),
             "pg_get_viewdef" => self.view_def(args),
+            "pg_get_ruledef" => {
+                definition::rule(&self.catalog, oid.unwrap_or(0), is_pretty(args)).map_or(Value::Null, Value::text)
+            }
             "pg_get_serial_sequence" => return self.serial_sequence(args),
             "pg_get_userbyid" => self.user_by_oid(oid.unwrap_or(0)),
             "pg_table_is_visible" => self.table_is_visible(oid.unwrap_or(0)),
@@ -289,14 +316,21 @@ impl CatalogFunctions for SessionFunctions {
             }
             "acldefault" => return Ok(privileges::default_acl(self.snapshot(), args)),
             "pg_has_role" => return Privileged { catalog: &self.catalog, session }.has_role(args),
+            "pg_my_temp_schema" => Value::Oid(own_temporary().unwrap_or(0)),
+            "pg_is_other_temp_schema" => {
+                let schema = oid.filter(|_| oid != own_temporary()).and_then(|oid| self.snapshot().schema_by_oid(oid));
+                Value::Bool(schema.is_some_and(|schema| is_temporary(&schema.name)))
+            }
             "row_security_active" => Value::Bool(false),
-            "pg_encoding_to_char" => Value::text(if integer(&args[0]) == Some(6) { "UTF8" } else { "" }),
-            "pg_char_to_encoding" => Value::Int4(6),
+
             "pg_relation_is_publishable" => {
                 Value::Bool(oid.and_then(|oid| self.snapshot().get(TableId(oid))).is_some())
             }
             "pg_tablespace_location" => Value::text(""),
-            "pg_is_in_recovery" => Value::Bool(false),
+            "pg_postmaster_start_time" | "pg_conf_load_time" => {
+                super::observe::instant(Some(self.database.started_micros))
+            }
+
             "pg_cancel_backend" | "pg_terminate_backend" => {
                 return self.cancel(name, integer(&args[0]).unwrap_or(0) as i32, session);
             }
@@ -318,15 +352,7 @@ impl CatalogFunctions for SessionFunctions {
                 let pretty = is_pretty(args);
                 routine_text::call(&self.catalog, name, oid.unwrap_or(0), pretty)
             }
-            "obj_description" | "shobj_description" => {
-                let catalog = match args.get(1) {
-                    Some(Value::Text(name)) => Some(&**name),
-                    _ => None,
-                };
-                let shared = name == "shobj_description";
-                comments::description(self.snapshot(), oid.unwrap_or(0), catalog, shared)
-                    .map_or(Value::Null, Value::text)
-            }
+            "obj_description" | "shobj_description" => self.description(name, args),
             "col_description" => {
                 let column = args.get(1).and_then(integer).unwrap_or(0);
                 let found = comments::column_description(self.snapshot(), oid.unwrap_or(0), column);
@@ -334,7 +360,6 @@ impl CatalogFunctions for SessionFunctions {
             }
             // No partitions and no statistics objects.
             "pg_get_partkeydef"
-            | "pg_get_ruledef"
             | "pg_get_statisticsobjdef"
             | "pg_get_statisticsobjdef_columns"
             | "pg_get_partition_constraintdef" => Value::Null,
@@ -342,6 +367,17 @@ impl CatalogFunctions for SessionFunctions {
                 let message = format!("function {other}() is not available here");
                 return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
             }
+        })
+    }
+}
+
+impl CatalogFunctions for SessionFunctions {
+    fn call(&self, name: &str, args: &[Value], session: &SessionView) -> Result<Value> {
+        Ok(match self.answer(name, args, session)? {
+            Value::Text(text) if name.starts_with("pg_get_") && name != "pg_get_userbyid" => {
+                Value::text(session.quoted(text.to_string()))
+            }
+            other => other,
         })
     }
 
@@ -387,7 +423,7 @@ impl CatalogFunctions for SessionFunctions {
     }
 
     fn object_name(&self, ty: DataType, oid: u32) -> Option<String> {
-        match ty {
+        let name = match ty {
             DataType::REGCLASS => match self.catalog.relation_by_id(TableId(oid)) {
                 Some(relation) => Some(self.catalog.shown_name(&relation)),
                 None => {
@@ -416,54 +452,13 @@ impl CatalogFunctions for SessionFunctions {
                     + &with_names(&routine.signature()[routine.name.len()..], &self.catalog)
             }),
             _ => None,
-        }
+        };
+        name.map(|name| if self.quotes_all { quote_all(&name) } else { name })
     }
 
     fn types(&self) -> Arc<dyn UserTypes> {
         Arc::new(self.catalog.clone())
     }
-}
-
-/// `CREATE INDEX …`, as `pg_get_indexdef` gives it.
-pub fn index_definition(catalog: &SessionCatalog, relation: &Relation, index: &Index, qualified: bool) -> String {
-    let unique = if index.unique || index.constraint { "UNIQUE " } else { "" };
-    let table_name = quote_identifier(&relation.name);
-    let table_name =
-        if qualified { format!("{}.{table_name}", quote_identifier(&relation.schema)) } else { table_name };
-    let Some(table) = relation.table() else { return String::new() };
-    let (mut columns, options) = (Vec::new(), table.index_options(index));
-    for (key, mut column) in index.columns.iter().zip(table.key_parts(index, quote_identifier)) {
-        match options.classes.get(&columns.len()) {
-            Some(class) if class.ends_with("_trgm_ops") => {
-                column += &format!(" {}", catalog.extension_member("pg_trgm", class))
-            }
-            Some(class) => column += &format!(" {class}"),
-            None => {}
-        }
-        match (key.descending, key.nulls_first) {
-            (false, false) => {}
-            (false, true) => column.push_str(" NULLS FIRST"),
-            (true, true) => column.push_str(" DESC"),
-            (true, false) => column.push_str(" DESC NULLS LAST"),
-        }
-        columns.push(column);
-    }
-    let mut text = format!(
-        "CREATE {unique}INDEX {} ON {table_name} USING {} ({})",
-        quote_identifier(&index.name),
-        options.method.name(),
-        columns.join(", ")
-    );
-    if !index.include.is_empty() {
-        text.push_str(&format!(" INCLUDE ({})", column_list(table, &index.include)));
-    }
-    if options.nulls_are_equal {
-        text.push_str(" NULLS NOT DISTINCT");
-    }
-    if let Some(predicate) = table.details.predicates.get(&index.oid) {
-        text.extend([" WHERE ", predicate]);
-    }
-    with_names(&text, catalog).into_owned()
 }
 
 /// A default as it is shown: relations and types by their names of today, qualified only where the search path does not find them.
@@ -493,38 +488,6 @@ pub fn shown_default(catalog: &SessionCatalog, column: &Column) -> Option<String
         }
     }
     Some(with_names(&shown, catalog).into_owned())
-}
-
-fn key_definition(table: &Table, index: &Index) -> String {
-    let ids: Vec<ColumnId> = index.columns.iter().map(|key| key.column).collect();
-    let kind = if table.is_primary_key(index) {
-        "PRIMARY KEY"
-    } else if table.index_options(index).nulls_are_equal {
-        "UNIQUE NULLS NOT DISTINCT"
-    } else {
-        "UNIQUE"
-    };
-    let mut text = format!("{kind} ({})", column_list(table, &ids));
-    if !index.include.is_empty() {
-        text.push_str(&format!(" INCLUDE ({})", column_list(table, &index.include)));
-    }
-    text.push_str(timing_text(table, index.oid));
-    text
-}
-
-/// When a constraint is checked, if not at once.
-fn timing_text(table: &Table, constraint: u32) -> &'static str {
-    match table.details.deferrable.get(&constraint) {
-        None => "",
-        Some(false) => " DEFERRABLE",
-        Some(true) => " DEFERRABLE INITIALLY DEFERRED",
-    }
-}
-
-fn column_list(table: &Table, ids: &[ColumnId]) -> String {
-    let names: Vec<String> =
-        ids.iter().filter_map(|id| table.column(*id)).map(|column| quote_identifier(&column.name)).collect();
-    names.join(", ")
 }
 
 fn action_text(action: ForeignKeyAction) -> &'static str {

@@ -2,17 +2,32 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use super::{Output, SystemViews, definition, functions::shown_default, int4, objects::shown_indexes, text, yes_no};
+use super::{
+    Output, SystemViews, definition,
+    functions::shown_default,
+    int4,
+    objects::{collation_of, shown_indexes},
+    text, usage, yes_no,
+};
 use crate::{
     bind::{self, Subject},
     catalog::{
-        CatalogView, Column, ColumnId, ForeignKeyAction, Relation, RelationKind, Table, View, descriptor::Identity,
+        CatalogView, Column, ColumnId, ForeignKeyAction, Relation, RelationKind, SessionCatalog, Table, View,
+        descriptor::Identity,
+        remarks::{COLLATIONS, DEFAULT_COLLATION},
+        snapshot::TEMPORARY,
         system::PG_CATALOG,
     },
     names::is_temporary,
     parse::Event,
     types::{DataType, Value, format_type, registry, user::with_names},
 };
+
+/// Whether a relation is listed here. The standard knows no materialized views, and no session the temporary tables of another.
+pub(super) fn is_standard(catalog: &SessionCatalog, relation: &Relation) -> bool {
+    relation.materialized().is_none()
+        && (!is_temporary(&relation.schema) || catalog.meant(TEMPORARY) == relation.schema)
+}
 
 fn number(value: i64) -> Value {
     text(value.to_string())
@@ -46,6 +61,12 @@ impl SystemViews {
             "parameters" => self.information_parameters(output),
             "view_table_usage" => self.view_table_usage(output),
             "triggers" => self.information_triggers(output),
+            "table_privileges" | "role_table_grants" => usage::table_privileges(self, output),
+            "column_privileges" => usage::column_privileges(self, output),
+            "enabled_roles" => usage::enabled_roles(self, output),
+            "constraint_table_usage" => usage::constraint_table_usage(self, output),
+            "view_column_usage" => usage::view_column_usage(self, output),
+            "element_types" => usage::element_types(self, output),
             _ => {}
         }
     }
@@ -66,7 +87,7 @@ impl SystemViews {
     }
 
     fn information_tables(&self, output: &mut Output<'_>) {
-        for relation in self.catalog.relations() {
+        for relation in self.catalog.relations().into_iter().filter(|relation| is_standard(&self.catalog, relation)) {
             let kind = match relation.kind {
                 RelationKind::Table(_) if is_temporary(&relation.schema) => "LOCAL TEMPORARY",
                 RelationKind::Table(_) => "BASE TABLE",
@@ -86,10 +107,12 @@ impl SystemViews {
     }
 
     fn information_columns(&self, output: &mut Output<'_>) {
-        for relation in self.catalog.relations() {
+        for relation in self.catalog.relations().into_iter().filter(|relation| is_standard(&self.catalog, relation)) {
             let updatable = self.updatable_columns(&relation);
             for (position, column) in relation.columns().iter().enumerate() {
-                let mut row = column_row(output.catalog(), &relation, position, column);
+                let mut row = column_row(output.catalog(), &relation, column);
+                row.extend(identity_fields(&self.catalog, column));
+                row.extend(collation_fields(output, collation_of(&self.catalog, &relation, column)));
                 row.push(("is_updatable", yes_no(updatable.get(position) == Some(&true))));
                 if let Some(default) = shown_default(&self.catalog, column) {
                     row.push((
@@ -110,6 +133,9 @@ impl SystemViews {
                 let domain = relation.table().and_then(|table| table.domains.get(&column.id));
                 if let Some(domain) = domain.and_then(|domain| self.catalog.snapshot.user_type(*domain)) {
                     row.push(("domain_catalog", output.catalog()));
+                    row.extend(
+                        domain.domain().filter(|domain| domain.not_null).map(|_| ("is_nullable", yes_no(false))),
+                    );
                     row.push(("domain_schema", text(domain.schema.as_str())));
                     row.push(("domain_name", text(domain.name.as_str())));
                 }
@@ -185,6 +211,14 @@ impl SystemViews {
     fn information_sequences(&self, output: &mut Output<'_>) {
         for relation in self.catalog.snapshot.relations() {
             let RelationKind::Sequence(sequence) = &relation.kind else { continue };
+            let mut columns = sequence
+                .owned_by
+                .and_then(|(table, _)| self.catalog.snapshot.get(table))
+                .into_iter()
+                .flat_map(|table| table.columns());
+            if columns.any(|column| column.identity.is_some() && column.owned_sequence == Some(relation.id)) {
+                continue;
+            }
             let bits = match sequence.ty {
                 DataType::INT2 => 16,
                 DataType::INT4 => 32,
@@ -208,7 +242,8 @@ impl SystemViews {
     }
 
     fn each_table(&self) -> impl Iterator<Item = (&Arc<Relation>, &Table)> {
-        self.catalog.snapshot.relations().filter_map(|relation| Some((relation, relation.table()?)))
+        let relations = self.catalog.snapshot.relations().filter(|relation| is_standard(&self.catalog, relation));
+        relations.filter_map(|relation| Some((relation, relation.table()?)))
     }
 
     fn table_constraints(&self, output: &mut Output<'_>) {
@@ -219,7 +254,11 @@ impl SystemViews {
             });
             let checks = table.checks.iter().map(|check| (check.name.as_str(), "CHECK"));
             let foreign = table.foreign_keys.iter().map(|key| (key.name.as_str(), "FOREIGN KEY"));
-            for (name, kind) in keys.chain(checks).chain(foreign) {
+            let not_nulls = Vec::from_iter(not_nulls(relation).map(|(name, _)| name));
+            for (name, kind) in
+                keys.chain(checks).chain(foreign).chain(not_nulls.iter().map(|name| (name.as_str(), "CHECK")))
+            {
+                let unique = table.indexes.iter().find(|index| index.name == name && kind == "UNIQUE");
                 let deferrable = table.constraint_oid(name).and_then(|oid| table.details.deferrable.get(&oid));
                 output.row([
                     ("constraint_catalog", output.catalog()),
@@ -232,6 +271,10 @@ impl SystemViews {
                     ("is_deferrable", yes_no(deferrable.is_some())),
                     ("initially_deferred", yes_no(deferrable == Some(&true))),
                     ("enforced", yes_no(true)),
+                    (
+                        "nulls_distinct",
+                        unique.map_or(Value::Null, |index| yes_no(!table.index_options(index).nulls_are_equal)),
+                    ),
                 ]);
             }
         }
@@ -262,7 +305,13 @@ impl SystemViews {
             for key in &table.foreign_keys {
                 for (position, id) in key.columns.iter().enumerate() {
                     if let Some(column) = table.column(*id) {
-                        usage(&key.name, position, column, Some(position));
+                        let referenced = key.referenced_columns.get(position).copied();
+                        let unique = self.catalog.snapshot.get(key.referenced_table).and_then(|parent| {
+                            parent.table()?.indexes.iter().find(|index| index.oid == key.referenced_index)
+                        });
+                        let place = unique
+                            .and_then(|index| index.columns.iter().position(|key| Some(key.column) == referenced));
+                        usage(&key.name, position, column, place);
                     }
                 }
             }
@@ -286,6 +335,12 @@ impl SystemViews {
                 for column in index.columns.iter().filter_map(|key| table.column(key.column)) {
                     usage(relation, column, &index.name);
                 }
+            }
+            for check in &table.checks {
+                let read = definition::columns_in(&self.catalog, relation, &check.expression);
+                read.into_iter()
+                    .filter_map(|id| table.column(id))
+                    .for_each(|column| usage(relation, column, &check.name));
             }
             for key in &table.foreign_keys {
                 let Some(parent) = self.catalog.snapshot.get(key.referenced_table) else { continue };
@@ -311,7 +366,7 @@ impl SystemViews {
                     ("unique_constraint_catalog", output.catalog()),
                     ("unique_constraint_schema", schema),
                     ("unique_constraint_name", name),
-                    ("match_option", text("NONE")),
+                    ("match_option", text(if table.details.full_matches.contains(&key.oid) { "FULL" } else { "NONE" })),
                     ("update_rule", text(action_rule(key.on_update))),
                     ("delete_rule", text(action_rule(key.on_delete))),
                 ]);
@@ -333,7 +388,12 @@ impl SystemViews {
                 ("udt_catalog", output.catalog()),
                 ("dtd_identifier", number(1)),
             ];
-            output.row(own.into_iter().chain(length).chain(self.type_columns(&column)));
+            output.row(
+                own.into_iter()
+                    .chain(length)
+                    .chain(collation_fields(output, ty.collation.unwrap_or(0)))
+                    .chain(self.type_columns(&column)),
+            );
         }
     }
 
@@ -355,20 +415,72 @@ impl SystemViews {
     }
 
     fn check_constraints(&self, output: &mut Output<'_>) {
+        let mut add = |schema: &str, name: &str, clause: Value| {
+            output.row([
+                ("constraint_catalog", output.catalog()),
+                ("constraint_schema", text(schema)),
+                ("constraint_name", text(name)),
+                ("check_clause", clause),
+            ])
+        };
+        let clause = |kept: &str, subject: Subject<'_>, is_valid: bool| {
+            format!(
+                "({}){}",
+                definition::expression(&self.catalog, kept, subject, false),
+                if is_valid { "" } else { " NOT VALID" }
+            )
+        };
         for (relation, table) in self.each_table() {
             for check in &table.checks {
-                output.row([
-                    ("constraint_catalog", output.catalog()),
-                    ("constraint_schema", text(relation.schema.as_str())),
-                    ("constraint_name", text(check.name.as_str())),
-                    (
-                        "check_clause",
-                        self.of_owner(relation, || with_names(&check.expression, &self.catalog).into_owned()),
-                    ),
-                ]);
+                let shown = || clause(&check.expression, Subject::Row(relation), table.is_validated(check.oid));
+                add(&relation.schema, &check.name, self.of_owner(relation, shown));
+            }
+            not_nulls(relation)
+                .for_each(|(name, column)| add(&relation.schema, &name, text(format!("{} IS NOT NULL", column.name))));
+        }
+        for ty in self.catalog.snapshot.types().filter(|ty| self.reader().knows_owner(&ty.owner)) {
+            let Some(domain) = ty.domain() else { continue };
+            for check in &domain.checks {
+                add(
+                    &ty.schema,
+                    &check.name,
+                    text(clause(&check.expression, Subject::Value(domain.base), check.is_valid)),
+                );
             }
         }
     }
+}
+
+/// The standard counts NOT NULL among the checks. Returns their names, as PostgreSQL makes them up, and their columns.
+fn not_nulls(relation: &Relation) -> impl Iterator<Item = (String, &Column)> {
+    let columns = relation.columns().iter().filter(|column| column.not_null);
+    columns.map(|column| (format!("{}_{}_{}_not_null", relation.schema_oid, relation.id.0, column.id.0), column))
+}
+
+fn identity_fields(catalog: &SessionCatalog, column: &Column) -> Vec<(&'static str, Value)> {
+    let sequence = column.identity.and(column.owned_sequence).and_then(|id| catalog.snapshot.get(id));
+    let Some(RelationKind::Sequence(sequence)) = sequence.map(|relation| &relation.kind) else {
+        return vec![("identity_cycle", yes_no(false))];
+    };
+    vec![
+        ("identity_start", number(sequence.start)),
+        ("identity_increment", number(sequence.increment)),
+        ("identity_maximum", number(sequence.max)),
+        ("identity_minimum", number(sequence.min)),
+        ("identity_cycle", yes_no(sequence.cycle)),
+    ]
+}
+
+/// Nothing for the default collation.
+fn collation_fields(output: &Output<'_>, collation: u32) -> Vec<(&'static str, Value)> {
+    let named = COLLATIONS.iter().find(|(oid, _)| *oid == collation && collation != DEFAULT_COLLATION);
+    named.map_or(Vec::new(), |(_, name)| {
+        vec![
+            ("collation_catalog", output.catalog()),
+            ("collation_schema", text(PG_CATALOG)),
+            ("collation_name", text(*name)),
+        ]
+    })
 }
 
 fn action_rule(action: ForeignKeyAction) -> &'static str {
@@ -382,7 +494,7 @@ fn action_rule(action: ForeignKeyAction) -> &'static str {
 }
 
 /// Lengths and precisions of a column's type.
-fn type_figures(column: &Column) -> [(&'static str, Value); 5] {
+fn type_figures(column: &Column) -> [(&'static str, Value); 7] {
     let precision = match column.ty {
         DataType::INT2 => Some((16, 2, Some(0))),
         DataType::INT4 => Some((32, 2, Some(0))),
@@ -395,34 +507,52 @@ fn type_figures(column: &Column) -> [(&'static str, Value); 5] {
         }
         _ => None,
     };
-    let text_length = matches!(column.ty, DataType::VARCHAR | DataType::BPCHAR) && column.typmod >= 4;
+    let length = match column.ty {
+        DataType::VARCHAR | DataType::BPCHAR if column.typmod >= 4 => Some(i64::from(column.typmod - 4)),
+        DataType::BIT | DataType::VARBIT if column.typmod >= 0 => Some(i64::from(column.typmod)),
+        _ => None,
+    };
+    let is_text = matches!(column.ty, DataType::TEXT | DataType::VARCHAR | DataType::BPCHAR);
+    let fields = (column.ty == DataType::INTERVAL).then(|| format_type(column.ty, column.typmod).to_uppercase());
+    let fields = fields.as_ref().and_then(|name| name.strip_prefix("INTERVAL "));
     let is_time = matches!(
         column.ty,
-        DataType::TIMESTAMP | DataType::TIMESTAMPTZ | DataType::TIME | DataType::INTERVAL | DataType::DATE
+        DataType::TIMESTAMP
+            | DataType::TIMESTAMPTZ
+            | DataType::TIME
+            | DataType::TIMETZ
+            | DataType::INTERVAL
+            | DataType::DATE
     );
     let optional = |value: Option<i64>| value.map_or(Value::Null, int4);
     let time_precision = match column.ty {
         DataType::DATE => 0,
-        _ if column.typmod >= 0 => i64::from(column.typmod),
+        // The modifier of an interval has its fields above the digits.
+        _ if column.typmod & 0xffff != 0xffff => i64::from(column.typmod & 0xffff),
         _ => 6,
     };
     [
-        ("character_maximum_length", optional(text_length.then(|| i64::from(column.typmod - 4)))),
+        ("character_maximum_length", optional(length)),
+        ("character_octet_length", optional(is_text.then(|| length.map_or(1 << 30, |length| length * 4)))),
+        ("interval_type", fields.map_or(Value::Null, text)),
         ("numeric_precision", optional(precision.map(|(digits, _, _)| digits))),
-        ("numeric_precision_radix", optional(precision.map(|(_, radix, _)| radix))),
+        (
+            "numeric_precision_radix",
+            optional(precision.map(|(_, radix, _)| radix).or((column.ty == DataType::NUMERIC).then_some(10))),
+        ),
         ("numeric_scale", optional(precision.and_then(|(_, _, scale)| scale))),
         ("datetime_precision", optional(is_time.then_some(time_precision))),
     ]
 }
 
-fn column_row(catalog: Value, relation: &Relation, position: usize, column: &Column) -> Vec<(&'static str, Value)> {
+fn column_row(catalog: Value, relation: &Relation, column: &Column) -> Vec<(&'static str, Value)> {
     let generated = relation.table().and_then(|table| table.details.generated.get(&column.id));
     let mut row = vec![
         ("table_catalog", catalog.clone()),
         ("table_schema", text(relation.schema.as_str())),
         ("table_name", text(relation.name.as_str())),
         ("column_name", text(column.name.as_str())),
-        ("ordinal_position", int4(position as i64 + 1)),
+        ("ordinal_position", int4(i64::from(column.id.0))),
         ("is_nullable", yes_no(!column.not_null)),
         ("udt_catalog", catalog),
         ("dtd_identifier", number(i64::from(column.id.0))),

@@ -4,8 +4,8 @@ use base::TableId;
 use txn::Txn;
 
 use super::{
-    Output, SystemViews, definition, flag, functions::index_definition, int8, objects::shown_indexes, observe::instant,
-    oid, text,
+    Output, SystemViews, definition, flag, index_text::index_definition, int8, objects::shown_indexes,
+    observe::instant, oid, text,
 };
 use crate::{
     catalog::{
@@ -37,7 +37,7 @@ impl SystemViews {
         for relation in self.catalog.relations() {
             let table = relation.table();
             let system = matches!(relation.kind, RelationKind::System { .. }) && relation.id.0 < 12000;
-            if table.is_none() && !system {
+            if table.is_none() && !system || relation.materialized().is_some() {
                 continue;
             }
             output.row([
@@ -46,7 +46,7 @@ impl SystemViews {
                 ("tableowner", text(relation.owner.as_str())),
                 ("hasindexes", flag(table.is_some_and(|table| shown_indexes(table).next().is_some()))),
                 ("hasrules", flag(false)),
-                ("hastriggers", flag(table.is_some_and(|table| !table.foreign_keys.is_empty()))),
+                ("hastriggers", flag(self.has_triggers(&relation))),
                 ("rowsecurity", flag(false)),
             ]);
         }
@@ -86,27 +86,17 @@ impl SystemViews {
         }
     }
 
-    pub(super) fn pg_stat_tables(&self, output: &mut Output<'_>) {
-        for relation in self.catalog.snapshot.relations().filter(|relation| relation.table().is_some()) {
-            output.row([
-                ("relid", oid(relation.id.0)),
-                ("schemaname", text(relation.schema.as_str())),
-                ("relname", text(relation.name.as_str())),
-            ]);
-        }
-    }
-
-    pub(super) fn pg_stat_indexes(&self, output: &mut Output<'_>) {
+    pub(super) fn pg_matviews(&self, output: &mut Output<'_>) {
         for relation in self.catalog.snapshot.relations() {
-            for index in relation.table().into_iter().flat_map(shown_indexes) {
-                output.row([
-                    ("relid", oid(relation.id.0)),
-                    ("indexrelid", oid(index.oid)),
-                    ("schemaname", text(relation.schema.as_str())),
-                    ("relname", text(relation.name.as_str())),
-                    ("indexrelname", text(index.name.as_str())),
-                ]);
-            }
+            let (Some(table), Some(view)) = (relation.table(), relation.materialized()) else { continue };
+            output.row([
+                ("schemaname", text(relation.schema.as_str())),
+                ("matviewname", text(relation.name.as_str())),
+                ("matviewowner", text(relation.owner.as_str())),
+                ("hasindexes", flag(shown_indexes(table).next().is_some())),
+                ("ispopulated", flag(view.is_populated)),
+                ("definition", text(definition::view(&self.catalog, relation, false))),
+            ]);
         }
     }
 

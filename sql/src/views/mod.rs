@@ -4,9 +4,11 @@
 mod classes;
 mod cluster;
 mod comments;
+mod counters;
 mod definition;
 mod dependencies;
 pub(crate) mod functions;
+pub(crate) mod index_text;
 mod information;
 mod listings;
 mod named;
@@ -20,13 +22,16 @@ mod routine_text;
 mod routines;
 mod security;
 pub(crate) mod session_objects;
+
 mod types;
+mod usage;
 
 use std::sync::Arc;
 
 use async_trait::async_trait;
 use txn::Txn;
 
+pub(crate) use self::routines::PLPGSQL_OID;
 use self::session_objects::Listing;
 use crate::{
     catalog::{
@@ -104,8 +109,15 @@ impl SystemViews {
             "pg_tables" => self.pg_tables(output),
             "pg_indexes" => self.pg_indexes(output),
             "pg_views" => self.pg_views(output),
-            "pg_stat_user_tables" | "pg_stat_all_tables" => self.pg_stat_tables(output),
-            "pg_stat_user_indexes" | "pg_stat_all_indexes" => self.pg_stat_indexes(output),
+            "pg_matviews" => self.pg_matviews(output),
+            "pg_stat_user_tables" | "pg_stat_all_tables" | "pg_statio_user_tables" | "pg_statio_all_tables" => {
+                counters::of_tables(&self.catalog.snapshot, output)
+            }
+            "pg_stat_user_indexes" | "pg_stat_all_indexes" | "pg_statio_user_indexes" => {
+                counters::of_indexes(&self.catalog.snapshot, output)
+            }
+            "pg_stat_database" => counters::of_databases(self, output),
+
             "pg_database" => self.pg_database(output),
             "pg_roles" | "pg_authid" => self.pg_roles(output),
             "pg_user" | "pg_shadow" => self.pg_user(output),

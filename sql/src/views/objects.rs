@@ -1,9 +1,13 @@
 //! Relations, columns, indexes, constraints: what `\d` is made of.
 
-use super::{Output, SystemViews, array, classes::classes_of, flag, int2, int4, int8, letter, oid, text};
+use super::{
+    Output, SystemViews, array, classes::classes_of, definition::columns_in, flag, int2, int4, int8, letter, oid, text,
+};
 use crate::{
     catalog::{
-        CatalogView, Column, ColumnId, ForeignKeyAction, Index, Relation, RelationKind, Table, descriptor::Identity,
+        CatalogView, Column, ColumnId, ForeignKeyAction, Index, Relation, RelationKind, SessionCatalog, Table,
+        descriptor::Identity,
+        remarks::{DEFAULT_COLLATION, Options},
         types::row_type,
     },
     names::is_temporary,
@@ -17,6 +21,7 @@ pub(super) const REWRITE_OID: u32 = 2618;
 /// `pg_class.relkind`.
 fn relation_letter(relation: &Relation) -> char {
     match relation.kind {
+        RelationKind::Table(_) if relation.materialized().is_some() => 'm',
         RelationKind::Table(_) => 'r',
         RelationKind::Sequence(_) => 'S',
         RelationKind::View(_) => 'v',
@@ -47,7 +52,7 @@ fn oidvector(values: impl Iterator<Item = u32>) -> Value {
 pub(super) fn collation(ty: DataType) -> u32 {
     match ty {
         DataType::NAME => 950,
-        _ if registry::category(ty) == 'S' => 100,
+        _ if registry::category(ty.element().unwrap_or(ty)) == 'S' => DEFAULT_COLLATION,
         _ => 0,
     }
 }
@@ -69,8 +74,7 @@ impl SystemViews {
             let am = if matches!(relation.kind, RelationKind::Table(_)) { HEAP_OID } else { 0 };
             let columns = relation.columns().len() as i64;
             let kind = relation_letter(&relation);
-            let referenced = !self.catalog.referencing(relation.id).is_empty();
-            let keys = table.is_some_and(|table| !table.foreign_keys.is_empty());
+
             let mut row = class_row(ClassRow {
                 oid: relation.id.0,
                 name: &relation.name,
@@ -82,26 +86,22 @@ impl SystemViews {
                 columns: if kind == 'S' { 3 } else { columns },
                 checks: table.map_or(0, |table| table.checks.len() as i64),
                 has_index: table.is_some_and(|table| shown_indexes(table).next().is_some()),
-                has_rules: kind == 'v',
-                has_triggers: referenced || keys || !self.catalog.snapshot.routines.triggers_of(relation.id).is_empty(),
+                has_rules: matches!(kind, 'v' | 'm'),
+                has_triggers: self.has_triggers(&relation),
             });
+            row.extend(relation.materialized().map(|view| ("relispopulated", flag(view.is_populated))));
             row.push(("relacl", self.acl(relation.acl.as_ref())));
             row.extend(self.persistence(&relation));
             row.extend(
                 table.and_then(|table| table.details.replica_identity).map(|(kind, _)| ("relreplident", letter(kind))),
             );
             row.extend(row_type(&relation).map(|ty| ("reltype", oid(ty.0))));
-            let options = table
-                .map(|table| &table.details.options)
-                .or(relation.view().map(|view| &view.options))
-                .filter(|options| !options.is_empty());
-            if let Some(options) = options {
-                let shown = options.iter().map(|(name, value)| text(format!("{name}={value}")));
-                row.push(("reloptions", array(DataType::TEXT, shown.collect())));
-            }
+            let options = table.map(|table| &table.details.options).or(relation.view().map(|view| &view.options));
+            row.push(("reloptions", listed(options)));
             output.row(row);
             for index in table.into_iter().flat_map(shown_indexes) {
-                output.row(class_row(ClassRow {
+                let remarks = table.and_then(|table| table.details.remarks.indexes.get(&index.oid));
+                let mut row = class_row(ClassRow {
                     oid: index.oid,
                     name: &index.name,
                     schema: relation.schema_oid,
@@ -114,9 +114,20 @@ impl SystemViews {
                     has_index: false,
                     has_rules: false,
                     has_triggers: false,
-                }));
+                });
+                row.push(("reloptions", listed(remarks.map(|remarks| &remarks.options))));
+                row.extend(self.persistence(&relation));
+                output.row(row);
             }
         }
+    }
+
+    /// In PostgreSQL foreign and deferrable keys work by triggers.
+    pub(super) fn has_triggers(&self, relation: &Relation) -> bool {
+        let has_keys = |table: &Table| !table.foreign_keys.is_empty() || !table.details.deferrable.is_empty();
+        relation.table().is_some_and(has_keys)
+            || !self.catalog.referencing(relation.id).is_empty()
+            || !self.catalog.snapshot.routines.triggers_of(relation.id).is_empty()
     }
 
     /// Composite types show as relations.
@@ -152,7 +163,8 @@ impl SystemViews {
         for relation in self.catalog.relations() {
             for column in relation.columns() {
                 let mut row = attribute(relation.id.0, column, column.id.0);
-                self.describe_column(&relation, column, &mut row);
+                describe_column(&relation, column, &mut row);
+                row.push(("attcollation", oid(collation_of(&self.catalog, &relation, column))));
                 row.push(("attacl", self.acl(relation.column_acls.get(&column.id))));
                 if let Some(domain) = relation.table().and_then(|table| table.domains.get(&column.id)) {
                     row.extend([("atttypid", oid(domain.0)), ("atttypmod", int4(-1))]);
@@ -168,21 +180,12 @@ impl SystemViews {
             for index in shown_indexes(table) {
                 for (position, column) in table.index_columns(index).into_iter().enumerate() {
                     let plain = Column { not_null: false, default: None, identity: None, ..column };
-                    output.row(attribute(index.oid, &plain, position as u16 + 1));
+                    let collation =
+                        ("attcollation", oid(key_collation(&self.catalog, &relation, index, position, &plain)));
+                    output.row(attribute(index.oid, &plain, position as u16 + 1).into_iter().chain([collation]));
                 }
             }
         }
-    }
-
-    /// What only some columns have.
-    fn describe_column(&self, relation: &Relation, column: &Column, row: &mut Vec<(&'static str, Value)>) {
-        let Some(details) = relation.table().map(|table| &table.details) else { return };
-        if details.generated.contains_key(&column.id) {
-            row.extend([("attgenerated", letter('s')), ("atthasdef", flag(true))]);
-        }
-        let Some(own) = details.columns.get(&column.id) else { return };
-        row.extend(own.statistics.map(|target| ("attstattarget", int4(i64::from(target)))));
-        row.extend(own.storage.map(|storage| ("attstorage", letter(storage))));
     }
 
     pub(super) fn pg_attrdef(&self, output: &mut Output<'_>) {
@@ -214,7 +217,11 @@ impl SystemViews {
             let Some(table) = relation.table() else { continue };
             for index in shown_indexes(table) {
                 let columns = index_columns(index);
-                let types: Vec<DataType> = table.index_columns(index).iter().map(|column| column.ty).collect();
+                let mut keys = table.index_columns(index);
+                keys.truncate(index.columns.len());
+                let types: Vec<DataType> = keys.iter().map(|column| column.ty).collect();
+                let collations =
+                    keys.iter().enumerate().map(|(at, key)| key_collation(&self.catalog, relation, index, at, key));
                 let expressions = table
                     .details
                     .expressions
@@ -242,7 +249,7 @@ impl SystemViews {
                     ("indislive", flag(true)),
                     ("indisreplident", flag(table.details.replica_identity == Some(('i', Some(index.oid))))),
                     ("indkey", int2vector(columns.iter().map(|id| i64::from(*id)))),
-                    ("indcollation", oidvector(types.iter().map(|ty| collation(*ty)))),
+                    ("indcollation", oidvector(collations)),
                     ("indclass", oidvector(classes_of(&table.index_options(index), &types))),
                     ("indoption", int2vector(options)),
                     ("indexprs", expressions.unwrap_or(Value::Null)),
@@ -276,6 +283,9 @@ impl SystemViews {
             for check in &table.checks {
                 let mut row = constraint_row(of, check.oid, &check.name, 'c');
                 row.push(("convalidated", flag(table.is_validated(check.oid))));
+                row.push(("connoinherit", flag(table.details.remarks.uninherited.contains(&check.oid))));
+                let read = columns_in(&self.catalog, relation, &check.expression);
+                row.extend((!read.is_empty()).then(|| ("conkey", attnums(read.iter().map(|id| id.0)))));
                 row.push(("conbin", text(check.expression.as_str())));
                 output.row(row);
             }
@@ -326,7 +336,7 @@ impl SystemViews {
 
     pub(super) fn pg_rewrite(&self, output: &mut Output<'_>) {
         for relation in self.catalog.snapshot.relations() {
-            if matches!(relation.kind, RelationKind::View(_)) {
+            if relation.query().is_some() {
                 output.row([
                     ("oid", oid(relation.id.0 ^ REWRITE_OID)),
                     ("rulename", text("_RETURN")),
@@ -338,6 +348,46 @@ impl SystemViews {
             }
         }
     }
+}
+
+/// What only some columns have.
+fn describe_column(relation: &Relation, column: &Column, row: &mut Vec<(&'static str, Value)>) {
+    let Some(details) = relation.table().map(|table| &table.details) else { return };
+    if details.generated.contains_key(&column.id) {
+        row.extend([("attgenerated", letter('s')), ("atthasdef", flag(true))]);
+    }
+    if let Some(remarks) = details.remarks.columns.get(&column.id) {
+        row.push(("attoptions", listed(Some(&remarks.options))));
+        row.extend(remarks.compression.map(|method| ("attcompression", letter(method))));
+    }
+    let Some(own) = details.columns.get(&column.id) else { return };
+    row.extend(own.statistics.map(|target| ("attstattarget", int4(i64::from(target)))));
+    row.extend(own.storage.map(|storage| ("attstorage", letter(storage))));
+}
+
+fn listed(options: Option<&Options>) -> Value {
+    let shown = options.into_iter().flat_map(Options::iter).map(|(name, value)| text(format!("{name}={value}")));
+    Some(Vec::from_iter(shown))
+        .filter(|shown| !shown.is_empty())
+        .map_or(Value::Null, |shown| array(DataType::TEXT, shown))
+}
+
+/// OID of the collation of a column: its own, its domain's or its type's.
+pub(super) fn collation_of(catalog: &SessionCatalog, relation: &Relation, column: &Column) -> u32 {
+    let of_domain = || catalog.snapshot.user_type(*relation.table()?.domains.get(&column.id)?)?.collation;
+    relation.collation(column.id).or_else(of_domain).unwrap_or_else(|| collation(column.ty))
+}
+
+/// The same of a column at `position` of an index.
+fn key_collation(
+    catalog: &SessionCatalog,
+    relation: &Relation,
+    index: &Index,
+    position: usize,
+    column: &Column,
+) -> u32 {
+    let named = || relation.table()?.details.remarks.indexes.get(&index.oid)?.collations.get(&position).copied();
+    named().unwrap_or_else(|| collation_of(catalog, relation, column))
 }
 
 struct ClassRow<'a> {
@@ -382,7 +432,7 @@ fn class_row(row: ClassRow<'_>) -> Vec<(&'static str, Value)> {
         ("relrowsecurity", flag(false)),
         ("relforcerowsecurity", flag(false)),
         ("relispopulated", flag(true)),
-        ("relreplident", letter(if row.kind == 'r' { 'd' } else { 'n' })),
+        ("relreplident", letter(if matches!(row.kind, 'r' | 'm') { 'd' } else { 'n' })),
         ("relispartition", flag(false)),
         ("relrewrite", oid(0)),
         ("relfrozenxid", oid(0)),
@@ -427,7 +477,7 @@ fn attribute(relation: u32, column: &Column, number: u16) -> Vec<(&'static str, 
 /// `pg_attribute.attstorage`, as PostgreSQL chooses it by type.
 pub(super) fn storage_letter(ty: DataType) -> char {
     match ty {
-        DataType::NUMERIC => 'm',
+        DataType::NUMERIC | DataType::INET | DataType::CIDR => 'm',
         _ if registry::get(ty).is_some_and(|info| info.len == -1) => 'x',
         _ => 'p',
     }

@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// `pg_language.oid` of PL/pgSQL.
-pub(super) const PLPGSQL_OID: u32 = 13563;
+pub(crate) const PLPGSQL_OID: u32 = 13563;
 
 impl SystemViews {
     pub(super) fn pg_proc_of_users(&self, output: &mut Output<'_>) {
@@ -165,7 +165,7 @@ impl SystemViews {
     pub(super) fn information_triggers(&self, output: &mut Output<'_>) {
         for trigger in self.catalog.snapshot.routines.triggers() {
             let Some(table) = self.catalog.snapshot.get(trigger.table) else { continue };
-            for event in &trigger.events {
+            for event in trigger.events.iter().filter(|event| **event != Event::Truncate) {
                 output.row([
                     ("trigger_catalog", output.catalog()),
                     ("trigger_schema", text(table.schema.as_str())),
@@ -179,6 +179,8 @@ impl SystemViews {
                     ("action_statement", text(routine_text::action(&self.catalog, trigger))),
                     ("action_orientation", text(if trigger.each_row { "ROW" } else { "STATEMENT" })),
                     ("action_timing", text(trigger.timing.name())),
+                    ("action_reference_old_table", trigger.options.old_table.as_deref().map_or(Value::Null, text)),
+                    ("action_reference_new_table", trigger.options.new_table.as_deref().map_or(Value::Null, text)),
                 ]);
             }
         }

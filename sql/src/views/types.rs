@@ -2,7 +2,7 @@
 
 use super::{Output, SystemViews, flag, int2, int4, letter, objects::collation, oid, text};
 use crate::{
-    catalog::{details::Method, role::BOOTSTRAP_OID, system::PG_CATALOG_OID, types::row_type},
+    catalog::{details::Method, remarks::COLLATIONS, role::BOOTSTRAP_OID, system::PG_CATALOG_OID, types::row_type},
     expr::function::{self, Volatility},
     search::CONFIGS,
     types::{
@@ -72,7 +72,7 @@ fn type_row(ty: DataType, name: &str, schema: u32, owner: u32) -> Vec<(&'static 
         ("typmodout", oid(0)),
         ("typanalyze", oid(0)),
         ("typalign", letter('i')),
-        ("typstorage", letter(if len == -1 { 'x' } else { 'p' })),
+        ("typstorage", letter(super::objects::storage_letter(ty))),
         ("typnotnull", flag(false)),
         ("typbasetype", oid(0)),
         ("typtypmod", int4(-1)),
@@ -104,6 +104,7 @@ impl SystemViews {
             }
             if let Some(domain) = ty.domain() {
                 row.extend(domain_columns(domain));
+                row.extend(ty.collation.map(|collation| ("typcollation", oid(collation))));
                 let default = domain.default.as_ref();
                 row.extend(default.map(|default| ("typdefaultbin", text(default.as_str()))));
                 row.extend(default.map(|text_| ("typdefault", text(&*with_names(text_, &self.catalog)))));
@@ -209,9 +210,12 @@ impl SystemViews {
     }
 
     pub(super) fn pg_collation(&self, output: &mut Output<'_>) {
-        for (id, name, provider, locale) in
-            [(100, "default", 'd', None), (950, "C", 'c', Some("C")), (951, "POSIX", 'c', Some("POSIX"))]
-        {
+        for (id, name) in COLLATIONS {
+            let (provider, locale) = match name {
+                "default" => ('d', None),
+                "ucs_basic" => ('c', Some("C")),
+                _ => ('c', Some(name)),
+            };
             let locale = || locale.map_or(Value::Null, text);
             output.row([
                 ("oid", oid(id)),
@@ -235,7 +239,8 @@ impl SystemViews {
                 ("lanowner", oid(BOOTSTRAP_OID)),
                 ("lanispl", flag(name == "plpgsql")),
                 ("lanpltrusted", flag(name != "internal")),
-                ("lanplcallfoid", oid(0)),
+                // `\dL` lists the languages that have a handler.
+                ("lanplcallfoid", oid(if name == "plpgsql" { id - 3 } else { 0 })),
                 ("laninline", oid(0)),
                 ("lanvalidator", oid(0)),
             ]);

@@ -270,7 +270,7 @@ impl<'p> ExprPrinter<'p> {
     /// Returns the name that the relation or type which a view means by a literal has now.
     fn object_name(&self, ty: DataType, literal: &str) -> Option<String> {
         let (view, catalog) = (self.expressions.binder.view.borrow().clone()?, &self.out.catalog);
-        let oid = view.view()?.meanings.objects.iter().find(|object| object.ty == ty && object.name == literal)?.oid;
+        let oid = view.query()?.1.objects.iter().find(|object| object.ty == ty && object.name == literal)?.oid;
         match ty {
             DataType::REGCLASS => Some(catalog.shown_name(catalog.snapshot.get(base::TableId(oid))?)),
             DataType::REGTYPE => catalog.type_name(DataType(oid)),

@@ -63,7 +63,7 @@ pub fn show_expression(text: &str, subject: Subject<'_>, is_pretty: bool, catalo
 
 /// Returns the query of a view as it is shown, without the semicolon.
 pub fn show_view(view: &Arc<Relation>, is_pretty: bool, catalog: &SessionCatalog) -> Option<String> {
-    view.view().filter(|view| view.query.len() <= TEXT_BYTES_MAX)?;
+    view.query().filter(|(query, _)| query.len() <= TEXT_BYTES_MAX)?;
     let mut out = Text::new(catalog, is_pretty, true);
     let outputs: Vec<_> = view.columns().iter().map(|column| (column.name.clone(), column.ty)).collect();
     stack::with_all(|| {

@@ -6,7 +6,7 @@ use crate::{
         advisory::Advisory,
         function::{Body, Call, Registry, define},
     },
-    names::is_temporary,
+    names::{RESERVED, is_temporary},
     types::{Array, DataType, Value, convert::Oid, described::Inet, parse_type_name, registry as types},
 };
 
@@ -52,8 +52,14 @@ fn session(registry: &mut Registry) {
     define!(registry, "pg_trigger_depth() int4", |call| call.context.trigger_depth).stable().local();
     // No table is a partition; psql asks for each one that is referenced.
     registry.add("pg_partition_ancestors(regclass) setof regclass", Body::Set(|_, _| Ok(Vec::new())));
-    define!(registry, "pg_my_temp_schema() oid", |_| Oid(0));
-    define!(registry, "pg_is_other_temp_schema(oid) bool", |_, _schema: Oid| false);
+    // Transactions have no numbers that could grow old.
+    for name in ["age", "mxid_age"] {
+        define!(registry, super::leak(format!("{name}(oid) int4")), |_, _number: Oid| 0_i32);
+    }
+    registry.add(
+        "pg_reserved_words() setof text",
+        Body::Set(|_, _| Ok(RESERVED.iter().map(|word| Value::text(*word)).collect())),
+    );
     define!(registry, "pg_client_encoding() name", |_| "UTF8");
     define!(registry, "pg_encoding_to_char(int4) name", |_, encoding: i32| match encoding {
         6 => "UTF8",
@@ -82,7 +88,7 @@ fn types_and_settings(registry: &mut Registry) {
             0 => "-".to_owned(),
             // Told the modifier, PostgreSQL calls CHAR without a length by its internal name.
             1042 if typmod == Some(-1) => "bpchar".to_owned(),
-            oid => call.context.format().type_name(DataType(oid), typmod.unwrap_or(-1)),
+            oid => call.context.session.quoted(call.context.format().type_name(DataType(oid), typmod.unwrap_or(-1))),
         })
     })
     .null_aware()
@@ -129,6 +135,10 @@ fn setting(call: &Call<'_>, name: &str, missing_ok: bool) -> Result<Option<Strin
 /// Functions that the catalog answers (`CatalogFunctions::call`). NULL in, NULL out.
 pub const CATALOG_FUNCTIONS: &[&str] = &[
     "pg_get_userbyid(oid) name",
+    "pg_my_temp_schema() oid",
+    "pg_is_other_temp_schema(oid) bool",
+    "pg_postmaster_start_time() timestamptz",
+    "pg_conf_load_time() timestamptz",
     "acldefault(\"char\", oid) text[]",
     "pg_table_is_visible(oid) bool",
     "pg_type_is_visible(oid) bool",

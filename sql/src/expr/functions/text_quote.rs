@@ -106,7 +106,7 @@ fn format(call: &Call<'_>, template: &str, values: &[Value]) -> Result<String> {
                     "null values cannot be formatted as an SQL identifier",
                 ));
             }
-            'I' => quote_identifier(&output(call, index + 1, value)),
+            'I' => call.context.session.quoted(quote_identifier(&output(call, index + 1, value))),
             'L' if value.is_null() => "NULL".to_owned(),
             _ => quote_literal(&output(call, index + 1, value)),
         };

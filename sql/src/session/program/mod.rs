@@ -169,6 +169,18 @@ pub(super) fn call_routine<'a>(
     }))
 }
 
+/// As [`run_text`], with the rights of another role. Whatever its functions set is undone afterwards.
+pub(super) async fn run_text_as(session: &mut Session, role: &str, text: &str) -> Result<i64> {
+    let (mark, mut outside) = (session.variables.settings.mark(), enter(session, None)?);
+    let outcome = match act_as(session, role, &mut outside) {
+        Ok(()) => run_text(session, text).await,
+        Err(error) => Err(error),
+    };
+    leave(session, outside)?;
+    session.variables.settings.return_to(mark);
+    outcome
+}
+
 /// A body begins: with the rights and the settings that it was made with.
 fn enter(session: &mut Session, routine: Option<&Arc<Routine>>) -> Result<Outside> {
     if session.programs.depth >= DEPTH_MAX {

@@ -1,0 +1,85 @@
+//! What definitions say that makes no difference here: storage parameters, names of the one order of text, and the like. It is kept
+//! so that it is shown and dumped, for it may make one to PostgreSQL.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::ColumnId;
+
+/// The remarks on the parts of a table. Indexes and constraints go by their OIDs.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Remarks {
+    pub columns: BTreeMap<ColumnId, ColumnRemarks>,
+    pub indexes: BTreeMap<u32, IndexRemarks>,
+    /// Checks that are `NO INHERIT`.
+    pub uninherited: BTreeSet<u32>,
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct ColumnRemarks {
+    /// OID of the collation, if one was named.
+    pub collation: Option<u32>,
+    /// The letter of `pg_attribute.attcompression`.
+    pub compression: Option<char>,
+    pub options: Options,
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct IndexRemarks {
+    /// OIDs of the collations that were named, by position in the key.
+    pub collations: BTreeMap<usize, u32>,
+    pub options: Options,
+}
+
+/// The list of `WITH (name = value, …)`, in the order in which it was set. It is stored as the map that it once was.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Options(Vec<(String, String)>);
+
+impl Options {
+    pub fn get(&self, name: &str) -> Option<&str> {
+        self.iter().find(|(known, _)| *known == name).map(|(_, value)| value)
+    }
+
+    /// `None` removes it.
+    pub fn set(&mut self, name: &str, value: Option<String>) {
+        self.0.retain(|(known, _)| known != name);
+        self.0.extend(value.map(|value| (name.to_owned(), value)));
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.0.iter().map(|(name, value)| (&**name, &**value))
+    }
+}
+
+pub const DEFAULT_COLLATION: u32 = 100;
+
+/// The collations there are, with their OIDs. All of them order by bytes.
+pub const COLLATIONS: [(u32, &str); 5] =
+    [(DEFAULT_COLLATION, "default"), (950, "C"), (951, "POSIX"), (12340, "ucs_basic"), (12341, "C.utf8")];
+
+pub fn collation_named(name: &str) -> Option<u32> {
+    let name = name.replace('-', "");
+    COLLATIONS.iter().find(|(_, known)| known.eq_ignore_ascii_case(&name)).map(|(oid, _)| *oid)
+}
+
+impl Remarks {
+    /// Forgets those on what the table has lost.
+    pub(super) fn tidy(&mut self, parts: &[u32], columns: &[ColumnId]) {
+        self.columns.retain(|id, _| columns.contains(id));
+        self.indexes.retain(|oid, _| parts.contains(oid));
+        self.uninherited.retain(|oid| parts.contains(oid));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::catalog::store;
+
+    #[test]
+    fn options_are_read_from_a_stored_map() {
+        let stored = store::encode(&BTreeMap::from([("a", "1"), ("b", "2")])).unwrap();
+        assert_eq!(Vec::from_iter(store::decode::<Options>(&stored).unwrap().iter()), [("a", "1"), ("b", "2")]);
+    }
+}

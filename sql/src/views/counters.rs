@@ -1,0 +1,66 @@
+//! The views of PostgreSQL's statistics. Nothing is counted, so they are as there with `track_counts = off`: each object has its
+//! row, and all counters are 0.
+
+use super::{Output, SystemViews, int4, int8, objects::shown_indexes, oid, text};
+use crate::{
+    catalog::Snapshot,
+    types::{DataType, Value},
+};
+
+fn uncounted<const N: usize>(output: &mut Output<'_>, names: [(&'static str, Value); N]) {
+    output.row(names);
+    let Some(row) = output.rows.last_mut() else { return };
+    for (value, column) in row.iter_mut().zip(output.columns) {
+        match column.ty {
+            DataType::INT8 => *value = int8(0),
+            DataType::FLOAT8 => *value = Value::Float8(0.0),
+            _ => {}
+        }
+    }
+}
+
+pub(super) fn of_tables(snapshot: &Snapshot, output: &mut Output<'_>) {
+    for relation in snapshot.relations().filter(|relation| relation.table().is_some()) {
+        uncounted(
+            output,
+            [
+                ("relid", oid(relation.id.0)),
+                ("schemaname", text(relation.schema.as_str())),
+                ("relname", text(relation.name.as_str())),
+            ],
+        );
+    }
+}
+
+pub(super) fn of_indexes(snapshot: &Snapshot, output: &mut Output<'_>) {
+    for relation in snapshot.relations() {
+        for index in relation.table().into_iter().flat_map(shown_indexes) {
+            uncounted(
+                output,
+                [
+                    ("relid", oid(relation.id.0)),
+                    ("indexrelid", oid(index.oid)),
+                    ("schemaname", text(relation.schema.as_str())),
+                    ("relname", text(relation.name.as_str())),
+                    ("indexrelname", text(index.name.as_str())),
+                ],
+            );
+        }
+    }
+}
+
+/// The sessions are those of this gateway.
+pub(super) fn of_databases(views: &SystemViews, output: &mut Output<'_>) {
+    let activities = views.database.activities();
+    for database in views.catalog.snapshot.databases.iter() {
+        let sessions = activities.iter().filter(|activity| activity.database.oid == database.oid).count();
+        uncounted(
+            output,
+            [
+                ("datid", oid(database.oid)),
+                ("datname", text(database.name.as_str())),
+                ("numbackends", int4(sessions as i64)),
+            ],
+        );
+    }
+}
