@@ -153,6 +153,9 @@ impl CopyIn {
     fn parse(&self, line: &Line) -> Result<Row> {
         let name = &self.relation.name;
         let whole = || format!("COPY {name}, line {}: \"{}\"", line.number, shown(&line.raw));
+        if self.columns.is_empty() && line.raw.is_empty() {
+            return Ok(Row::new());
+        }
         let fields = self.reader.fields(line).map_err(|error| error.context(whole()))?;
         if fields.len() > self.columns.len() {
             let message = "extra data after last expected column";

@@ -27,6 +27,7 @@ CREATE TABLE shop.orders (id serial, customer int8 NOT NULL REFERENCES customers
 CREATE UNLOGGED TABLE "Odd Name"."select" ("A b" int, "user" text, gone int, "x""y" bytea);
 ALTER TABLE "Odd Name"."select" DROP gone;
 CREATE TABLE nothing ();
+INSERT INTO nothing DEFAULT VALUES;
 ALTER TABLE shop.orders ADD CONSTRAINT few CHECK (n < 100) NOT VALID;
 ALTER TABLE customers ALTER name SET STATISTICS 500;
 ALTER TABLE customers ALTER doc SET STORAGE EXTERNAL;

@@ -74,3 +74,10 @@ SET default_tablespace = elsewhere;
 SELECT false AND 'missing'::regclass IS NULL;
 COPY (SELECT 1, 'a', NULL) TO STDOUT (FORMAT csv, FORCE_QUOTE *);
 COPY (SELECT 1, 'a', NULL) TO STDOUT CSV FORCE QUOTE *;
+
+-- What pgAdmin and Rails ask when they connect.
+SELECT ssl, gss_authenticated FROM pg_stat_ssl JOIN pg_stat_gssapi USING (pid) WHERE pid = pg_backend_pid();
+SELECT count(*), pg_is_in_recovery() AND pg_is_wal_replay_paused() FROM pg_replication_slots;
+SELECT set_config(name, 'hex', false) FROM pg_show_all_settings() WHERE name = 'bytea_output';
+SELECT installed FROM pg_available_extension_versions WHERE name = 'citext' AND version = '1.6';
+SELECT typname FROM pg_type WHERE typinput = 'array_in(cstring,oid,integer)'::regprocedure AND typelem = 23;

@@ -139,3 +139,11 @@ CREATE FUNCTION pg_relation_filepath(regclass) RETURNS text LANGUAGE sql AS $$ S
 CREATE FUNCTION pg_options_to_table(text[], OUT option_name text, OUT option_value text) RETURNS SETOF record LANGUAGE sql STRICT AS $$
     SELECT split_part(item, '=', 1), substr(item, nullif(strpos(item, '='), 0) + 1) FROM unnest($1) item
 $$;
+
+-- pgAdmin calls these two when it connects.
+CREATE FUNCTION pg_is_wal_replay_paused() RETURNS bool LANGUAGE sql AS $$ SELECT false $$;
+
+CREATE FUNCTION pg_show_all_settings(OUT name text, OUT setting text, OUT unit text, OUT category text, OUT short_desc text,
+    OUT context text, OUT vartype text, OUT source text) RETURNS SETOF record LANGUAGE sql AS $$
+    SELECT s.name, s.setting, s.unit, s.category, s.short_desc, s.context, s.vartype, s.source FROM pg_catalog.pg_settings s
+$$;

@@ -14,6 +14,7 @@ use crate::{
     catalog::{Column, ColumnId, deparse, descriptor::Identity, remarks::ColumnRemarks, types::data_type},
     error::{Result, SqlError, SqlState},
     names::fold,
+    parse::NULLS_NOT_DISTINCT,
     types::{DataType, registry},
 };
 
@@ -171,7 +172,11 @@ impl ColumnSpec {
                 return Err(SqlError::unsupported("a generated column that is not STORED"));
             }
             ColumnOption::Collation(collation) => self.collation = Some(collation_for(self.column.ty, collation)?),
-            ColumnOption::Comment(_) => {}
+            ColumnOption::Comment(text) => {
+                if let (NULLS_NOT_DISTINCT, Some(Constraint::Key(key))) = (text.as_str(), constraints.last_mut()) {
+                    key.nulls_are_equal = true;
+                }
+            }
             other => return Err(SqlError::unsupported(format!("the column option {other}"))),
         }
         Ok(())

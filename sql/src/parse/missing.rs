@@ -1,6 +1,6 @@
 //! PostgreSQL's statements and clauses that Locus has no parser for. They are refused as unsupported, not as wrong.
 
-use sqlparser::tokenizer::TokenWithSpan;
+use sqlparser::tokenizer::{Token, TokenWithSpan};
 
 use super::rescue::starts;
 use crate::error::{SqlError, SqlState};
@@ -50,6 +50,11 @@ pub(super) fn refuse(statement: &[TokenWithSpan], error: SqlError) -> SqlError {
         && let Some(kind) = OBJECTS.iter().find(|kind| starts(&statement[1..], kind))
     {
         return SqlError::unsupported(format!("{verb} {}", kind.join(" ")));
+    }
+    let names_columns =
+        |tokens: &[TokenWithSpan]| starts(tokens, &["ON", "DELETE", "SET"]) && tokens[4].token == Token::LParen;
+    if statement.windows(5).any(names_columns) {
+        return SqlError::unsupported("ON DELETE SET with a list of columns");
     }
     let clause = CLAUSES.iter().find(|clause| statement.windows(clause.len()).any(|tokens| starts(tokens, clause)));
     clause.map_or(error, |clause| SqlError::unsupported(clause.join(" ")))

@@ -53,6 +53,7 @@ const CLAUSES: &[Rewrite] = &[
     spellings::qualified_quantifier,
     spellings::view_options,
     spellings::column_names,
+    spellings::unique_nulls,
     spellings::select_into,
 ];
 

@@ -16,6 +16,7 @@
 //! | `'1 day'::interval PRECEDING` | `('1 day')::interval PRECEDING` |
 //! | `GROUPING SETS (a, GROUPING SETS (b, c))` | `GROUPING SETS (a, b, c)` |
 //! | `a OPERATOR(public.=) ANY (b)` | `a = ANY (b)` |
+//! | `a int UNIQUE NULLS NOT DISTINCT` | `a int UNIQUE COMMENT 'NULLS NOT DISTINCT'` |
 //! | `RESET TIME ZONE` | `RESET timezone` |
 //! | `CREATE VIEW v WITH (security_barrier)` | `… WITH (security_barrier = TRUE)` |
 //! | `CREATE TABLE t (a, b) AS` | `CREATE TABLE t (a text, b text) AS`; the query decides the types |
@@ -117,6 +118,25 @@ pub(super) fn named_argument(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithS
     let sign = rest.first().filter(|sign| sign.token == Token::Assignment)?;
     output.extend(placed([Token::RArrow], sign));
     Some(1)
+}
+
+/// The comment that stands for these words behind a column.
+pub(crate) const NULLS_NOT_DISTINCT: &str = "NULLS NOT DISTINCT";
+
+pub(super) fn unique_nulls(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let forms: [&[&str]; 2] = [&["UNIQUE", "NULLS", "DISTINCT"], &["UNIQUE", "NULLS", "NOT", "DISTINCT"]];
+    let length = forms.into_iter().find(|form| starts(rest, form))?.len();
+    if rest.get(length).is_some_and(|next| next.token == Token::LParen) {
+        return None;
+    }
+    output.push(rest[0].clone());
+    if is_word(&rest[2], "NOT") {
+        output.extend(placed(
+            [Token::make_keyword("COMMENT"), Token::SingleQuotedString(NULLS_NOT_DISTINCT.to_owned())],
+            &rest[0],
+        ));
+    }
+    Some(length)
 }
 
 pub(super) fn current_of(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {

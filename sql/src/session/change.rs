@@ -10,7 +10,7 @@ use super::{
     portal::Run,
     program::{run_text, run_text_as},
     run::{Advance, read_only},
-    state::failed_block,
+    state::{State, failed_block},
     temporary::{have_temporary_schema, is_temporary, note_on_commit},
     transcript::Request,
     truncate::{due_on_truncate, fire_on_truncate},
@@ -19,11 +19,22 @@ use crate::{
     catalog::{Snapshot, routine::Timing},
     ddl::{self, Done, SchemaChange},
     error::{Result, SqlError, SqlState},
-    parse::Parsed,
+    parse::{Body, Level, OwnStatement, Parsed},
+    settings::Characteristics,
 };
 
 /// How often a statement begins anew because others came first. Each time it has more locks than before, so two or three are many.
 const ATTEMPTS_MAX: u32 = 30;
+
+/// A statement that fills a materialized view, and is a transaction by itself, runs at READ COMMITTED: the rows are those of one
+/// moment all the same. At SERIALIZABLE it would be repeated for as long as anybody writes what it reads.
+pub(super) fn begin_for_refresh(session: &mut Session, body: &Body) {
+    if session.state.is_idle() && matches!(body, Body::Own(own) if matches!(**own, OwnStatement::Materialized(_))) {
+        let characteristics =
+            Characteristics { level: Level::ReadCommitted, ..session.variables.default_characteristics() };
+        session.state = State::Implicit(session.transaction_like(characteristics));
+    }
+}
 
 pub(super) async fn change_schema(session: &mut Session, portal: &mut Portal) -> Result<Advance> {
     portal.run = Run::Done;

@@ -7,7 +7,7 @@ use txn::{Isolation, Stamp, Txn};
 
 use super::{
     Ending, Portal, Prepared, Session, Step,
-    change::change_schema,
+    change::{begin_for_refresh, change_schema},
     control::control,
     copying::{advance_copy_out, begin_copy},
     cursor::{Place, declare, finish_cursors_on, go_to},
@@ -117,6 +117,9 @@ pub(super) async fn run_transactional(
     let mut attempts = begin_attempts(session);
     loop {
         let advanced = if begins {
+            if ending == Ending::Commit {
+                begin_for_refresh(session, &portal.prepared.statement.parsed.body);
+            }
             session.ensure_transaction_for(&portal.prepared.statement).await?;
             begin_portal(session, portal, max_rows).await
         } else {

@@ -1,7 +1,7 @@
 //! The views of PostgreSQL's statistics. Nothing is counted, so they are as there with `track_counts = off`: each object has its
 //! row, and all counters are 0.
 
-use super::{Output, SystemViews, int4, int8, objects::shown_indexes, oid, text};
+use super::{Output, SystemViews, flag, int4, int8, objects::shown_indexes, oid, text};
 use crate::{
     catalog::Snapshot,
     types::{DataType, Value},
@@ -62,5 +62,16 @@ pub(super) fn of_databases(views: &SystemViews, output: &mut Output<'_>) {
                 ("numbackends", int4(sessions as i64)),
             ],
         );
+    }
+}
+
+/// How the sessions of this gateway are encrypted: by TLS or not at all.
+pub(super) fn of_connections(views: &SystemViews, output: &mut Output<'_>) {
+    for activity in views.database.activities() {
+        let how = match output.has("ssl") {
+            true => vec![("ssl", views.reader().of_session(&activity, flag(activity.client.encrypted)))],
+            false => vec![("gss_authenticated", flag(false)), ("encrypted", flag(false))],
+        };
+        output.row(how.into_iter().chain([("pid", int4(i64::from(activity.pid)))]));
     }
 }

@@ -403,7 +403,10 @@ impl CatalogFunctions for SessionFunctions {
                 let name = parts.first()?;
                 self.catalog.schemas().iter().find(|schema| schema.name == *name).map(|schema| schema.oid)
             }
-            DataType::REGPROCEDURE => routine_text::by_signature(&self.catalog, name),
+            DataType::REGPROCEDURE => {
+                let input = INPUT_FUNCTIONS.iter().find(|(known, _)| name.split('(').next() == Some(known));
+                routine_text::by_signature(&self.catalog, name).or(input.map(|(_, oid)| *oid))
+            }
             DataType::REGPROC => {
                 let name = parts.last()?;
                 let input = INPUT_FUNCTIONS.iter().find(|(known, _)| *known == *name).map(|(_, oid)| *oid);

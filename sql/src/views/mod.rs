@@ -109,6 +109,8 @@ impl SystemViews {
             "pg_tables" => self.pg_tables(output),
             "pg_indexes" => self.pg_indexes(output),
             "pg_views" => self.pg_views(output),
+            "pg_stat_ssl" | "pg_stat_gssapi" => counters::of_connections(self, output),
+            "pg_available_extension_versions" => self.pg_available_extensions(output),
             "pg_matviews" => self.pg_matviews(output),
             "pg_stat_user_tables" | "pg_stat_all_tables" | "pg_statio_user_tables" | "pg_statio_all_tables" => {
                 counters::of_tables(&self.catalog.snapshot, output)

@@ -52,12 +52,18 @@ impl SystemViews {
         let created = self.catalog.snapshot.extensions();
         for available in &AVAILABLE {
             let is_created = created.iter().any(|extension| extension.name == available.name);
-            output.row([
-                ("name", text(available.name)),
-                ("default_version", text(available.version)),
-                ("installed_version", if is_created { text(available.version) } else { Value::Null }),
-                ("comment", text(available.comment)),
-            ]);
+            let version = text(available.version);
+            // `pg_available_extension_versions` says the same in other columns.
+            let versions = match output.has("installed") {
+                true => [("version", version), ("installed", flag(is_created))],
+                false => [
+                    ("default_version", version.clone()),
+                    ("installed_version", if is_created { version } else { Value::Null }),
+                ],
+            };
+            output.row(
+                [("name", text(available.name)), ("comment", text(available.comment))].into_iter().chain(versions),
+            );
         }
     }
 }

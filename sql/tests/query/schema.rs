@@ -64,7 +64,8 @@ impl Catalog {
 
     pub fn create_view(&mut self, view: &ast::CreateView) {
         let (columns, query, meanings) = (Vec::new(), view.query.to_string(), Meanings::default());
-        let view_kind = RelationKind::View(View { columns, query, meanings, options: Default::default() });
+        let (options, collations) = Default::default();
+        let view_kind = RelationKind::View(View { columns, query, meanings, options, collations });
         self.add(view.name.to_string(), view_kind);
     }
 
