@@ -19,6 +19,7 @@
 //! | `a OPERATOR(public.=) ANY (b)` | `a = ANY (b)` |
 //! | `CREATE EXTENSION e SCHEMA s` | `CREATE EXTENSION e WITH SCHEMA s` |
 //! | `gist_trgm_ops (siglen = 32)` | `gist_trgm_ops`: there are no signatures |
+//! | `a int UNIQUE NULLS NOT DISTINCT` | `a int UNIQUE COMMENT 'NULLS NOT DISTINCT'` |
 //! | `RESET TIME ZONE` | `RESET timezone` |
 //! | `CREATE VIEW v WITH (security_barrier)` | `… WITH (security_barrier = TRUE)` |
 //! | `CREATE TABLE t (a, b) AS` | `CREATE TABLE t (a text, b text) AS`; the query decides the types |
@@ -118,7 +119,7 @@ pub(super) fn variadic(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) 
 /// Beginnings of statements, and what they are read as.
 pub(super) fn beginning(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
     const FORMS: [(&[&str], &[&str]); 6] = [
-        (&["ALTER", "INDEX", "IF", "EXISTS"], &["ALTER", "TABLE", "IF", "EXISTS"]),
+        (&["SET", "SCHEMA"], &["SET", "search_path", "TO"]),
         (&["RESET", "TIME", "ZONE"], &["RESET", "timezone"]),
         (&["SET", "LOCAL", "SESSION", "AUTHORIZATION"], &["SET", "LOCAL", "session_authorization", "TO"]),
         (&["SET", "ROLE", "TO", "DEFAULT"], &["SET", "ROLE", "NONE"]),
@@ -138,6 +139,25 @@ pub(super) fn named_argument(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithS
     let sign = rest.first().filter(|sign| sign.token == Token::Assignment)?;
     output.extend(placed([Token::RArrow], sign));
     Some(1)
+}
+
+/// The comment that stands for these words behind a column.
+pub(crate) const NULLS_NOT_DISTINCT: &str = "NULLS NOT DISTINCT";
+
+pub(super) fn unique_nulls(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let forms: [&[&str]; 2] = [&["UNIQUE", "NULLS", "DISTINCT"], &["UNIQUE", "NULLS", "NOT", "DISTINCT"]];
+    let length = forms.into_iter().find(|form| starts(rest, form))?.len();
+    if rest.get(length).is_some_and(|next| next.token == Token::LParen) {
+        return None;
+    }
+    output.push(rest[0].clone());
+    if is_word(&rest[2], "NOT") {
+        output.extend(placed(
+            [Token::make_keyword("COMMENT"), Token::SingleQuotedString(NULLS_NOT_DISTINCT.to_owned())],
+            &rest[0],
+        ));
+    }
+    Some(length)
 }
 
 pub(super) fn current_of(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {

@@ -8,9 +8,9 @@ use super::{
     Portal, Session,
     job::Later,
     portal::Run,
-    program::run_text,
+    program::{run_text, run_text_as},
     run::{Advance, read_only},
-    state::failed_block,
+    state::{State, failed_block},
     temporary::{have_temporary_schema, is_temporary, note_on_commit},
     transcript::Request,
     truncate::{due_on_truncate, fire_on_truncate},
@@ -19,11 +19,22 @@ use crate::{
     catalog::{Snapshot, routine::Timing},
     ddl::{self, Done, SchemaChange},
     error::{Result, SqlError, SqlState},
-    parse::Parsed,
+    parse::{Body, Level, OwnStatement, Parsed},
+    settings::Characteristics,
 };
 
 /// How often a statement begins anew because others came first. Each time it has more locks than before, so two or three are many.
 const ATTEMPTS_MAX: u32 = 30;
+
+/// A statement that fills a materialized view, and is a transaction by itself, runs at READ COMMITTED: the rows are those of one
+/// moment all the same. At SERIALIZABLE it would be repeated for as long as anybody writes what it reads.
+pub(super) fn begin_for_refresh(session: &mut Session, body: &Body) {
+    if session.state.is_idle() && matches!(body, Body::Own(own) if matches!(**own, OwnStatement::Materialized(_))) {
+        let characteristics =
+            Characteristics { level: Level::ReadCommitted, ..session.variables.default_characteristics() };
+        session.state = State::Implicit(session.transaction_like(characteristics));
+    }
+}
 
 pub(super) async fn change_schema(session: &mut Session, portal: &mut Portal) -> Result<Advance> {
     portal.run = Run::Done;
@@ -62,6 +73,10 @@ fn run_sequels(session: &mut Session) -> base::BoxFuture<'_, Result<Option<Strin
         for sequel in std::mem::take(&mut session.transaction().ok_or_else(failed_block)?.changes.sequels) {
             match sequel {
                 ddl::Sequel::Fill(text) => tag = Some(format!("SELECT {}", run_text(session, &text).await?)),
+                ddl::Sequel::Refresh { text, owner, is_new } => {
+                    let count = run_text_as(session, &owner, &text).await?;
+                    tag = is_new.then(|| format!("SELECT {count}"));
+                }
                 ddl::Sequel::Forbid(text, error) if run_text(session, &text).await? > 0 => return Err(error),
                 ddl::Sequel::Forbid(..) => {}
             }
@@ -116,7 +131,8 @@ async fn check_not_in_use(session: &mut Session, command: &str, before: &Snapsho
     let mut in_use = session.programs.in_use.clone();
     let cursors = session.transaction().into_iter().flat_map(|transaction| transaction.cursors.values());
     in_use.extend(cursors.flat_map(|cursor| cursor.relations()));
-    let reshapes = ["ALTER TABLE", "CREATE INDEX", "DROP", "TRUNCATE"].iter().any(|start| command.starts_with(start));
+    let reshapes =
+        ["ALTER TABLE", "CREATE INDEX", "DROP", "TRUNCATE", "REFRESH"].iter().any(|start| command.starts_with(start));
     if in_use.is_empty() || !reshapes {
         return Ok(());
     }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{
     definition,
-    functions::{column_list, timing_text},
+    index_text::{column_list, timing_text},
 };
 use crate::{
     catalog::{Index, Relation, SessionCatalog},
