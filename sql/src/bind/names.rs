@@ -84,7 +84,7 @@ impl ExprBinder<'_> {
         if let ([table, function], true) = (parts, found.is_err())
             && let Some(expr) = self.computed_field(table, function)?
         {
-            return Ok(Found { expr, typmod: -1, origin: None, table: None });
+            return Ok(Found { expr, typmod: -1, origin: None, domain: None, table: None });
         }
         let found = found.map_err(|error| error.at(at))?;
         let name = names.last().cloned().unwrap_or_default();

@@ -436,7 +436,13 @@ pub(super) fn call_statement(binder: &Binder<'_>, call: &ast::Function) -> Resul
     let (oid, mut row) = procedure_call(binder, &call.name, &names, args)?;
     row.insert(0, Expr::constant(Value::Oid(oid), DataType::OID));
     let input = Box::new(expressions.collected.attach(Plan::one_row(), &mut Vec::from_iter(&mut row))?);
-    let column = |expr: &Expr| OutputColumn { name: String::new(), ty: expr.ty(), typmod: -1, origin: Some((oid, 0)) };
+    let column = |expr: &Expr| OutputColumn {
+        name: String::new(),
+        ty: expr.ty(),
+        typmod: -1,
+        origin: Some((oid, 0)),
+        domain: None,
+    };
     let columns = Some(row.iter().map(column).collect());
     Ok(Output { statement: Statement::Query(Plan::Project { input, expressions: row }), columns })
 }

@@ -212,7 +212,13 @@ pub(super) async fn key_index(change: &mut SchemaChange<'_>, relation: &mut Rela
     }
     let name = match spec.primary {
         true => index_name(change, relation, spec.name.clone(), None, "pkey")?,
-        false => index_name(change, relation, spec.name.clone(), Some(&[&spec.columns[..], &spec.include].concat().join("_")), "key")?,
+        false => index_name(
+            change,
+            relation,
+            spec.name.clone(),
+            Some(&[&spec.columns[..], &spec.include].concat().join("_")),
+            "key",
+        )?,
     };
     let id = change.key_space().await?;
     spec.describe(id.0, &mut table_mut(relation)?.details)?;
