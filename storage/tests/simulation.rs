@@ -444,7 +444,7 @@ impl Run {
         self.problems
             .push(format!("does not settle: {:?}, lost {:?}, {:?}", self.world.members, self.lost, self.world.fatal));
         for store in self.world.nodes.values().filter_map(|node| node.store.as_ref()) {
-            self.problems.push(format!("trusted: {}, {:?}", store.is_trusted(), store.counters()));
+            self.problems.push(format!("trusted: {}, {:?}", store.is_trusted(), store.status()));
         }
     }
 

@@ -189,7 +189,7 @@ impl Replica {
     /// Switches `raft` to the configuration that the descriptor has now.
     fn finish_change(&mut self, id: Option<u64>, change: Change, epoch: u64, cx: &mut Context<'_>) -> Result<()> {
         if self.is_leader() || !cx.options.faults.stale_configuration {
-            self.raft.apply_change(change)?;
+            self.raft.apply_change(change, cx)?;
         }
         if let Some(id) = id {
             self.end_internal(id, cx);

@@ -220,7 +220,11 @@ impl RaftNode {
         }
     }
 
-    pub(super) fn apply_change(&mut self, change: Change) -> Result<()> {
+    /// Switches to the configuration after a change, and logs the commit index. Else a restart could take a range back from three
+    /// voters to two, of which one may be gone by then.
+    pub(super) fn apply_change(&mut self, change: Change, cx: &mut Context<'_>) -> Result<()> {
+        let (hard_state, first_index) = (Some(self.log().hard_state()), self.log().last() + 1);
+        cx.out.log.push(LogRecord::Append { range: self.id, hard_state, first_index, entries: Vec::new() });
         let applied = self.raw.apply_conf_change(&conf_change(change));
         applied.map(drop).map_err(|error| Error::Corrupt(format!("{}: {change:?}: {error}", self.id)))
     }

@@ -25,6 +25,12 @@ fn moves_under_random_faults_break_no_promise() {
     assert!(acknowledged > 100 * seeds(24).count() as u64, "only {acknowledged} operations succeeded");
 }
 
+/// It found that a power loss took a range back to two voters, after one of them was lost for good.
+#[test]
+fn a_promotion_outlasts_a_power_loss() {
+    assert_eq!(simulate(293, Faults::default()).problems, [""; 0]);
+}
+
 #[test]
 fn the_same_seed_takes_the_same_way() {
     for seed in [1, 2, 3] {
