@@ -430,6 +430,8 @@ impl Run {
         self.finishing = true;
         self.calm();
         (0..800).for_each(|_| self.work());
+        // A request to join may have been on its way.
+        self.world.welcome(&self.world.members.clone());
         if !self.world.run_until(Duration::from_secs(40), settled) {
             self.explain();
             return;
