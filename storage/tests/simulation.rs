@@ -430,6 +430,8 @@ impl Run {
         self.finishing = true;
         self.calm();
         (0..800).for_each(|_| self.work());
+        // A request to join may have been on its way.
+        self.world.welcome(&self.world.members.clone());
         if !self.world.run_until(Duration::from_secs(40), settled) {
             self.explain();
             return;
@@ -444,7 +446,7 @@ impl Run {
         self.problems
             .push(format!("does not settle: {:?}, lost {:?}, {:?}", self.world.members, self.lost, self.world.fatal));
         for store in self.world.nodes.values().filter_map(|node| node.store.as_ref()) {
-            self.problems.push(format!("trusted: {}, {:?}", store.is_trusted(), store.counters()));
+            self.problems.push(format!("trusted: {}, {:?}", store.is_trusted(), store.status()));
         }
     }
 
