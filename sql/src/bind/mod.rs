@@ -82,7 +82,7 @@ pub use self::{
     domain::{domain_checks, result_checks},
     names::Variables,
     routine::{Arguments, body_text, procedure_of, result_columns},
-    show::{Subject, extension_of, show_expression, show_view},
+    show::{Subject, extension_of, show_body, show_expression, show_view},
     signature::instantiate,
     subscript::Subscripts,
     written::updatable_columns,

@@ -31,7 +31,10 @@ pub(crate) fn call(catalog: &SessionCatalog, name: &str, oid: u32, pretty: bool)
 }
 
 fn standard_body(catalog: &SessionCatalog, routine: &Routine) -> String {
-    crate::parse::respelled(&with_names(&routine.body, catalog))
+    match crate::bind::show_body(routine, catalog) {
+        Some(shown) => with_names(&shown, catalog).into_owned(),
+        None => crate::parse::respelled(&with_names(&routine.body, catalog)),
+    }
 }
 
 fn type_name(catalog: &SessionCatalog, ty: DataType) -> String {

@@ -114,11 +114,7 @@ const STATEMENTS: &[(&str, &str, u64)] = &[
         15_000,
     ),
     ("Except", "select i from generate_series(1, 5000) i except all select i from generate_series(2, 5001) i", 15_000),
-    (
-        "Window",
-        "select sum(i::float8) over (order by i rows 100 preceding) from generate_series(1, 1000) i",
-        90_000,
-    ),
+    ("Window", "select sum(i::float8) over (order by i rows 100 preceding) from generate_series(1, 1000) i", 90_000),
     (
         "Window",
         "select sum(i) over (order by i rows between 0 preceding and 9000 following) from generate_series(1, 5000) i",

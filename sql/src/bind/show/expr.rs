@@ -53,7 +53,8 @@ impl Binding {
             Syntax::InList { list, .. } if list.len() > 1 => Binding::Loosest,
             Syntax::AnyOp { .. } | Syntax::AllOp { .. } => Binding::Loosest,
             literal if is_literal(literal) => Binding::Atom,
-            Syntax::Identifier(_)
+            Syntax::Value(_)
+            | Syntax::Identifier(_)
             | Syntax::CompoundIdentifier(_)
             | Syntax::Function(_)
             | Syntax::Cast { .. }
@@ -153,7 +154,7 @@ impl<'p> ExprPrinter<'p> {
                     )
                 })
             }
-            Syntax::Identifier(_) | Syntax::CompoundIdentifier(_) => {
+            Syntax::Value(_) | Syntax::Identifier(_) | Syntax::CompoundIdentifier(_) => {
                 let column = self.bound(syntax)?;
                 self.column(&column).map(drop)
             }
@@ -217,6 +218,10 @@ impl<'p> ExprPrinter<'p> {
         let (depth, slot) = match *column {
             Expr::Column { slot, .. } => (0, slot),
             Expr::Outer { depth, slot, .. } => (depth, slot),
+            Expr::Parameter { index, .. } => {
+                self.out.push(&self.out.parameters.get(index)?.clone());
+                return Some(String::new());
+            }
             _ => return None,
         };
         let levels = || std::iter::successors(Some(&self.expressions.names), |names| names.up).map(|names| names.scope);
@@ -480,6 +485,6 @@ pub(super) fn bare(syntax: &Syntax) -> &Syntax {
 pub(super) fn is_literal(syntax: &Syntax) -> bool {
     match syntax {
         Syntax::UnaryOp { op: UnaryOperator::Minus, expr } => matches!(**expr, Syntax::Value(_)),
-        other => matches!(other, Syntax::Value(_)),
+        other => matches!(other, Syntax::Value(value) if !matches!(value.value, ast::Value::Placeholder(_))),
     }
 }

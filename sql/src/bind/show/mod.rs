@@ -14,14 +14,17 @@ pub use extension::extension_of;
 
 use std::sync::Arc;
 
+use sqlparser::ast;
+
 use self::{expr::ExprPrinter, query::QueryPrinter};
 use super::{
-    Binder,
+    Arguments, Binder, body_text,
     scope::{Names, Scope},
     view::query_of,
 };
 use crate::{
-    catalog::{Relation, SessionCatalog},
+    catalog::{Relation, Routine, SessionCatalog},
+    names::quote_identifier,
     parse,
     plan::OutputColumn,
     stack,
@@ -77,6 +80,41 @@ pub fn show_view(view: &Arc<Relation>, is_pretty: bool, catalog: &SessionCatalog
     Some(out.text)
 }
 
+/// Returns a body in SQL's own form as it is shown, if it is an expression or consists of queries.
+pub fn show_body(routine: &Routine, catalog: &SessionCatalog) -> Option<String> {
+    let (text, types) =
+        (Some(body_text(routine)).filter(|text| text.len() <= TEXT_BYTES_MAX)?, routine.argument_types(catalog));
+    let (arguments, expression) = (Arguments { routine, types: &types }, routine.body.strip_prefix("RETURN "));
+    let mut out = Text::new(catalog, false, true);
+    let prefix = if expression.is_some() { String::new() } else { quote_identifier(&routine.name) + "." };
+    let shown = |(at, name): (usize, &str)| match name {
+        "" => format!("${}", at + 1),
+        name => prefix.clone() + &quote_identifier(name),
+    };
+    out.parameters = routine.inputs().map(|input| &*input.name).enumerate().map(shown).collect();
+    stack::with_all(|| {
+        let mut binder = Binder::new(catalog, "", Vec::new());
+        binder.variables = Some(&arguments);
+        if let Some(expression) = expression {
+            out.push("RETURN ");
+            let names = Names { scope: &Scope::default(), up: None };
+            return ExprPrinter::new(&binder, names, &None, &mut out).expr(&parse::parse_expression(expression).ok()?);
+        }
+        out.push("BEGIN ATOMIC\n");
+        out.indent = 1;
+        for parsed in parse::parse(&text).ok()? {
+            let parse::Body::Sql(syntax) = &parsed.body else { continue };
+            let ast::Statement::Query(query) = &**syntax else { return None };
+            QueryPrinter { binder: &binder, up: None, ctes: None, out: &mut out, shows_names: true }
+                .query(query, None)?;
+            out.push(";\n");
+        }
+        out.push("END");
+        Some(())
+    })?;
+    Some(out.text)
+}
+
 /// What has been printed.
 struct Text {
     /// Of whoever looks: the search path decides which names need their schemas.
@@ -88,6 +126,8 @@ struct Text {
     is_pretty: bool,
     /// Columns are named with their tables.
     is_qualified: bool,
+    /// Those of a routine, as they are shown.
+    parameters: Vec<String>,
 }
 
 impl Text {
@@ -95,7 +135,15 @@ impl Text {
     const STEP: usize = 8;
 
     fn new(catalog: &SessionCatalog, is_pretty: bool, is_qualified: bool) -> Text {
-        Text { catalog: catalog.clone(), has_failed: false, text: String::new(), indent: 0, is_pretty, is_qualified }
+        Text {
+            catalog: catalog.clone(),
+            has_failed: false,
+            text: String::new(),
+            indent: 0,
+            is_pretty,
+            is_qualified,
+            parameters: Vec::new(),
+        }
     }
 
     fn push(&mut self, text: &str) {
