@@ -51,7 +51,8 @@ _locus_install() {
     [ "$(id -u)" = 0 ] || sudo=sudo
     if command -v apt-get >/dev/null && { [ -z "$sudo" ] || sudo -n true 2>/dev/null; }; then
         echo "locus: installing $*" >&2
-        { $sudo apt-get update -qq && DEBIAN_FRONTEND=noninteractive $sudo $install -qq; } >/tmp/locus-apt.$$.log 2>&1 || {
+        # `./locus` may still be installing what the page needs, beside its database.
+        { flock 9 && $sudo apt-get update -qq && DEBIAN_FRONTEND=noninteractive $sudo $install -qq 9<&-; } 9</etc/apt >/tmp/locus-apt.$$.log 2>&1 || {
             echo "locus: '$install' failed; its output is in /tmp/locus-apt.$$.log" >&2
             return 1
         }

@@ -96,6 +96,18 @@ CREATE MATERIALIZED VIEW stolen AS SELECT * FROM sales;
 RESET ROLE;
 DROP FUNCTION who();
 
+-- The owner's functions leave nothing behind that would run with the rights of whoever refreshes.
+CREATE TABLE bait (n int);
+CREATE FUNCTION later() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+CREATE CONSTRAINT TRIGGER later AFTER INSERT ON bait INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION later();
+CREATE FUNCTION defers() RETURNS int LANGUAGE sql AS 'INSERT INTO public.bait VALUES (1) RETURNING 1';
+CREATE FUNCTION hides() RETURNS int LANGUAGE plpgsql AS 'BEGIN CREATE TEMP TABLE bait (n int); RETURN 1; END';
+CREATE MATERIALIZED VIEW deferring AS SELECT defers();
+CREATE MATERIALIZED VIEW hiding AS SELECT hides();
+CREATE MATERIALIZED VIEW single AS SELECT 1 AS n;
+MERGE INTO single USING (SELECT 1 AS m) s ON n = m WHEN MATCHED THEN DELETE;
+TABLE single;
+
 -- A refresh that is interrupted leaves the session as it was.
 CREATE MATERIALIZED VIEW slow AS SELECT 1 AS n FROM pg_sleep(10) WITH NO DATA;
 SET statement_timeout = '200ms';

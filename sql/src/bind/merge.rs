@@ -29,7 +29,7 @@ pub(super) fn bind(binder: &Binder<'_>, merge: &ast::Merge, ctes: &Ctes) -> Resu
     };
     check_clauses(&merge.clauses)?;
     let relation = binder.relation(name)?;
-    if relation.table().is_none() {
+    if relation.table().is_none() || relation.materialized().is_some() {
         let message = format!("cannot execute MERGE on relation \"{}\"", relation.name);
         return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
     }

@@ -108,6 +108,11 @@ impl Earlier {
         self.0.get(&table).is_some_and(|changed| !changed.written.is_empty() || !changed.before.is_empty())
     }
 
+    /// Returns true if rows of the table were updated or deleted.
+    pub fn has_replaced(&self, table: TableId) -> bool {
+        self.0.get(&table).is_some_and(|changed| !changed.before.is_empty())
+    }
+
     /// Corrects the rows that a join has found under these prefixes of its index.
     pub fn correct(&self, join: &LookupJoin, keys: &BTreeSet<Row>, found: &mut Vec<(Row, Bytes)>) -> Result<()> {
         let Some(changed) = self.0.get(&join.relation.id) else { return Ok(()) };

@@ -1,6 +1,6 @@
 //! Schema changes within a session.
 
-use std::{pin::pin, sync::Arc};
+use std::{collections::BTreeSet, pin::pin, sync::Arc};
 
 use base::TableId;
 
@@ -38,6 +38,9 @@ pub(super) fn begin_for_refresh(session: &mut Session, body: &Body) {
 
 pub(super) async fn change_schema(session: &mut Session, portal: &mut Portal) -> Result<Advance> {
     portal.run = Run::Done;
+    if session.programs.is_refreshing {
+        return Err(restricted("change the schema"));
+    }
     session.ask(|| Request::Once("a change of the schema"));
     let parsed = Arc::clone(&portal.prepared.statement.parsed);
     if is_temporary(&parsed.body) {
@@ -74,7 +77,7 @@ fn run_sequels(session: &mut Session) -> base::BoxFuture<'_, Result<Option<Strin
             match sequel {
                 ddl::Sequel::Fill(text) => tag = Some(format!("SELECT {}", run_text(session, &text).await?)),
                 ddl::Sequel::Refresh { text, owner, is_new } => {
-                    let count = run_text_as(session, &owner, &text).await?;
+                    let count = refresh(session, &owner, &text).await?;
                     tag = is_new.then(|| format!("SELECT {count}"));
                 }
                 ddl::Sequel::Forbid(text, error) if run_text(session, &text).await? > 0 => return Err(error),
@@ -83,6 +86,26 @@ fn run_sequels(session: &mut Session) -> base::BoxFuture<'_, Result<Option<Strin
         }
         Ok(tag)
     })
+}
+
+/// Fills a materialized view with the rights of its owner, whose functions must leave nothing behind that would run with those of
+/// the session: no deferred trigger, cursor or temporary object. Returns the number of rows.
+async fn refresh(session: &mut Session, owner: &str, text: &str) -> Result<i64> {
+    let transaction = session.transaction().ok_or_else(failed_block)?;
+    let (deferral, cursors) = (transaction.deferral.clone(), BTreeSet::from_iter(transaction.cursors.keys().cloned()));
+    let modes = deferral.modes();
+    deferral.take_firings(None);
+    session.programs.is_refreshing = true;
+    let count = run_text_as(session, owner, text).await;
+    session.programs.is_refreshing = false;
+    let is_deferring = !deferral.take_firings(None).is_empty();
+    deferral.return_to(&modes);
+    session.transaction().ok_or_else(failed_block)?.cursors.retain(|name, _| cursors.contains(name));
+    count.and_then(|count| if is_deferring { Err(restricted("fire deferred trigger")) } else { Ok(count) })
+}
+
+fn restricted(what: &str) -> SqlError {
+    SqlError::new(SqlState("42501"), format!("cannot {what} within security-restricted operation"))
 }
 
 /// Runs the statement on the newest catalog. If it is overtaken, nothing is left of it but its locks.

@@ -28,6 +28,10 @@ struct Decision<'m> {
 
 pub(super) async fn merge(merge: &Merge, outcome: &mut Outcome, run: &mut Run<'_>) -> Result<()> {
     let mut source = Source::spooled(&merge.source, run).await?;
+    if run.state.earlier.has_replaced(merge.target.relation.id) {
+        // The join has not seen those rows, and would take them for missing.
+        return Err(SqlError::unsupported("MERGE into a table of which its WITH has changed rows"));
+    }
     let mut changed = Seen::new(run.reservation());
     // Triggers fire in the order of the rows, and see what the rows before have left.
     let at_once = if merge.target.triggers.is_empty() { PORTION_ROWS } else { 1 };

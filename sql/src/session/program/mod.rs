@@ -74,6 +74,8 @@ pub(super) struct Programs {
     committed: bool,
     /// The function runs with the privileges of an owner, and must not change them.
     pub is_restricted: bool,
+    /// The query of a materialized view runs, for a session that may have more rights than its owner.
+    pub is_refreshing: bool,
     /// OIDs of the relations of the plans that wait for a call.
     pub in_use: Vec<u32>,
     /// OIDs of the relations that statements of functions may have written to.
