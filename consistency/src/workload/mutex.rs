@@ -23,7 +23,8 @@ use crate::{
 const KEYS: u64 = 3;
 /// How often a client asks for a lock before it queues for it.
 const TRIES: u32 = 4;
-/// Longer than an election.
+/// So many clients take turns at one more advisory lock, each for longer than an election takes.
+const LONG_HOLDERS: u32 = 2;
 const LONG_HOLD_MICROS: u64 = 4_000_000;
 const LOCK_NOT_AVAILABLE: &str = "55P03";
 
@@ -64,7 +65,8 @@ impl Scenario for Mutex {
     }
 
     fn draw(&self, client: &mut Client) -> Step {
-        Step { key: client.rng.below(KEYS) as i64, held: None }
+        let key = if self.is_advisory && client.number < LONG_HOLDERS { KEYS } else { client.rng.below(KEYS) };
+        Step { key: key as i64, held: None }
     }
 
     fn run<'a>(&'a self, client: &'a mut Client, step: &'a Step) -> BoxFuture<'a, Result<Step>> {
@@ -78,7 +80,7 @@ impl Scenario for Mutex {
                 block.query(&lock).await?;
             }
             let granted = block.now();
-            let is_long = self.is_advisory && block.rng().chance(1, 10);
+            let is_long = step.key == KEYS as i64;
             let micros = if is_long { LONG_HOLD_MICROS } else { block.rng().between(0, 30_000) };
             block.sleep(Duration::from_micros(micros)).await;
             let held = Some((granted, block.now()));
