@@ -132,6 +132,7 @@ fn run(cli: Cli) -> Result<ExitCode> {
         Subcommands::Otp(arguments) => return otp::run(arguments).map(|()| ExitCode::SUCCESS),
         _ => {}
     }
+    process::raise_file_limit();
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     let runtime = tokio::runtime::Builder::new_multi_thread()
         // A single expression can keep a thread for a while: on a small machine others must be left.

@@ -3,11 +3,19 @@
 use std::{fs, time::Duration};
 
 use anyhow::{Context, Result};
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Pid, Resource, Rlimit, Signal, getrlimit, kill_process, setrlimit};
 use tokio::{
     signal::unix::{SignalKind, signal},
     sync::{oneshot, watch},
 };
+
+/// Lets this process open as many files as the system allows it. The usual limit of 1,024 is there for programs that use `select`.
+pub fn raise_file_limit() {
+    let maximum = getrlimit(Resource::Nofile).maximum;
+    if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }) {
+        tracing::debug!(%error, "the limit of open files stays");
+    }
+}
 
 /// Becomes true when this process shall stop: by SIGINT, by SIGTERM, or by the end of standard input if that was asked for.
 #[derive(Clone)]

@@ -7,6 +7,7 @@
 //! | computing a large batch | [`Outcome::Compute`](crate::Outcome) | [`Finished::Computed`] |
 //! | applying a large entry | `range::apply` | [`Finished::Applied`] |
 //! | reading a chunk of a snapshot | `range::snapshot` | [`Finished::ChunkRead`] |
+//! | staging a part of a snapshot | `range::staging` | [`Finished::Staged`] |
 //! | putting a snapshot into the engine | `range::snapshot` | [`Finished::Restored`] |
 //!
 //! The answer of a read may leave at any time, also when the lease is over. It asks for the state at a timestamp that was handed out
@@ -62,6 +63,10 @@ pub enum Finished {
     ChunkRead {
         chunk: SnapshotChunk,
         next: Option<Position>,
+    },
+    Staged {
+        range: RangeId,
+        arrival: u64,
     },
     Restored {
         range: RangeId,

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     cluster::Stamp,
-    engine::ColumnFamily,
+    engine::Entry,
     incarnation::{Introduction, Mark, Recognition},
     members::Members,
     placement::Move,
@@ -173,7 +173,7 @@ pub struct SnapshotChunk {
     pub id: u64,
     pub header: SnapshotHeader,
     pub number: u64,
-    pub items: Vec<(ColumnFamily, Bytes, Bytes)>,
+    pub items: Vec<Entry>,
     pub last: bool,
 }
 

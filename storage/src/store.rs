@@ -230,6 +230,9 @@ impl Store {
                 self.snapshots.chunk_read(chunk, next, &mut self.host);
                 Ok(())
             }
+            Finished::Staged { range, arrival } => {
+                self.snapshots.staged(range, arrival, &mut self.replicas, &mut self.host)
+            }
             Finished::Restored { range } => self.replicas.with(range, &mut self.host, |replica, cx| {
                 replica.restore_written(cx);
                 Ok(())

@@ -52,6 +52,7 @@ impl Script {
             options.log_bytes_max = 4 << 10;
             options.split_bytes = 64 << 10;
             options.snapshot_chunk_bytes = 256;
+            options.snapshot_buffer_bytes = 512;
         });
         Script { world, next_request: 0, ranges: BTreeMap::new(), stamps: Vec::new() }
     }

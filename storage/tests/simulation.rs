@@ -210,6 +210,7 @@ impl Run {
                 options.log_bytes_max = 4 << 10;
             }
             options.snapshot_chunk_bytes = 64;
+            options.snapshot_buffer_bytes = 128;
         });
         // Where the power fails often, disks are slow: then there is something to lose.
         let slowest_ms = if liking == 16 { 200 } else { 25 };

@@ -205,6 +205,7 @@ fn node(mut options: store::Options, planted: Option<Planted>, close_after: Dura
     options.split_bytes = 256 << 10;
     options.log_bytes_max = 32 << 10;
     options.snapshot_chunk_bytes = 1 << 10;
+    options.snapshot_buffer_bytes = 2 << 10;
     options.apply_job_bytes = 300;
     // Each node has its own: ranges sleep between two requests, during a fault, or seldom.
     options.sleep_after = Some(Duration::from_millis([50, 400, 2000][rng.clone().below(3) as usize]));

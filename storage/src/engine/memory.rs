@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, ops::Bound, sync::Arc};
 use bytes::Bytes;
 use parking_lot::RwLock;
 
-use super::{ColumnFamily, Cursor, Engine, Reader, WriteBatch, WriteOp};
+use super::{ColumnFamily, Cursor, Engine, Entry, Reader, Stage, WriteBatch, WriteOp};
 use crate::error::Result;
 
 type Map = BTreeMap<Bytes, Bytes>;
@@ -93,6 +93,10 @@ impl Engine for MemoryEngine {
         Ok(())
     }
 
+    fn stage(self: Arc<Self>) -> Box<dyn Stage> {
+        Box::new(MemoryStage { engine: self, entries: Vec::new() })
+    }
+
     fn snapshot(&self) -> Box<dyn Reader> {
         Box::new(self.view())
     }
@@ -101,6 +105,27 @@ impl Engine for MemoryEngine {
         let Some(bounds) = bounds(start, end) else { return Ok(0) };
         let view = self.view();
         Ok(view.maps[cf as usize].range::<[u8], _>(bounds).map(|(key, value)| (key.len() + value.len()) as u64).sum())
+    }
+}
+
+struct MemoryStage {
+    engine: Arc<MemoryEngine>,
+    entries: Vec<Entry>,
+}
+
+impl Stage for MemoryStage {
+    fn append(&mut self, entries: &[Entry]) -> Result<()> {
+        self.entries.extend_from_slice(entries);
+        Ok(())
+    }
+
+    /// Durable at once, as files are.
+    fn install(&mut self, batch: &WriteBatch) -> Result<()> {
+        assert!(self.entries.is_sorted_by(|a, b| (a.0, &a.1) < (b.0, &b.1)), "staged entries ascend");
+        let mut batch = batch.clone();
+        batch.put_all(self.entries.drain(..));
+        self.engine.write(&batch)?;
+        self.engine.flush()
     }
 }
 

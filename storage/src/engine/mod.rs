@@ -8,6 +8,8 @@ pub mod memory;
 pub mod rocks;
 pub mod run;
 
+use std::sync::Arc;
+
 use base::Span;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -37,6 +39,9 @@ impl ColumnFamily {
         }
     }
 }
+
+/// A key and its value.
+pub type Entry = (ColumnFamily, Bytes, Bytes);
 
 /// One change to the store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -124,6 +129,10 @@ impl WriteBatch {
         self.ops.push(WriteOp::Put { cf, key: key.into(), value: value.into() });
     }
 
+    pub fn put_all(&mut self, entries: impl IntoIterator<Item = Entry>) {
+        self.ops.extend(entries.into_iter().map(|(cf, key, value)| WriteOp::Put { cf, key, value }));
+    }
+
     pub fn delete(&mut self, cf: ColumnFamily, key: impl Into<Bytes>) {
         self.ops.push(WriteOp::Delete { cf, key: key.into() });
     }
@@ -181,6 +190,16 @@ pub trait Cursor {
     fn value(&self) -> &[u8];
 }
 
+/// Entries that gather beside the store, more than memory would hold. Dropping it discards them.
+pub trait Stage: Send {
+    /// Adds entries. All of them must ascend strictly, by family and key.
+    fn append(&mut self, entries: &[Entry]) -> Result<()>;
+
+    /// Applies `batch` and then puts the entries. A crash leaves all of that and every earlier write, or nothing of it. Readers may
+    /// see it in parts, and nobody may write its keys meanwhile.
+    fn install(&mut self, batch: &WriteBatch) -> Result<()>;
+}
+
 /// The store of one node.
 pub trait Engine: Reader + 'static {
     /// Applies the batch atomically, but see [`PutRun`]. Not durable until [`Engine::flush`].
@@ -192,6 +211,12 @@ pub trait Engine: Reader + 'static {
     /// Makes durable, atomically over all column families, everything written before the call. May take long; may be
     /// called from another thread while writes go on.
     fn flush(&self) -> Result<()>;
+
+    /// Returns an empty stage. Does no I/O.
+    fn stage(self: Arc<Self>) -> Box<dyn Stage>;
+
+    /// Frees what large deletions have only hidden. To be called a few times a second; may take long.
+    fn purge(&self) {}
 
     /// A consistent view that stays as it is while writes go on.
     fn snapshot(&self) -> Box<dyn Reader>;

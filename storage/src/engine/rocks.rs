@@ -1,7 +1,10 @@
-//! The engine of real nodes, on RocksDB. The only file that names it.
+//! The engine of real nodes, on RocksDB. The only module that names it.
 //!
 //! The write-ahead log is off: durability comes from the Raft log, and from atomic flushes that take all column families to
 //! the same point (so that the applied indexes in `meta` tell the truth about `data` and `intent`).
+
+mod purge;
+mod stage;
 
 use std::{
     fs,
@@ -16,13 +19,16 @@ use std::{
 
 use base::Span;
 use bytes::Bytes;
+use parking_lot::Mutex;
 use rocksdb::{
     BlockBasedOptions, Cache, ColumnFamilyDescriptor, DB, DBCompressionType, DBRawIterator, ErrorKind, FlushOptions,
     IngestExternalFileOptions, Options, Range, ReadOptions, Snapshot, SstFileWriter, WriteOptions,
 };
+use rustix::process::{Resource, getrlimit};
 use self_cell::self_cell;
 
-use super::{ColumnFamily, Cursor, Engine, PutRun, Reader, WriteBatch, WriteOp, collect_few};
+use self::purge::Deleted;
+use super::{ColumnFamily, Cursor, Engine, PutRun, Reader, Stage, WriteBatch, WriteOp, collect_few};
 use crate::error::{Error, Result};
 
 /// The directory, within the engine's, of files that are about to be ingested.
@@ -31,6 +37,9 @@ const STAGING: &str = "staging";
 const INGEST_BYTES_MIN: usize = 256 << 10;
 /// Well below the 20 files at which RocksDB slows all writers down.
 const INGEST_LEVEL0_FILES_MAX: u64 = 8;
+/// Whenever a view is released, RocksDB rewrites the new files of its last level, only to reset their sequence numbers. Ingested
+/// files land there, and those of intents are garbage long before this many seconds have passed.
+const REWRITE_DELAY: (&str, &str) = ("bottommost_file_compaction_delay", "3600");
 
 /// Sizes of a [`RocksEngine`].
 #[derive(Clone, Debug)]
@@ -57,6 +66,7 @@ pub struct RocksEngine {
     /// Files written there since the start.
     staged: AtomicU64,
     ingested_bytes: AtomicU64,
+    deleted_intents: Mutex<Deleted>,
 }
 
 impl RocksEngine {
@@ -71,21 +81,32 @@ impl RocksEngine {
         // Spreads the writes of flushes and compactions, so that the log's fdatasync does not wait behind a burst.
         db_options.set_bytes_per_sync(1 << 20);
         db_options.set_keep_log_file_num(4);
+        // Connections need the other half.
+        let files_max = getrlimit(Resource::Nofile).current.and_then(|limit| i32::try_from(limit / 2).ok());
+        db_options.set_max_open_files(files_max.unwrap_or(-1));
         let cache = Cache::new_lru_cache(options.block_cache_bytes);
         let families = ColumnFamily::ALL.map(|cf| family_options(cf, &cache, options.write_buffer_bytes));
         let descriptors =
             ColumnFamily::ALL.map(|cf| ColumnFamilyDescriptor::new(cf.name(), families[cf as usize].clone()));
         // RocksDB insists on its own "default" family and opens it even if unnamed; it stays empty.
         let db = DB::open_cf_descriptors(&db_options, path, descriptors).map_err(failed)?;
-        let staging = path.join(STAGING);
-        let emptied = if staging.exists() { fs::remove_dir_all(&staging) } else { Ok(()) };
-        emptied.and_then(|()| fs::create_dir(&staging)).map_err(|error| Error::of_disk(STAGING, error))?;
+        for cf in ColumnFamily::ALL {
+            db.set_options_cf(family(&db, cf)?, &[REWRITE_DELAY]).map_err(failed)?;
+        }
         let mut write_options = WriteOptions::default();
         write_options.disable_wal(true);
         // Large batches are sorted: each key is looked for where the one before went.
         write_options.set_memtable_insert_hint_per_batch(true);
-        let (staged, ingested_bytes) = Default::default();
-        Ok(RocksEngine { db: Arc::new(db), write_options, families, staging, staged, ingested_bytes })
+        let (db, staging) = (Arc::new(db), path.join(STAGING));
+        let (staged, ingested_bytes, deleted_intents) = Default::default();
+        let engine = RocksEngine { db, write_options, families, staging, staged, ingested_bytes, deleted_intents };
+        stage::recover(&engine)?;
+        Ok(engine)
+    }
+
+    /// Returns an unused name in the directory for staging.
+    fn staging_path(&self) -> PathBuf {
+        self.staging.join(self.staged.fetch_add(1, Ordering::Relaxed).to_string())
     }
 
     /// The least key above every key of the family, counting those that `batch` has put already.
@@ -107,7 +128,7 @@ impl RocksEngine {
         {
             return Ok(false);
         }
-        let path = self.staging.join(format!("{}.sst", self.staged.fetch_add(1, Ordering::Relaxed)));
+        let path = self.staging_path();
         let mut writer = SstFileWriter::create(&self.families[put.cf as usize]);
         writer.open(&path).map_err(failed)?;
         put.try_for_each(|key, value| writer.put(key, value)).map_err(failed)?;
@@ -229,6 +250,9 @@ impl Engine for RocksEngine {
                     let end = if end.is_empty() { self.upper_bound(*cf, &batch.ops[..i])? } else { end.to_vec() };
                     if start[..] < end[..] {
                         rocks.delete_range_cf(family(&self.db, *cf)?, &start[..], &end[..]);
+                        if *cf == ColumnFamily::Intent {
+                            self.deleted_intents.lock().note(Span::new(start.clone(), end));
+                        }
                     }
                 }
             }
@@ -249,6 +273,20 @@ impl Engine for RocksEngine {
         let mut options = FlushOptions::default();
         options.set_wait(true);
         self.db.flush_cfs_opt(&families, &options).map_err(failed)
+    }
+
+    fn stage(self: Arc<Self>) -> Box<dyn Stage> {
+        Box::new(stage::Files::new(self))
+    }
+
+    fn purge(&self) {
+        let (cf, deleted) = (ColumnFamily::Intent, self.deleted_intents.lock().take_if_calm());
+        let bytes_in = |span: &Span| self.approximate_bytes(cf, &span.start, &span.end).unwrap_or(0);
+        if let Some(span) = purge::worth_purging(&deleted, INGEST_BYTES_MIN as u64, bytes_in)
+            && let Ok(family) = family(&self.db, cf)
+        {
+            self.db.compact_range_cf(family, Some(&span.start), Some(&span.end));
+        }
     }
 
     fn snapshot(&self) -> Box<dyn Reader> {
@@ -388,5 +426,22 @@ mod tests {
             assert_eq!(engine.ingested_bytes.load(Ordering::Relaxed) > 0, is_ingested);
             assert_eq!(fs::read_dir(&engine.staging).unwrap().count(), 0);
         }
+    }
+
+    #[test]
+    fn intents_that_were_deleted_as_a_range_leave_the_disk() {
+        let directory = tempfile::tempdir().unwrap();
+        let engine = RocksEngine::open(directory.path(), &RocksOptions::default()).unwrap();
+        let (cf, mut intents, mut deletion) = (ColumnFamily::Intent, WriteBatch::default(), WriteBatch::default());
+        let mut rng = base::Rng::new(1);
+        (0..50_000).for_each(|n| intents.put(cf, format!("k{n:05}"), rng.next_u64().to_string()));
+        deletion.delete_range(cf, "k", "l");
+        engine.write(&intents).unwrap();
+        engine.flush().unwrap();
+        engine.write(&deletion).unwrap();
+        engine.purge();
+        assert!(engine.property(cf, "rocksdb.live-sst-files-size") > 0, "more deletions may follow");
+        engine.purge();
+        assert_eq!(engine.property(cf, "rocksdb.live-sst-files-size"), 0);
     }
 }

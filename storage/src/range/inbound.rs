@@ -6,10 +6,9 @@ use protobuf::Message as _;
 use raft::eraftpb::{EntryType, Message, MessageType};
 
 use crate::{
-    engine::WriteBatch,
     error::Result,
-    peer::{Envelope, SnapshotHeader},
-    range::{Descriptor, replica::Replica, snapshot::Restore},
+    peer::Envelope,
+    range::{Descriptor, replica::Replica, snapshot::Restore, staging::Staging},
     store::output::Context,
 };
 
@@ -97,14 +96,8 @@ impl Replica {
     }
 
     /// Has a job put a complete snapshot into the engine. The span that was this replica's before is cleared too.
-    pub fn begin_restore(
-        &mut self,
-        from: NodeId,
-        header: SnapshotHeader,
-        items: WriteBatch,
-        cx: &mut Context<'_>,
-    ) -> Result<()> {
-        self.restore = Some(Restore::begin(self.id, self.descriptor(), from, header, items, cx)?);
+    pub fn begin_restore(&mut self, staging: Staging, cx: &mut Context<'_>) -> Result<()> {
+        self.restore = Some(Restore::begin(self.descriptor(), staging, cx)?);
         Ok(())
     }
 

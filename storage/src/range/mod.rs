@@ -20,6 +20,7 @@ pub mod propose;
 mod raft_node;
 pub mod replica;
 pub mod snapshot;
+pub mod staging;
 pub mod tombstone;
 
 use base::RangeId;

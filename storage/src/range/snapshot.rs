@@ -1,16 +1,13 @@
 //! Snapshots: how a replica that is empty or too far behind gets its range.
 //!
 //! They do not travel inside Raft messages. The leader reads chunks from a frozen view of its engine, a few in flight at a
-//! time; the receiver stages them in memory, puts all of them into its engine in one write, has the engine flushed, and
+//! time; the receiver gathers them (`staging`), puts all of them into its engine atomically, has the engine flushed, and
 //! only then lets its Raft log begin after the snapshot and tells the leader that it has it.
 //!
 //! A crash in between leaves either the old state, or an engine that is ahead of its log, which `raft_node::align` repairs
 //! at the next start. Never the reverse: a log that begins after data that is not there.
 
-use std::{
-    collections::{BTreeMap, VecDeque},
-    sync::Arc,
-};
+use std::{collections::VecDeque, sync::Arc};
 
 use base::{Monotonic, NodeId, RangeId};
 use bytes::Bytes;
@@ -21,7 +18,7 @@ use crate::{
     job::{Finished, Priority},
     keys,
     peer::{SnapshotChunk, SnapshotHeader},
-    range::{Descriptor, apply::ReplicaState},
+    range::{Descriptor, apply::ReplicaState, staging::Staging},
     store::output::{Context, Output},
 };
 
@@ -119,6 +116,11 @@ impl Outgoing {
     }
 }
 
+/// Returns what an entry counts for in a chunk.
+pub(super) fn entry_bytes(key: &[u8], value: &[u8]) -> usize {
+    key.len() + value.len() + 16
+}
+
 /// Fills a chunk with about `chunk_bytes`. Returns where the next one begins, if there is more.
 fn read_chunk(
     reader: &dyn Reader,
@@ -136,58 +138,12 @@ fn read_chunk(
             if bytes >= chunk_bytes {
                 return Ok(Some((cf, key)));
             }
-            bytes += key.len() + cursor.value().len() + 16;
+            bytes += entry_bytes(&key, cursor.value());
             chunk.items.push((cf, key, Bytes::copy_from_slice(cursor.value())));
             cursor.next()?;
         }
     }
     Ok(None)
-}
-
-/// A snapshot that is arriving.
-pub struct Staging {
-    pub id: u64,
-    pub from: NodeId,
-    pub heard_at: Monotonic,
-    next: u64,
-    /// Chunks that have overtaken the next one.
-    early: BTreeMap<u64, SnapshotChunk>,
-    batch: WriteBatch,
-    bad: bool,
-}
-
-impl Staging {
-    pub fn new(id: u64, from: NodeId, now: Monotonic) -> Staging {
-        Staging { id, from, heard_at: now, next: 0, early: BTreeMap::new(), batch: WriteBatch::default(), bad: false }
-    }
-
-    pub fn next(&self) -> u64 {
-        self.next
-    }
-
-    /// Takes a chunk. True when the snapshot is complete.
-    pub fn take(&mut self, chunk: SnapshotChunk, now: Monotonic) -> bool {
-        if chunk.number >= self.next && chunk.number < self.next + WINDOW as u64 {
-            self.heard_at = now;
-            self.early.insert(chunk.number, chunk);
-        }
-        while let Some(chunk) = self.early.remove(&self.next) {
-            self.next += 1;
-            let span = keys::replicated(&chunk.header.descriptor.span);
-            for (cf, key, value) in chunk.items {
-                self.bad |= !span.contains(&key);
-                self.batch.put(cf, key, value);
-            }
-            if chunk.last {
-                return !self.bad;
-            }
-        }
-        false
-    }
-
-    pub fn into_batch(self) -> WriteBatch {
-        self.batch
-    }
 }
 
 /// A snapshot on its way into the engine, and to the disk.
@@ -202,14 +158,9 @@ pub struct Restore {
 
 impl Restore {
     /// Has a job put a complete snapshot into the engine. The span of `old` is cleared too.
-    pub(super) fn begin(
-        range: RangeId,
-        old: Option<&Descriptor>,
-        from: NodeId,
-        header: SnapshotHeader,
-        items: WriteBatch,
-        cx: &mut Context<'_>,
-    ) -> Result<Restore> {
+    pub(super) fn begin(old: Option<&Descriptor>, staging: Staging, cx: &mut Context<'_>) -> Result<Restore> {
+        let (from, header) = (staging.from, staging.header.clone());
+        let range = header.descriptor.id;
         let mut batch = WriteBatch::default();
         for descriptor in old.into_iter().chain([&header.descriptor]) {
             keys::clear(&descriptor.span, &mut batch);
@@ -218,11 +169,7 @@ impl Restore {
             ReplicaState { descriptor: header.descriptor, applied_index: header.index, applied_term: header.term };
         state.put(&mut batch)?;
         let engine = Arc::clone(cx.engine);
-        cx.out.job(Priority::High, move || {
-            batch.ops.extend(items.ops);
-            engine.await_room();
-            engine.write(&batch).map(|()| Finished::Restored { range })
-        });
+        cx.out.job(Priority::High, move || staging.install(batch, &*engine).map(|()| Finished::Restored { range }));
         cx.out.count("snapshots_received");
         Ok(Restore { is_written: false, flush: None, state, leader: from, leader_term: header.leader_term })
     }

@@ -49,6 +49,8 @@ pub struct Chase<'a> {
     body: RequestBody,
     deadline: Monotonic,
     in_flight: Vec<Flight<'a>>,
+    /// The node that was asked last, until the chase has its answer.
+    unanswered: Option<NodeId>,
     /// The replica that is tried when there is no hint: an index into `replicas`.
     turn: usize,
     /// Hints followed without a pause in between.
@@ -97,6 +99,7 @@ impl<'a> Chase<'a> {
             body,
             deadline,
             in_flight: Vec::new(),
+            unanswered: None,
             turn: 0,
             redirects: 0,
             backoff: Backoff::default(),
@@ -106,6 +109,14 @@ impl<'a> Chase<'a> {
     }
 
     pub async fn run(mut self) -> Result<ResponseBody> {
+        let result = self.pursue().await;
+        if !matches!(result, Err(Error::Unavailable { .. })) {
+            self.unanswered = None;
+        }
+        result
+    }
+
+    async fn pursue(&mut self) -> Result<ResponseBody> {
         let leader = self.router.cache.lock().leader(self.range);
         let mut next = match leader.or_else(|| self.replicas.first().copied()) {
             Some(node) => Next::Send(node),
@@ -158,6 +169,7 @@ impl<'a> Chase<'a> {
         if !timeout.is_zero() && !self.is_in_flight(node) {
             let answer = self.router.client.call(node, self.body.clone(), timeout);
             self.in_flight.push(Flight { node, sent_at: now, answer });
+            self.unanswered = Some(node);
             self.turn = self.replicas.iter().position(|replica| *replica == node).map_or(self.turn, |at| at + 1);
         }
     }
@@ -289,6 +301,23 @@ impl<'a> Chase<'a> {
 
     fn give_up(&self) -> Error {
         Error::Unavailable { reason: self.reason.clone(), maybe_applied: self.is_ambiguous() }
+    }
+}
+
+/// A chase that is cancelled or gives up leaves its place to the next one, which begins with the following replica and, once all
+/// had their turn, with the map. Else callers who are less patient than `hedge_after` would ask a dead node for ever.
+impl Drop for Chase<'_> {
+    fn drop(&mut self) {
+        let Some(silent) = self.unanswered else { return };
+        let mut cache = self.router.cache.lock();
+        if cache.leader(self.range).is_some_and(|leader| leader != silent) {
+            return;
+        }
+        let following = self.replicas.iter().skip_while(|replica| **replica != silent).nth(1);
+        cache.set_leader(self.range, following.or(self.replicas.first()).copied());
+        if following.is_none() && self.descriptor.is_some() {
+            cache.remove(self.range);
+        }
     }
 }
 

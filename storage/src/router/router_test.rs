@@ -244,6 +244,20 @@ fn a_hung_node_does_not_stop_anybody() {
 }
 
 #[test]
+fn impatient_callers_get_past_hung_nodes() {
+    for is_cancelled in [false, true] {
+        let bench = bench(|_, node, _| (node == NodeId(3)).then(|| (1, evaluated())));
+        let (runtime, route) = (TestRuntime(bench.world.clone()), route());
+        let succeeds = |_| {
+            let until = |is_near| deadline(bench.world.now() + if is_near { 100 } else { 5000 });
+            let call = bench.router.evaluate(&route, Bytes::new(), until(!is_cancelled));
+            matches!(bench.world.block_on(base::runtime::timeout_at(&runtime, until(is_cancelled), call)), Some(Ok(_)))
+        };
+        assert_eq!([(); 4].map(succeeds), [false, false, true, true]);
+    }
+}
+
+#[test]
 fn a_slow_answer_is_not_given_up() {
     // The leader waits for a lock; the others know that it leads.
     let bench = bench(|_, node, _| match node.0 {

@@ -188,6 +188,8 @@ impl Node {
         let driver = self.driver.clone();
         self.spawn("log", move || persist::run_log(&driver, log))?;
         if let Some(engine) = self.engine.clone() {
+            let (driver, purged) = (self.driver.clone(), engine.clone());
+            self.spawn("purge", move || persist::run_purge(&driver, &*purged))?;
             let driver = self.driver.clone();
             let sampler = Sampler::new(options.data_dir.clone());
             self.spawn("flush", move || persist::run_flush(&driver, engine, sampler))?;
@@ -248,6 +250,7 @@ impl Node {
         self.driver.stop_threads();
         self.driver.peers.close();
         for thread in self.threads.drain(..) {
+            thread.thread().unpark();
             // A thread that panicked has said so.
             let _ = thread.join();
         }

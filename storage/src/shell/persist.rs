@@ -1,6 +1,6 @@
 //! The threads that wait for the disk, so that the core never does.
 
-use std::{sync::Arc, time::Duration};
+use std::{sync::Arc, thread, time::Duration};
 
 use parking_lot::{Condvar, Mutex};
 
@@ -139,5 +139,14 @@ pub fn run_flush(driver: &Driver, engine: Arc<dyn Engine>, mut sampler: Sampler)
         driver.counters.flushes.add(1);
         driver.push(Event::Flushed { sequence });
         driver.drive();
+    }
+}
+
+/// The thread that purges the engine. It must be unparked when the node stops.
+pub fn run_purge(driver: &Driver, engine: &dyn Engine) {
+    const INTERVAL: Duration = Duration::from_millis(250);
+    while !driver.is_stopping() {
+        engine.purge();
+        thread::park_timeout(INTERVAL);
     }
 }

@@ -38,6 +38,8 @@ pub struct Options {
     /// Proposals in flight in one range.
     pub proposals_max: usize,
     pub snapshot_chunk_bytes: usize,
+    /// So much of an arriving snapshot gathers in memory; then it goes to the engine's stage.
+    pub snapshot_buffer_bytes: usize,
     /// An entry of this size or more is applied by a job. For a smaller one, waking a thread would cost more than the write.
     pub apply_job_bytes: usize,
     /// Hand leadership to the range's preferred node, so that leaders are spread evenly.
@@ -80,6 +82,7 @@ impl Options {
             parked_max: 10_000,
             proposals_max: 4096,
             snapshot_chunk_bytes: 512 << 10,
+            snapshot_buffer_bytes: 4 << 20,
             apply_job_bytes: 16 << 10,
             spread_leaders: true,
             close_after: Some(Duration::from_secs(3)),

@@ -7,12 +7,15 @@ use base::{Monotonic, NodeId, RangeId};
 
 use crate::{
     error::Result,
-    peer::{PeerMessage, SnapshotAck, SnapshotChunk, SnapshotHeader},
-    range::snapshot::{Outgoing, Position, Staging, WINDOW},
+    peer::{PeerMessage, SnapshotAck, SnapshotChunk},
+    range::{
+        snapshot::{Outgoing, Position, WINDOW},
+        staging::Staging,
+    },
     store::{host::Host, replicas::Replicas},
 };
 
-/// Snapshots staged in memory at a time.
+/// Snapshots that arrive at a time.
 const STAGED_MAX: usize = 2;
 /// Unacknowledged chunks are sent again after this time.
 const RESEND: Duration = Duration::from_secs(1);
@@ -29,6 +32,7 @@ pub(super) struct Snapshots {
     /// Not to be sent again before; and the log that the receiver will need from there on.
     waiting: BTreeMap<(RangeId, NodeId), Waiting>,
     staged: BTreeMap<RangeId, Staging>,
+    arrivals: u64,
 }
 
 struct Waiting {
@@ -39,7 +43,7 @@ struct Waiting {
 impl Snapshots {
     /// `first_id` must be random, so that snapshots of different starts are told apart.
     pub(super) fn new(first_id: u64) -> Snapshots {
-        Snapshots { next_id: first_id, outgoing: None, waiting: BTreeMap::new(), staged: BTreeMap::new() }
+        Snapshots { next_id: first_id, outgoing: None, waiting: BTreeMap::new(), staged: BTreeMap::new(), arrivals: 0 }
     }
 
     /// The log from here on must be kept for those who are getting a snapshot.
@@ -135,7 +139,6 @@ impl Snapshots {
         if !known && number == 0 {
             self.begin_staging(from, &chunk, amnesia, replicas, host)?;
         }
-        let (now, header) = (host.now, chunk.header.clone());
         let Some(staging) = self.staged.get_mut(&range).filter(|staging| staging.id == id && staging.from == from)
         else {
             // A chunk that may have overtaken the first one is left to be sent again.
@@ -144,11 +147,35 @@ impl Snapshots {
             }
             return Ok(());
         };
-        let complete = staging.take(chunk, now);
-        let next = staging.next();
-        acknowledge_chunk(from, range, id, next, false, host);
-        if complete && let Some(staging) = self.staged.remove(&range) {
-            install(from, header, staging, replicas, host)?;
+        staging.receive(chunk, host.now);
+        self.advance(range, replicas, host)
+    }
+
+    /// A job has staged a part of a snapshot, which may have been given up since.
+    pub(super) fn staged(
+        &mut self,
+        range: RangeId,
+        arrival: u64,
+        replicas: &mut Replicas,
+        host: &mut Host,
+    ) -> Result<()> {
+        let Some(staging) = self.staged.get_mut(&range).filter(|staging| staging.arrival == arrival) else {
+            return Ok(());
+        };
+        staging.part_is_staged();
+        self.advance(range, replicas, host)
+    }
+
+    /// Takes the chunks for which there is room and tells the sender; begins to install a snapshot that is complete.
+    fn advance(&mut self, range: RangeId, replicas: &mut Replicas, host: &mut Host) -> Result<()> {
+        let Some(staging) = self.staged.get_mut(&range) else { return Ok(()) };
+        let is_complete = staging.advance(&mut host.context());
+        acknowledge_chunk(staging.from, range, staging.id, staging.next(), false, host);
+        if is_complete
+            && let Some(staging) = self.staged.remove(&range)
+            && replicas.may_install(&staging.header, host)
+        {
+            replicas.with(range, host, |replica, cx| replica.begin_restore(staging, cx))?;
         }
         Ok(())
     }
@@ -174,25 +201,12 @@ impl Snapshots {
         if !replicas.contains(range) {
             replicas.create_late(range, None, amnesia, host)?;
         }
-        self.staged.insert(range, Staging::new(chunk.id, from, host.now));
+        self.arrivals += 1;
+        self.staged.insert(range, Staging::new(chunk, self.arrivals, from, host.now));
         Ok(())
     }
 }
 
 fn acknowledge_chunk(to: NodeId, range: RangeId, id: u64, next: u64, refused: bool, host: &mut Host) {
     host.out.messages.push((to, PeerMessage::SnapshotAck(SnapshotAck { range, id, next, refused })));
-}
-
-fn install(
-    from: NodeId,
-    header: SnapshotHeader,
-    staging: Staging,
-    replicas: &mut Replicas,
-    host: &mut Host,
-) -> Result<()> {
-    if !replicas.may_install(&header, host) {
-        return Ok(());
-    }
-    let batch = staging.into_batch();
-    replicas.with(header.descriptor.id, host, |replica, cx| replica.begin_restore(from, header, batch, cx))
 }

@@ -13,3 +13,4 @@ mod file_test;
 
 pub use file::{FileLog, FileLogOptions};
 pub use memory::{MemoryDisk, MemoryLog};
+pub(crate) use segment::sync_dir;
