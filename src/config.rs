@@ -29,6 +29,7 @@ pub struct File {
     pub cluster: Option<String>,
     pub data: Option<PathBuf>,
     pub sql_addr: Option<SocketAddr>,
+    pub metrics_addr: Option<SocketAddr>,
     /// Of a node; and of a gateway where its own part does not say.
     pub secrets: Option<PathBuf>,
     pub insecure: Option<bool>,
@@ -53,6 +54,9 @@ pub struct File {
 #[derive(Args, Clone, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields, rename_all = "kebab-case")]
 pub struct NodeSettings {
+    /// Where the node stands, the widest tier first: region=eu,zone=eu-1. The copies of a range are kept as far apart as can be
+    #[arg(long, env = "LOCUS_LOCALITY", value_name = "TIERS")]
+    pub locality: Option<storage::Locality>,
     /// Memory for blocks of stored data, in bytes
     #[arg(long, env = "LOCUS_BLOCK_CACHE_BYTES", value_name = "BYTES")]
     pub block_cache_bytes: Option<usize>,
@@ -155,6 +159,7 @@ impl NodeSettings {
             self,
             file,
             NodeSettings {
+                locality,
                 block_cache_bytes,
                 write_buffer_bytes,
                 split_bytes,
@@ -167,6 +172,7 @@ impl NodeSettings {
     }
 
     pub fn apply(&self, options: &mut storage::shell::NodeOptions) {
+        set(&mut options.store.locality, self.locality.clone());
         set(&mut options.rocks.block_cache_bytes, self.block_cache_bytes);
         set(&mut options.rocks.write_buffer_bytes, self.write_buffer_bytes);
         set(&mut options.store.split_bytes, self.split_bytes);

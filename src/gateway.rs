@@ -17,6 +17,7 @@ use txn::TxnClient;
 use crate::{
     cert::{self, Joining},
     config::{DEFAULT_CLUSTER, DEFAULT_SQL_ADDR, File, GatewaySettings, NodeList},
+    metrics::{MetricsArgs, Sources},
     process::StopSignal,
     secrets::{self, Holder, Secrets},
 };
@@ -39,6 +40,8 @@ pub struct GatewayArgs {
     #[command(flatten)]
     joining: Joining,
     #[command(flatten)]
+    metrics: MetricsArgs,
+    #[command(flatten)]
     settings: GatewaySettings,
 }
 
@@ -59,7 +62,8 @@ pub async fn run(arguments: GatewayArgs, file: &File, stop: StopSignal) -> Resul
     let transport = secrets::transport(settings.secrets.as_deref(), settings.is_insecure(), Holder::Gateway)?;
     let client = Arc::new(TcpClient::new(&cluster, &nodes, &transport, &Handle::current()));
     let listener = listen(sql_addr).await?;
-    serve(client, nodes, listener, &settings, stop).await
+    let exporter = arguments.metrics.serve(file).await?;
+    serve(client, nodes, listener, &settings, &exporter.sources, stop).await
 }
 
 /// The address for PostgreSQL clients: flag (or variable), file, default.
@@ -78,6 +82,7 @@ pub async fn serve(
     nodes: BTreeMap<NodeId, String>,
     listener: TcpListener,
     settings: &GatewaySettings,
+    metrics: &Sources,
     mut stop: StopSignal,
 ) -> Result<()> {
     let address = listener.local_addr()?;
@@ -88,6 +93,7 @@ pub async fn serve(
     let mut front = settings.gateway();
     prepare_security(settings, address, &mut options.security, &mut front)?;
     let database = Database::new(transactions, options);
+    metrics.add_gateway(database.clone());
     tokio::select! {
         () = bootstrap(&database) => {}
         () = stop.raised() => return Ok(()),

@@ -12,6 +12,7 @@ mod jepsen;
 mod logging;
 mod login;
 mod members;
+mod metrics;
 mod node;
 mod otp;
 mod planted;

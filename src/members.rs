@@ -75,6 +75,8 @@ struct Row {
     is_live: bool,
     replicas: usize,
     leaders: usize,
+    /// Known of live nodes only.
+    locality: Option<String>,
 }
 
 pub async fn run(tool: Tool, file: &File, mut stop: StopSignal) -> Result<()> {
@@ -110,10 +112,19 @@ async fn list(session: &Session) -> Result<()> {
         return Ok(());
     }
     let cells = |row: Row| {
-        let Row { node_id, address, state, is_live, replicas, leaders } = row;
-        vec![node_id.to_string(), address, state.into(), is_live.to_string(), replicas.to_string(), leaders.to_string()]
+        let Row { node_id, address, state, is_live, replicas, leaders, locality } = row;
+        let [node_id, is_live] = [node_id.to_string(), is_live.to_string()];
+        vec![
+            node_id,
+            address,
+            state.into(),
+            is_live,
+            replicas.to_string(),
+            leaders.to_string(),
+            locality.unwrap_or_default(),
+        ]
     };
-    let headings = ["node_id", "address", "state", "is_live", "replicas", "leaders"];
+    let headings = ["node_id", "address", "state", "is_live", "replicas", "leaders", "locality"];
     table::print(&headings, &rows.into_iter().map(cells).collect::<Vec<_>>());
     Ok(())
 }
@@ -187,11 +198,13 @@ impl Session {
     async fn look(&self, members: &Members) -> Result<(Vec<Row>, Vec<RangeStatus>)> {
         let deadline = self.runtime.now() + PATIENCE;
         let (nodes, ranges) = (self.router.nodes(deadline).await?, self.router.ranges(deadline).await?);
+        let live = |id: NodeId| nodes.iter().find(|node| node.id == id && node.live && members.contains(id));
         let rows = members.nodes.iter().map(|(id, member)| Row {
             node_id: id.0,
             address: member.address.clone(),
             state: member.state.name(),
-            is_live: members.contains(*id) && nodes.iter().any(|node| node.id == *id && node.live),
+            is_live: live(*id).is_some(),
+            locality: live(*id).map(|node| node.locality.to_string()),
             replicas: ranges.iter().filter(|range| range.descriptor.is_held_by(*id)).count(),
             leaders: ranges.iter().filter(|range| range.leader == Some(*id)).count(),
         });

@@ -1,6 +1,6 @@
 //! `locus node`: the data tier.
 
-use std::{net::SocketAddr, path::PathBuf, sync::Arc};
+use std::{net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
 use anyhow::{Context, Result, bail};
 use base::NodeId;
@@ -11,9 +11,13 @@ use crate::{
     cert::Joining,
     config::{DEFAULT_CLUSTER, File, NodeList, NodeSettings, default_data},
     members,
+    metrics::MetricsArgs,
     process::StopSignal,
     secrets::{self, Holder},
 };
+
+/// How long a node that is told to stop tries to hand over its leaderships.
+const HAND_OVER_PATIENCE: Duration = Duration::from_secs(3);
 
 #[derive(Args)]
 #[command(subcommand_negates_reqs = true)]
@@ -49,6 +53,8 @@ pub struct NodeArgs {
     insecure: Option<bool>,
     #[command(flatten)]
     joining: Joining,
+    #[command(flatten)]
+    metrics: MetricsArgs,
     #[command(flatten)]
     settings: NodeSettings,
 }
@@ -96,12 +102,17 @@ pub async fn run(arguments: NodeArgs, file: &File, mut stop: StopSignal) -> Resu
         options.join = Some(Join { contact, address });
     }
     options.transport = secrets::transport(secrets.as_deref(), insecure, Holder::Node(id))?;
+    let exporter = arguments.metrics.serve(file).await?;
     let node = start(options, data, cluster, &settings, settings.leaders())?;
+    exporter.sources.add_node(node.client());
     println!("node {} listens on {}", id.0, node.local_addr());
     let ended = tokio::select! {
         () = stop.raised() => Ok(()),
         () = node.decommissioned() => Err(anyhow::Error::msg(storage::members::decommissioned(id))),
     };
+    if ended.is_ok() && !node.hand_over(HAND_OVER_PATIENCE).await {
+        tracing::warn!("not all leaderships were handed over: those ranges will have an election");
+    }
     shut_down(node).await.and(ended)
 }
 

@@ -10,7 +10,9 @@ use tokio::{net::TcpListener, task::JoinHandle};
 
 use crate::{
     config::{File, GatewaySettings, NodeSettings, default_data},
-    gateway, node,
+    gateway,
+    metrics::MetricsArgs,
+    node,
     process::StopSignal,
     secrets::{self, Holder},
     web::{self, WebSettings},
@@ -33,6 +35,8 @@ pub struct StartArgs {
     node: NodeSettings,
     #[command(flatten)]
     gateway: GatewaySettings,
+    #[command(flatten)]
+    metrics: MetricsArgs,
 }
 
 pub async fn run(arguments: StartArgs, file: &File, stop: StopSignal) -> Result<()> {
@@ -52,7 +56,9 @@ pub async fn run(arguments: StartArgs, file: &File, stop: StopSignal) -> Result<
     let node_settings = arguments.node.over(&file.node);
     // No session outlives this process, so none comes back for its locks.
     let leaders = txn::server::Options { grace: std::time::Duration::ZERO, ..node_settings.leaders() };
+    let exporter = arguments.metrics.serve(file).await?;
     let node = node::start(options, data, cluster, &node_settings, leaders)?;
+    exporter.sources.add_node(node.client());
     let nodes = BTreeMap::from([(id, node.local_addr().to_string())]);
     let listener = gateway::listen(gateway::sql_addr(arguments.sql_addr, file)).await?;
     let page = web::listener(arguments.web_addr.or(file.web_addr)).await?;
@@ -64,7 +70,7 @@ pub async fn run(arguments: StartArgs, file: &File, stop: StopSignal) -> Result<
     let gateway = secrets::reachable(listener.local_addr()?);
     let server = web::Server::new(gateway.to_string(), &page_settings)?;
     let page = serve_page(server.announce(&page)?, page, stop.clone());
-    let served = gateway::serve(Arc::new(node.client()), nodes, listener, &settings, stop).await;
+    let served = gateway::serve(Arc::new(node.client()), nodes, listener, &settings, &exporter.sources, stop).await;
     // It was told to stop as well, or the gateway could not serve and the page is of no use.
     page.abort();
     let ended = node::shut_down(node).await;

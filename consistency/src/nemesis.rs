@@ -48,10 +48,12 @@ pub enum Fault {
     MoveStorm,
     /// A voter misses that its range goes on without it and without a second one; then it can reach only that one.
     Strand,
+    /// A planned stop of one node, which hands over its leaderships first; back after a while.
+    Stop,
 }
 
 impl Fault {
-    pub const ALL: [Fault; 22] = [
+    pub const ALL: [Fault; 23] = [
         Fault::Crash,
         Fault::CrashAll,
         Fault::IsolateNode,
@@ -74,6 +76,7 @@ impl Fault {
         Fault::ReplaceDead,
         Fault::MoveStorm,
         Fault::Strand,
+        Fault::Stop,
     ];
 }
 

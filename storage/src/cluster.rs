@@ -72,6 +72,7 @@ pub struct Follower {
 pub struct NodeStatus {
     pub id: NodeId,
     pub address: String,
+    pub locality: crate::Locality,
     pub live: bool,
     pub ranges: u64,
     pub leaders: u64,
@@ -91,6 +92,7 @@ impl NodeStatus {
         NodeStatus {
             id,
             address,
+            locality: crate::Locality::default(),
             live: false,
             ranges: 0,
             leaders: 0,
@@ -102,9 +104,36 @@ impl NodeStatus {
         }
     }
 
+    /// Returns the counters and gauges under their public names.
+    pub fn metrics(&self) -> Vec<Metric> {
+        /// The core reports these among its counters, though they go up and down.
+        const STATES: [&str; 3] = ["replicas_not_voting", "nodes_that_know_this_one", "ranges_asleep"];
+        let metric = |name: &str, is_counter, value| Metric { name: format!("locus_node_{name}"), is_counter, value };
+        let counters = self.counters.iter().map(|(name, value)| metric(name, !STATES.contains(&&**name), *value));
+        let gauges = self.gauges.iter().map(|(name, value)| (&**name, *value));
+        let gauges = gauges.chain([("ranges", self.ranges), ("leaders", self.leaders)]);
+        counters.chain(gauges.map(|(name, value)| metric(name, false, value))).collect()
+    }
+
     /// What was measured under this name.
     pub fn gauge(&self, name: &str) -> Option<u64> {
         self.gauges.iter().find(|(known, _)| known == name).map(|(_, value)| *value)
+    }
+}
+
+/// A number that a process tells about itself.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Metric {
+    pub name: String,
+    /// It only grows, from the start of the process on.
+    pub is_counter: bool,
+    pub value: u64,
+}
+
+impl Metric {
+    /// Returns Prometheus's word for it.
+    pub fn kind(&self) -> &'static str {
+        if self.is_counter { "counter" } else { "gauge" }
     }
 }
 

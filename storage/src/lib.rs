@@ -23,6 +23,7 @@ mod incarnation;
 pub mod job;
 mod keys;
 mod liveness;
+mod locality;
 pub mod log;
 mod map;
 pub mod members;
@@ -38,8 +39,8 @@ pub mod store;
 pub mod wal;
 
 pub use cluster::{
-    BUCKET_MS, Cluster, Evaluated, EventKind, FenceOp, Follower, Heat, NodeEvent, NodeStatus, PeerView, RangeStatus,
-    ReplicaView, Route, Stamp,
+    BUCKET_MS, Cluster, Evaluated, EventKind, FenceOp, Follower, Heat, Metric, NodeEvent, NodeStatus, PeerView,
+    RangeStatus, ReplicaView, Route, Stamp,
 };
 pub use engine::{
     ColumnFamily, Cursor, Engine, PutRun, Reader, WriteBatch, WriteOp,
@@ -47,6 +48,7 @@ pub use engine::{
 };
 pub use error::{Error, Result};
 pub use evaluate::{Access, Computed, Evaluate, EvaluateContext, EvaluateFactory, Outcome, Token, Work};
+pub use locality::Locality;
 pub use members::{Member, MemberChange, MemberState, Members};
 pub use range::Descriptor;
 pub use store::{Faults, Options, Store};

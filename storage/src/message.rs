@@ -138,6 +138,8 @@ pub enum Event {
     },
     /// One of `Effects::jobs` has ended.
     Finished(Box<Finished>),
+    /// The node is about to stop. It hands over its leaderships from the next tick on, until [`Effects::may_stop`].
+    Stopping,
 }
 
 /// What a node wants done, in any order, except: `log` is appended and synced, then reported by [`Event::Persisted`].
@@ -156,6 +158,8 @@ pub struct Effects {
     pub flush: Option<u64>,
     /// The members of the cluster, when they have changed.
     pub members: Option<Members>,
+    /// After [`Event::Stopping`]: the node leads nothing that another could take.
+    pub may_stop: bool,
     /// For the operators' log.
     pub said: Vec<(Level, String)>,
     /// Stored state is damaged: the shell logs it and stops the process.

@@ -11,6 +11,7 @@ use crate::{
     cluster::Stamp,
     engine::Entry,
     incarnation::{Introduction, Mark, Recognition},
+    locality::Locality,
     members::Members,
     placement::Move,
     range::Descriptor,
@@ -130,6 +131,9 @@ pub struct Heartbeat {
     pub members_version: u64,
     /// The term in which the sender leads the system range, if it does.
     pub oracle_term: Option<u64>,
+    pub locality: Locality,
+    /// The sender is about to stop, and wants no leaderships.
+    pub is_stopping: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

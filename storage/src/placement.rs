@@ -4,18 +4,22 @@
 //! | a range | move | in this order |
 //! |---|---|---|
 //! | has more voters than it should | the least wanted one leaves | 1 |
-//! | has too few voters that stay and are not dead | the emptiest node gets a replica | 2 |
-//! | lies on a node with two replicas more than another | that other gets a replica; then the first row applies | 3 |
+//! | has too few voters that stay and are not dead | the emptiest of the nodes farthest from them gets a replica | 2 |
+//! | could have its copies farther apart; or as far apart, on a node with two replicas fewer | that node gets a replica; then the first row applies | 3 |
+//!
+//! Distance goes before balance: a zone with one node holds a copy of everything, however many nodes the other zones have. Every
+//! move brings copies farther apart, or leaves them so and makes the counts more even; so the moves end.
 //!
 //! **Safety rests on none of this.** The view may be stale; the leader of the range checks each move against its own descriptor and
 //! against who follows it (`range::membership`). Leaders are placed by `store::leaders`.
 
-use std::collections::BTreeMap;
+use std::{cmp::Reverse, collections::BTreeMap};
 
 use base::{NodeId, RangeId};
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    locality::{Locality, TIERS_MAX},
     members::{COPIES, MemberState},
     range::{Descriptor, Learner, SYSTEM_RANGE},
 };
@@ -30,11 +34,15 @@ pub struct View<'a> {
     pub ranges: Vec<&'a Descriptor>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeView {
     pub state: MemberState,
     pub health: Health,
+    pub locality: Locality,
 }
+
+/// How many other copies share a node's first tier, its first two tiers, and so on. The less the better, in that order.
+type Crowding = [u8; TIERS_MAX];
 
 /// From better to worse.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -101,6 +109,17 @@ impl View<'_> {
     fn keeps(&self, node: NodeId) -> bool {
         self.nodes.get(&node).is_some_and(|node| node.state.stays() && node.health != Health::Dead)
     }
+
+    /// Copies that are to be replaced do not count.
+    fn crowding(&self, node: NodeId, copies: impl Iterator<Item = NodeId>) -> Crowding {
+        let locality = |node| self.nodes.get(&node).map(|node| &node.locality);
+        let mut crowding = Crowding::default();
+        for other in copies.filter(|other| *other != node && self.keeps(*other)) {
+            let shared = locality(node).zip(locality(other)).map_or(0, |(a, b)| a.tiers_shared_with(b));
+            crowding[..shared].iter_mut().for_each(|count| *count += 1);
+        }
+        crowding
+    }
 }
 
 /// The replicas per node as they will be when the moves so far have ended.
@@ -130,7 +149,9 @@ impl<'a> Plan<'a> {
         if range.replicas.len() <= self.copies(range) || !kept {
             return None;
         }
-        self.take_least_wanted(range).map(Step::Off)
+        let node = self.least_wanted(range, None)?;
+        self.forget(node);
+        Some(Step::Off(node))
     }
 
     fn repair(&mut self, range: &Descriptor) -> Option<Step> {
@@ -141,7 +162,8 @@ impl<'a> Plan<'a> {
         if range.replicas.len() == 1 && self.copies(range) > 1 && self.targets(range).count() < 2 {
             return None;
         }
-        let target = self.emptiest(range)?;
+        let rank = |node: &NodeId| (self.view.crowding(*node, voters(range, None)), self.count(*node));
+        let target = self.targets(range).min_by_key(rank)?;
         Some(self.add(range, target))
     }
 
@@ -149,36 +171,52 @@ impl<'a> Plan<'a> {
     fn balance(&mut self, range: &Descriptor) -> Option<Step> {
         let is_live = |node: &NodeId| self.view.health(*node) == Health::Live;
         let is_sound = range.replicas.len() == self.copies(range) && range.replicas.iter().all(is_live);
-        let target = self.emptiest(range).filter(|_| is_sound && self.copies(range) > 1)?;
-        let fullest = range.replicas.iter().map(|node| self.count(*node)).max()?;
-        (fullest >= self.count(target) + 2).then(|| self.add(range, target))
+        if !is_sound || self.copies(range) == 1 {
+            return None;
+        }
+        let gains = self.targets(range).filter_map(|target| Some((self.gain(range, target)?, Reverse(target))));
+        let (_, Reverse(target)) = gains.max()?;
+        Some(self.add(range, target))
+    }
+
+    /// Returns whether a move onto `target` brings the copies farther apart, and by how many replicas the node that it relieves is
+    /// fuller; `None` if it is not worth making.
+    fn gain(&self, range: &Descriptor, target: NodeId) -> Option<(bool, i64)> {
+        let relieved = self.least_wanted(range, Some(target))?;
+        let [old, new] = [relieved, target].map(|node| self.view.crowding(node, voters(range, Some(target))));
+        let surplus = self.count(relieved) as i64 - self.count(target) as i64;
+        (old > new || old == new && surplus >= 2).then_some((old > new, surplus))
     }
 
     /// Counts a new replica, and the old one that it will replace.
     fn add(&mut self, range: &Descriptor, node: NodeId) -> Step {
-        if range.replicas.len() >= self.copies(range) {
-            self.take_least_wanted(range);
+        if range.replicas.len() >= self.copies(range)
+            && let Some(replaced) = self.least_wanted(range, Some(node))
+        {
+            self.forget(replaced);
         }
         *self.counts.entry(node).or_default() += 1;
         Step::Onto(node)
     }
 
-    fn take_least_wanted(&mut self, range: &Descriptor) -> Option<NodeId> {
-        let rank = |node: &NodeId| (!self.view.keeps(*node), self.view.health(*node), self.count(*node), *node);
-        let node = range.replicas.iter().copied().max_by_key(rank)?;
+    fn forget(&mut self, node: NodeId) {
         self.counts.entry(node).and_modify(|count| *count -= 1);
-        Some(node)
+    }
+
+    /// Returns the voter that is to leave first, once `joining` is one as well.
+    fn least_wanted(&self, range: &Descriptor, joining: Option<NodeId>) -> Option<NodeId> {
+        let rank = |node: &NodeId| {
+            let crowding = self.view.crowding(*node, voters(range, joining));
+            (!self.view.keeps(*node), self.view.health(*node), crowding, self.count(*node), *node)
+        };
+        range.replicas.iter().copied().max_by_key(rank)
     }
 
     /// The nodes that could take a replica of this range.
     fn targets(&self, range: &Descriptor) -> impl Iterator<Item = NodeId> {
-        let fit = NodeView { state: MemberState::Active, health: Health::Live };
-        let able = self.view.nodes.iter().filter(move |(node, view)| **view == fit && !range.is_held_by(**node));
+        let is_fit = |view: &NodeView| view.state == MemberState::Active && view.health == Health::Live;
+        let able = self.view.nodes.iter().filter(move |(node, view)| is_fit(view) && !range.is_held_by(**node));
         able.map(|(node, _)| *node)
-    }
-
-    fn emptiest(&self, range: &Descriptor) -> Option<NodeId> {
-        self.targets(range).min_by_key(|node| self.count(*node))
     }
 
     fn count(&self, node: NodeId) -> usize {
@@ -188,4 +226,8 @@ impl<'a> Plan<'a> {
     fn copies(&self, range: &Descriptor) -> usize {
         copies(range.id, self.staying)
     }
+}
+
+fn voters(range: &Descriptor, joining: Option<NodeId>) -> impl Iterator<Item = NodeId> {
+    range.replicas.iter().copied().chain(joining)
 }

@@ -217,6 +217,11 @@ impl Store {
                 self.flushes.flushed(sequence, &self.snapshots, &self.peers, &mut self.replicas, &mut self.host)
             }
             Event::Finished(finished) => self.finished(*finished),
+            Event::Stopping => {
+                self.host.is_stopping = true;
+                self.peers.send_heartbeats(&self.introductions, &self.replicas, &mut self.host);
+                Ok(())
+            }
         }
     }
 
@@ -417,7 +422,8 @@ impl Store {
     fn effects(&mut self) -> Effects {
         self.answer_range_changed();
         let flush = self.flushes.begin(&mut self.replicas, &mut self.host);
-        let mut effects = Effects { flush, ..Effects::default() };
+        let mut effects =
+            Effects { flush, may_stop: std::mem::take(&mut self.host.out.may_stop), ..Effects::default() };
         if !self.host.out.log.is_empty() {
             effects.log = std::mem::take(&mut self.host.out.log);
             effects.log_sequence = self.host.out.sequence;

@@ -1,8 +1,9 @@
 //! Golden scripts of `placement` (`scripts/placement`).
 //!
-//! - `node N… [state=STATE] [health=HEALTH]`: adds nodes, or changes them
+//! - `node N… [state=STATE] [health=HEALTH] [locality=TIERS]`: adds nodes, or changes them
 //! - `range ID N… [joining=N] [count=C]`: puts a range, or so many from this id on, on these voters
 //! - `plan`: prints the moves that would begin now
+//! - `places`: prints how many ranges lie in each combination of localities
 //! - `settle`: carries out moves until there are none; prints how many, and the replicas of each node
 
 use std::{collections::BTreeMap, error::Error, fmt::Write, path::Path};
@@ -10,7 +11,7 @@ use std::{collections::BTreeMap, error::Error, fmt::Write, path::Path};
 use base::{NodeId, RangeId, Span};
 use goldenscript::{Command, Context, Runner};
 use storage::{
-    Descriptor, MemberState,
+    Descriptor, Locality, MemberState,
     placement::{Health, MOVES_MAX, Move, NodeView, Step, View, placement},
     range::{Change, Learner},
 };
@@ -54,6 +55,16 @@ impl Script {
         panic!("the moves do not end");
     }
 
+    fn places(&self) -> String {
+        let mut counts: BTreeMap<Vec<String>, usize> = BTreeMap::new();
+        for range in self.ranges.values() {
+            let mut places: Vec<_> = range.replicas.iter().map(|node| self.nodes[node].locality.to_string()).collect();
+            places.sort();
+            *counts.entry(places).or_default() += 1;
+        }
+        counts.iter().map(|(places, count)| format!("{count}: {}\n", places.join(" "))).collect()
+    }
+
     fn summary(&self) -> String {
         let mut out = String::new();
         for node in self.nodes.keys() {
@@ -78,12 +89,15 @@ impl Runner for Script {
             Some("dead") => Health::Dead,
             Some(other) => return Err(format!("unknown health {other}").into()),
         };
+        let locality: Locality = args.take_key("locality").unwrap_or_default().parse()?;
         let learner = args.take_key("joining").map(str::parse).transpose()?.map(|node| Learner::Joining(NodeId(node)));
         let count: u64 = args.take_key("count").map(str::parse).transpose()?.unwrap_or(1);
         let numbers: Vec<u64> = std::iter::from_fn(|| args.next_pos()).map(str::parse).collect::<Result<_, _>>()?;
         args.reject_next()?;
         match (command.name.as_str(), &numbers[..]) {
-            ("node", nodes) => self.nodes.extend(nodes.iter().map(|node| (NodeId(*node), NodeView { state, health }))),
+            ("node", nodes) => self.nodes.extend(
+                nodes.iter().map(|node| (NodeId(*node), NodeView { state, health, locality: locality.clone() })),
+            ),
             ("range", [first, voters @ ..]) => {
                 for id in (*first..first + count).map(RangeId) {
                     let replicas = voters.iter().copied().map(NodeId).collect();
@@ -94,6 +108,7 @@ impl Runner for Script {
                 let lines: Vec<String> = self.plan().iter().map(show).collect();
                 return Ok(if lines.is_empty() { "nothing".into() } else { lines.join("\n") });
             }
+            ("places", []) => return Ok(self.places()),
             ("settle", []) => return Ok(self.settle()),
             (name, _) => return Err(format!("unknown command {name}").into()),
         }

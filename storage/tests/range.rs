@@ -7,7 +7,7 @@
 //! - `past KEY N`: reads at the N-th timestamp that was printed, anywhere; `note KEY ITEM`, `notes KEY`: what only the leader's
 //!   memory holds
 //! - `copy nN`, `old nN`, `shorten nN`: copies a disk; puts the copy in its place; takes the log back to where it was then
-//! - `crash nN`, `start nN`, `wipe nN`, `pause nN MS`, `isolate nN`, `cut nA nB`, `heal`: faults
+//! - `crash nN`, `start nN`, `wipe nN`, `pause nN MS`, `isolate nN`, `cut nA nB`, `heal`: faults; `stopping nN`: announces a stop
 //! - `join nN`, `drain nN`, `decommission nN`, `recommission nN`: changes of the members, which start a node that has joined;
 //!   `replicas`: the members, and who holds and leads each range
 //! - `status`: ranges, who leads them, and what each replica has applied
@@ -120,6 +120,7 @@ impl Script {
             "closing" => *self = Script::new(3, Some(Duration::from_secs(3))),
             "run" => self.world.run(Duration::from_millis(args.first().ok_or("how long?")?.parse()?)),
             "crash" => self.world.crash(node(args.first())?),
+            "stopping" => self.world.announce_stop(node(args.first())?),
             "start" => self.world.start(node(args.first())?),
             "wipe" => self.world.wipe(node(args.first())?),
             "copy" => self.world.copy(node(args.first())?),

@@ -54,6 +54,11 @@ impl Process {
         Process::start(&[&arguments, security].concat(), "SQL: ")
     }
 
+    /// Sends SIGTERM.
+    pub fn terminate(&self) {
+        assert!(Command::new("kill").arg(self.0.id().to_string()).status().expect("kill runs").success());
+    }
+
     pub fn has_ended(&mut self) -> bool {
         self.0.try_wait().expect("a child").is_some()
     }

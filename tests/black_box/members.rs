@@ -2,7 +2,8 @@
 
 use std::{
     cell::Cell,
-    net::{SocketAddr, TcpListener},
+    io::{Read, Write},
+    net::{SocketAddr, TcpListener, TcpStream},
     process::{Command, Output, Stdio},
 };
 
@@ -144,4 +145,56 @@ async fn one_node_becomes_replicated_over_tls() {
     let site = Site::new(true);
     let _nodes = [site.start(1, &[]), site.join(2, 1), site.join(3, 2)];
     site.await_replicas(3, |counts| counts == [2, 2, 2]).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn copies_move_to_zones_that_have_none() {
+    let site = Site::new(false);
+    let (founders, contact) = (site.list(&[1, 2, 3]), site.addresses[1].to_string());
+    let mut nodes: Vec<Process> =
+        (1..=3).map(|id| site.start(id, &["--peers", &founders, "--locality", "zone=a"])).collect();
+    let gateway = Process::gateway(&founders, &["--insecure"]);
+    let client = connect(&gateway.url()).await;
+    for statement in ["CREATE TABLE t (k int PRIMARY KEY)", "ALTER TABLE t SPLIT AT VALUES (1), (2), (3), (4)"] {
+        client.batch_execute(statement).await.expect("a table");
+    }
+    nodes.extend(
+        [(4, "zone=b"), (5, "zone=c")].map(|(id, zone)| site.start(id, &["--join", &contact, "--locality", zone])),
+    );
+    let zones = "SELECT DISTINCT string_agg(locality, ' ' ORDER BY locality) \
+                 FROM locus.ranges JOIN locus.nodes ON node_id = ANY (replicas) WHERE range_id > 1 GROUP BY range_id";
+    eventually("each zone has a copy", async || {
+        (column(&client, zones).await == ["zone=a zone=b zone=c"]).then_some(())
+    })
+    .await;
+}
+
+/// A node that is killed leaves its ranges without a leader for a second at least; one that is stopped has passed them on before.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_stopped_node_has_handed_over_its_ranges() {
+    let site = Site::new(false);
+    let (founders, metrics) = (site.list(&[1, 2, 3]), site.addresses[0].to_string());
+    let mut stopped = site.start(3, &["--peers", &founders]);
+    let _others =
+        [site.start(1, &["--peers", &founders, "--metrics-addr", &metrics]), site.start(2, &["--peers", &founders])];
+    let gateway = Process::gateway(&founders, &["--insecure"]);
+    let client = connect(&gateway.url()).await;
+    let led = "SELECT count(*) FROM locus.ranges WHERE leader = 3";
+    eventually("node 3 leads a range", async || (one(&client, led).await == "1").then_some(())).await;
+    stopped.terminate();
+    eventually("node 3 ends", async || stopped.has_ended().then_some(())).await;
+    assert_eq!(one(&client, "SELECT count(*) FROM locus.replicas WHERE role = 'leader'").await, "2");
+
+    let (mut stream, mut page) = (TcpStream::connect(metrics).expect("node 1 serves metrics"), String::new());
+    stream
+        .write_all(b"GET /metrics HTTP/1.1\r\nHost: node\r\n\r\n")
+        .and_then(|()| stream.read_to_string(&mut page))
+        .expect("a page");
+    assert!(
+        page.contains("\nlocus_node_ranges 2\n") && page.contains("\n# TYPE locus_node_fsyncs_total counter\n"),
+        "{page}"
+    );
+    let mut types: Vec<&str> = page.lines().filter(|line| line.starts_with("# TYPE")).collect();
+    types.sort_unstable();
+    assert!(types.is_sorted_by(|a, b| a < b), "Prometheus refuses a name that comes twice: {page}");
 }

@@ -32,6 +32,6 @@ pub use command::{Command, Expected, LockMode, Pushdown, RowSink, SpanMode, Verd
 pub use error::{Error, Result, RetryReason};
 /// What the layer above sees of the cluster besides transactions: fences, and the views of ranges and nodes.
 pub use storage::{
-    BUCKET_MS, Cluster, Duplicate, EventKind, FenceOp, Heat, NodeEvent, NodeStatus, PeerView, RangeStatus, ReplicaView,
-    Stamp,
+    BUCKET_MS, Cluster, Duplicate, EventKind, FenceOp, Heat, Metric, NodeEvent, NodeStatus, PeerView, RangeStatus,
+    ReplicaView, Stamp,
 };

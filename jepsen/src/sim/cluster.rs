@@ -209,6 +209,7 @@ fn node(mut options: store::Options, planted: Option<Planted>, close_after: Dura
     options.apply_job_bytes = 300;
     // Each node has its own: ranges sleep between two requests, during a fault, or seldom.
     options.sleep_after = Some(Duration::from_millis([50, 400, 2000][rng.clone().below(3) as usize]));
+    options.locality = format!("zone={}", rng.clone().below(1 << 16) % 4).parse().expect("a locality");
     options.mark_interval = Duration::from_millis(500);
     options.faults = Planted::in_storage(planted);
     let pushdown: Arc<dyn txn::Pushdown> = Arc::new(sql::pushdown::Compiler);

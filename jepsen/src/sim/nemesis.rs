@@ -100,9 +100,12 @@ impl Nemesis {
         let node = NodeId(self.rng.between(1, cluster.world.nodes.len() as u64));
         let gateway = self.rng.below(u64::from(GATEWAYS)) as u32;
         match fault {
-            Fault::Crash => {
-                cluster.world.crash_node(node);
-                self.repair_after(now, 100, 4000, Repair::Restart(node));
+            Fault::Crash => self.crash(cluster, node),
+            Fault::Stop => {
+                cluster.world.announce_stop(node);
+                // Not always enough for all hand-overs.
+                self.let_pass(cluster, 20, 400);
+                self.crash(cluster, node);
             }
             Fault::CrashAll => {
                 for node in cluster.world.nodes.values_mut() {
@@ -169,6 +172,11 @@ impl Nemesis {
                 membership::strike(cluster, fault, node, &mut self.rng);
             }
         }
+    }
+
+    fn crash(&mut self, cluster: &mut Cluster, node: NodeId) {
+        cluster.world.crash_node(node);
+        self.repair_after(cluster.world.now(), 100, 4000, Repair::Restart(node));
     }
 
     /// One node has acknowledged what only another has as well, and forgets it while that one is away. Everything else waits

@@ -241,6 +241,25 @@ impl Database {
         self.memory.used()
     }
 
+    /// Returns this gateway's counters and gauges.
+    pub fn metrics(&self) -> Vec<txn::Metric> {
+        let (totals, (conflicts_avoided, conflicts_shown)) = (self.statistics.totals(), self.conflicts.totals());
+        let gauges = [("sessions", self.activities().len() as u64), ("memory_used_bytes", self.memory_used() as u64)];
+        let counters = [
+            ("statements", totals.calls),
+            ("statement_errors", totals.errors),
+            ("statement_retries", totals.retries),
+            ("conflicts_avoided", conflicts_avoided),
+            ("conflicts_shown", conflicts_shown),
+            ("statement_rows", totals.rows),
+            ("statement_micros", totals.micros),
+            ("fingerprints_forgotten", totals.forgotten),
+        ];
+        let metric =
+            |is_counter| move |(name, value)| txn::Metric { name: format!("locus_gateway_{name}"), is_counter, value };
+        gauges.into_iter().map(metric(false)).chain(counters.into_iter().map(metric(true))).collect()
+    }
+
     /// How people sign in.
     pub fn security(&self) -> &Security {
         &self.options.security

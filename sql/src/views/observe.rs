@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use base::TxnId;
-use txn::{EventKind, LockMode, NodeStatus, RangeStatus};
+use txn::{EventKind, LockMode, Metric, NodeStatus, RangeStatus};
 
 use super::{Output, SystemViews, flag, int4, int8, oid, text};
 use crate::{
@@ -81,6 +81,7 @@ impl SystemViews {
                 ("memory_available_bytes", gauge("memory_available_bytes")),
                 ("network_received_bytes", gauge("network_received_bytes")),
                 ("network_sent_bytes", gauge("network_sent_bytes")),
+                ("locality", if node.live { text(node.locality.to_string()) } else { Value::Null }),
             ]);
         }
         Ok(())
@@ -206,38 +207,16 @@ impl SystemViews {
     }
 
     pub(super) async fn locus_metrics(&self, output: &mut Output<'_>) -> Result<()> {
-        for node in self.node_statuses().await? {
-            for (kind, values) in [("counter", &node.counters), ("gauge", &node.gauges)] {
-                for (name, value) in values {
-                    output.row([
-                        ("name", text(format!("locus_node_{name}"))),
-                        ("kind", text(kind)),
-                        ("node_id", int8(node.id.0 as i64)),
-                        ("value", float8(*value as f64)),
-                    ]);
-                }
+        let mut list = |metrics: Vec<Metric>, owner: (&'static str, Value)| {
+            for metric in metrics {
+                let (kind, value) = (text(metric.kind()), float8(metric.value as f64));
+                output.row([("name", text(metric.name)), ("kind", kind), owner.clone(), ("value", value)]);
             }
+        };
+        for node in self.node_statuses().await? {
+            list(node.metrics(), ("node_id", count(node.id.0)));
         }
-        let totals = self.database.statistics.totals();
-        let (conflicts_avoided, conflicts_shown) = self.database.conflicts.totals();
-        for (kind, name, value) in [
-            ("gauge", "sessions", self.database.activities().len() as u64),
-            ("counter", "statements", totals.calls),
-            ("counter", "statement_errors", totals.errors),
-            ("counter", "statement_retries", totals.retries),
-            ("counter", "conflicts_avoided", conflicts_avoided),
-            ("counter", "conflicts_shown", conflicts_shown),
-            ("counter", "statement_rows", totals.rows),
-            ("counter", "statement_micros", totals.micros),
-            ("counter", "fingerprints_forgotten", totals.forgotten),
-        ] {
-            output.row([
-                ("name", text(format!("locus_gateway_{name}"))),
-                ("kind", text(kind)),
-                ("gateway", text(self.gateway())),
-                ("value", float8(value as f64)),
-            ]);
-        }
+        list(self.database.metrics(), ("gateway", text(self.gateway())));
         Ok(())
     }
 

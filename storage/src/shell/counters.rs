@@ -54,7 +54,7 @@ impl Counters {
             ("fsync_micros", &self.log_sync_micros),
             ("log_records", &self.log_records),
             ("log_bytes", &self.log_bytes),
-            ("flushes", &self.flushes),
+            ("flushes_completed", &self.flushes),
         ];
         all.into_iter().map(|(name, counter)| (name.to_owned(), counter.get())).collect()
     }

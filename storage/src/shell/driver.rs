@@ -93,6 +93,8 @@ pub struct Driver {
     pub peers: Peers,
     /// The members as the core knows them.
     pub members: watch::Sender<Members>,
+    /// See [`Effects::may_stop`].
+    pub may_stop: watch::Sender<bool>,
     pub counters: Arc<Counters>,
     /// This node's address, for `NodeStatus`.
     pub address: Mutex<String>,
@@ -121,6 +123,7 @@ impl Driver {
             clients: Clients::default(),
             peers: Peers::default(),
             members: watch::Sender::new(members),
+            may_stop: watch::Sender::new(false),
             counters,
             address: Mutex::default(),
             gauges: Mutex::default(),
@@ -236,6 +239,9 @@ impl Driver {
         }
         if let Some(members) = effects.members {
             self.members.send_replace(members);
+        }
+        if effects.may_stop {
+            self.may_stop.send_replace(true);
         }
         for (node, message) in &effects.messages {
             self.peers.send(*node, message, outbox, &self.counters);

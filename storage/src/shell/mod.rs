@@ -78,6 +78,7 @@ use crate::{
     evaluate::EvaluateFactory,
     job::Priority,
     log::LogStore,
+    message::Event,
     store::{Options, Store, has_joined},
     wal::{FileLog, FileLogOptions, MemoryLog},
 };
@@ -218,6 +219,14 @@ impl Node {
     pub async fn decommissioned(&self) {
         // The sender lives as long as `self`.
         let _ = self.driver.peers.dismissed.subscribe().wait_for(|is_dismissed| *is_dismissed).await;
+    }
+
+    /// Hands the node's leaderships to others before a planned stop. Returns false if `patience` did not suffice.
+    pub async fn hand_over(&self, patience: std::time::Duration) -> bool {
+        let mut may_stop = self.driver.may_stop.subscribe();
+        self.driver.push(Event::Stopping);
+        self.driver.wake_worker();
+        tokio::time::timeout(patience, may_stop.wait_for(|may_stop| *may_stop)).await.is_ok()
     }
 
     pub fn id(&self) -> NodeId {

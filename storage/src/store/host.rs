@@ -24,6 +24,8 @@ pub(super) struct Host {
     pub(super) now: Monotonic,
     pub(super) wall_ms: u64,
     pub(super) opened_at: Monotonic,
+    /// See [`Event::Stopping`](crate::message::Event).
+    pub(super) is_stopping: bool,
     pub(super) out: Output,
     pub(super) events: Events,
 }
@@ -31,7 +33,18 @@ pub(super) struct Host {
 impl Host {
     pub(super) fn new(options: Options, members: Members, engine: Arc<dyn Engine>, rng: Rng, now: Monotonic) -> Host {
         let out = Output { sequence: 1, ..Output::default() };
-        Host { options, members, engine, rng, now, wall_ms: 0, opened_at: now, out, events: Events::default() }
+        Host {
+            options,
+            members,
+            engine,
+            rng,
+            now,
+            wall_ms: 0,
+            opened_at: now,
+            is_stopping: false,
+            out,
+            events: Events::default(),
+        }
     }
 
     /// The other members.

@@ -8,7 +8,13 @@ use base::RangeId;
 use crate::{
     error::Result,
     range::{SYSTEM_RANGE, admin, replica::Replica},
-    store::{Store, asks::Purpose, leaders::heirs, output::Target, schedule::Due},
+    store::{
+        Store,
+        asks::Purpose,
+        leaders::{hand_over_all, heirs},
+        output::Target,
+        schedule::Due,
+    },
 };
 
 /// How long an automatic split may take.
@@ -25,6 +31,10 @@ impl Store {
         self.introductions.tick(&mut self.replicas, &mut self.host)?;
         if due.early_campaigns {
             self.leaders.campaign_early(&ranges, &mut self.replicas, &mut self.host)?;
+        }
+        if self.host.is_stopping {
+            self.host.out.may_stop =
+                hand_over_all(&self.introductions, &self.peers, &mut self.replicas, &mut self.host)?;
         }
         self.asks.tick(&mut self.oracle, &mut self.replicas, &mut self.host);
         self.oracle.expire(&self.replicas, &mut self.host);
@@ -107,6 +117,7 @@ impl Store {
     fn may_sleep(&self, replica: &Replica) -> bool {
         let Some(descriptor) = replica.descriptor() else { return false };
         replica.id() != SYSTEM_RANGE
+            && !self.host.is_stopping
             && replica.serves_until(self.host.now, &self.host.options).is_some()
             && replica.is_at_rest()
             && descriptor.learner.is_none()

@@ -1,5 +1,5 @@
 //! The placement of leaders: each range is brought to its preferred leader, by an early campaign or by a transfer. Only active members
-//! are preferred, which is how a draining node loses its leaderships.
+//! are preferred, which is how a draining node loses its leaderships. A node that is about to stop hands them over at once.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -65,6 +65,7 @@ impl Leaders {
                 let settled = replica.leading_since().is_some_and(|since| now.since(since) >= SPREAD_AFTER);
                 let is_ready = |heir: &NodeId| {
                     introductions.votes(*heir)
+                        && peers.may_lead(*heir, host)
                         && peers.is_stable(*heir, SPREAD_AFTER, host)
                         && replica.is_caught_up(*heir)
                 };
@@ -73,14 +74,51 @@ impl Leaders {
             let waits = self.spread_after.get(range).is_some_and(|after| now < *after);
             if let Some(heir) = heir.filter(|_| !waits) {
                 self.spread_after.insert(*range, now + SPREAD_AGAIN);
-                replicas.with(*range, host, |replica, cx| {
-                    replica.transfer_leader(heir, Target::Nobody, cx);
-                    Ok(())
-                })?;
+                transfer(*range, heir, replicas, host)?;
             }
         }
         Ok(())
     }
+}
+
+/// Hands over what this node leads, so that nobody has to wait for an election when it stops. Returns true when nothing is left that
+/// another node could take.
+pub(super) fn hand_over_all(
+    introductions: &Introductions,
+    peers: &Peers,
+    replicas: &mut Replicas,
+    host: &mut Host,
+) -> Result<bool> {
+    let me = host.options.node;
+    let is_able = |node: NodeId, host: &Host| node != me && peers.may_lead(node, host) && introductions.votes(node);
+    if !host.members.others(me).any(|node| is_able(node, host)) {
+        return Ok(true);
+    }
+    replicas.wake_led_by(|leader| leader == me, host);
+    let mut is_done = true;
+    for range in replicas.awake_ids() {
+        let Some(replica) = replicas.get(range).filter(|replica| replica.is_leader()) else { continue };
+        let voters = replica.descriptor().into_iter().flat_map(|range| range.replicas.iter().copied());
+        let mut able: Vec<NodeId> = voters.filter(|node| is_able(*node, host)).collect();
+        // Equals take turns.
+        let Some(turn) = range.0.checked_rem(able.len() as u64) else { continue };
+        able.rotate_left(turn as usize);
+        is_done = false;
+        // A hand-over begins by giving up the lease, so none is begun twice.
+        let serves = replica.serves_until(host.now, &host.options).is_some();
+        let rank = |node: &NodeId| (replica.is_caught_up(*node), host.members.is_active(*node));
+        if let Some(heir) = able.into_iter().max_by_key(rank).filter(|_| serves) {
+            transfer(range, heir, replicas, host)?;
+        }
+    }
+    Ok(is_done)
+}
+
+fn transfer(range: RangeId, heir: NodeId, replicas: &mut Replicas, host: &mut Host) -> Result<()> {
+    replicas.with(range, host, |replica, cx| {
+        replica.transfer_leader(heir, Target::Nobody, cx);
+        Ok(())
+    })
 }
 
 /// The nodes to which a leader would rather hand its range, the best first: the preferred one, and any active voter if this node is

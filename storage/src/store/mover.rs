@@ -42,8 +42,10 @@ impl Mover<'_> {
     /// Orders the next moves. Returns true if there are any, or some are under way.
     pub(super) fn order_moves(&mut self) -> bool {
         let Some(map) = self.replicas.cluster_map() else { return false };
-        let node =
-            |(node, member): (NodeId, &Member)| (node, NodeView { state: member.state, health: self.health(node) });
+        let node = |(node, member): (NodeId, &Member)| {
+            let locality = self.peers.locality_of(node, self.host).cloned().unwrap_or_default();
+            (node, NodeView { state: member.state, health: self.health(node), locality })
+        };
         let view = View { nodes: self.host.members.current().map(node).collect(), ranges: map.descriptors().collect() };
         let moves = placement(&view);
         for order in &moves {
@@ -83,7 +85,7 @@ impl Mover<'_> {
     }
 
     fn health(&self, node: NodeId) -> Health {
-        if self.is_sound(node) {
+        if self.is_sound(node) && self.peers.locality_of(node, self.host).is_some() {
             Health::Live
         } else if !self.peers.is_live(node, self.host) && self.peers.is_dead(node, self.host) {
             Health::Dead

@@ -6,6 +6,7 @@ use base::NodeId;
 
 use crate::{
     error::{Error, Result},
+    locality::Locality,
     members::Members,
 };
 
@@ -19,6 +20,7 @@ pub struct Options {
     pub addresses: BTreeMap<NodeId, String>,
     /// The answer of the cluster, at the start with which a node joins.
     pub joined: Option<Joined>,
+    pub locality: Locality,
     /// The replicas of a node that has been silent for so long are replaced.
     pub dead_after: Duration,
     /// How often `Event::Tick` is sent. Ticks that come faster are not counted.
@@ -72,6 +74,7 @@ impl Options {
             nodes,
             addresses: BTreeMap::new(),
             joined: None,
+            locality: Locality::default(),
             dead_after: Duration::from_secs(300),
             tick: Duration::from_millis(50),
             election_ticks: 20,

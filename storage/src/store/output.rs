@@ -93,6 +93,7 @@ pub struct Output {
     pub range_changed: Vec<(ClientId, u64, Span)>,
     pub upcalls: VecDeque<Upcall>,
     pub flush_wanted: bool,
+    pub may_stop: bool,
     pub members_changed: bool,
     pub said: Vec<(Level, String)>,
     pub counters: BTreeMap<&'static str, u64>,

@@ -10,6 +10,7 @@ use base::{Monotonic, NodeId};
 use crate::{
     cluster::PeerView,
     liveness::Liveness,
+    locality::Locality,
     peer::{Heartbeat, PeerMessage},
     range::{SYSTEM_RANGE, replica::Replica},
     store::{events::EventKind, host::Host, introductions::Introductions, replicas::Replicas},
@@ -22,8 +23,8 @@ pub(super) struct Peers {
     started: bool,
     /// The other nodes that were alive at the last look.
     live: BTreeSet<NodeId>,
-    /// The number of replicas of each node, by its last heartbeat.
-    replicas: BTreeMap<NodeId, u64>,
+    /// The last one of each node.
+    heartbeats: BTreeMap<NodeId, Heartbeat>,
 }
 
 impl Peers {
@@ -34,12 +35,23 @@ impl Peers {
     pub(super) fn heartbeat(&mut self, from: NodeId, heartbeat: &Heartbeat, now: Monotonic) {
         let echo = heartbeat.echo.map(|(ours, held)| (Monotonic(ours), Duration::from_nanos(held)));
         self.liveness.heartbeat(from, Monotonic(heartbeat.stamp), echo, now);
-        self.replicas.insert(from, heartbeat.ranges);
+        self.heartbeats.insert(from, heartbeat.clone());
     }
 
     /// The number of replicas that a live node has.
     pub(super) fn replicas_of(&self, node: NodeId, host: &Host) -> Option<u64> {
-        self.replicas.get(&node).copied().filter(|_| self.is_live(node, host))
+        self.heartbeats.get(&node).map(|heartbeat| heartbeat.ranges).filter(|_| self.is_live(node, host))
+    }
+
+    /// Returns where a node stands, if it has said so since this one started.
+    pub(super) fn locality_of<'a>(&'a self, node: NodeId, host: &'a Host) -> Option<&'a Locality> {
+        let own = (node == host.options.node).then_some(&host.options.locality);
+        own.or_else(|| Some(&self.heartbeats.get(&node)?.locality))
+    }
+
+    /// Returns true if the node is alive and not about to stop.
+    pub(super) fn may_lead(&self, node: NodeId, host: &Host) -> bool {
+        self.is_live(node, host) && !self.heartbeats.get(&node).is_some_and(|heartbeat| heartbeat.is_stopping)
     }
 
     /// Returns true if this node has listened for `Options::dead_after`, and heard nothing of the other.
@@ -69,8 +81,19 @@ impl Peers {
         let oracle_term = replicas.get(SYSTEM_RANGE).filter(|system| system.is_leader()).map(Replica::term);
         for node in host.others() {
             let echo = self.liveness.echo(node, now).map(|(stamp, held)| (stamp.0, held.as_nanos() as u64));
-            let heartbeat =
-                Heartbeat { ranges, leaders, stamp: now.0, mark, votes, echo, members_version, oracle_term };
+            let (stamp, locality, is_stopping) = (now.0, host.options.locality.clone(), host.is_stopping);
+            let heartbeat = Heartbeat {
+                ranges,
+                leaders,
+                stamp,
+                mark,
+                votes,
+                echo,
+                members_version,
+                oracle_term,
+                locality,
+                is_stopping,
+            };
             host.out.messages.push((node, PeerMessage::Heartbeat(heartbeat)));
         }
     }

@@ -234,6 +234,7 @@ impl Store {
             id: self.host.options.node,
             // The core does not know where it runs; the shell fills this in.
             address: String::new(),
+            locality: self.host.options.locality.clone(),
             live: true,
             ranges: self.replicas.len() as u64,
             leaders: self.replicas.leaders_len(&self.host),

@@ -220,6 +220,11 @@ impl World {
         (node.store, node.disk) = (None, Arc::new(parking_lot::Mutex::new(disk)));
     }
 
+    /// Tells a node that it is about to stop.
+    pub fn announce_stop(&mut self, id: u64) {
+        self.step(id, Event::Stopping);
+    }
+
     pub fn pause(&mut self, id: u64, duration_ms: u64) {
         let until = self.now + duration_ms * MILLI;
         if let Some(node) = self.nodes.get_mut(&id) {

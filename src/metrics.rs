@@ -1,0 +1,132 @@
+//! `--metrics-addr`: the counters and gauges of this process in Prometheus's text format, at `/metrics`. They are this process's rows of
+//! `locus.metrics`: numbers only, nothing out of anybody's tables, so nobody is asked to sign in.
+
+use std::{
+    convert::Infallible,
+    fmt::Write,
+    net::SocketAddr,
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
+
+use anyhow::{Context, Result};
+use bytes::Bytes;
+use clap::Args;
+use http_body_util::Full;
+use hyper::{Request, Response, StatusCode, body::Incoming, header, server::conn::http1, service::service_fn};
+use hyper_util::rt::TokioIo;
+use sql::Database;
+use storage::{
+    Metric,
+    message::{RequestBody, ResponseBody},
+    shell::NodeHandle,
+};
+use tokio::{
+    net::{TcpListener, TcpStream},
+    task::JoinSet,
+    time::timeout,
+};
+
+use crate::{config::File, web::plain};
+
+/// Scrapers served at the same time; further ones wait to be accepted.
+const CONNECTIONS_MAX: usize = 32;
+/// How long one connection may last.
+const SCRAPE_TIMEOUT: Duration = Duration::from_secs(5);
+/// Pause after a failed accept.
+const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
+
+#[derive(Args)]
+pub struct MetricsArgs {
+    /// Serve this process's counters and gauges to Prometheus at http://ADDR/metrics, to whoever can reach it [default: nowhere]
+    #[arg(long, env = "LOCUS_METRICS_ADDR", value_name = "ADDR")]
+    metrics_addr: Option<SocketAddr>,
+}
+
+/// Serves until it is dropped.
+#[derive(Default)]
+pub struct Exporter {
+    pub sources: Arc<Sources>,
+    server: JoinSet<()>,
+}
+
+/// The tiers of this process, each from the moment that it runs.
+#[derive(Default)]
+pub struct Sources {
+    node: OnceLock<NodeHandle>,
+    gateway: OnceLock<Arc<Database>>,
+}
+
+impl MetricsArgs {
+    /// Begins to serve, if an address was given. Fails if it is not free.
+    pub async fn serve(&self, file: &File) -> Result<Exporter> {
+        let mut exporter = Exporter::default();
+        if let Some(address) = self.metrics_addr.or(file.metrics_addr) {
+            let listener = TcpListener::bind(address).await.with_context(|| format!("cannot listen on {address}"))?;
+            tracing::info!(address = %listener.local_addr()?, "metrics are served");
+            exporter.server.spawn(accept(listener, exporter.sources.clone()));
+        }
+        Ok(exporter)
+    }
+}
+
+impl Sources {
+    pub fn add_node(&self, node: NodeHandle) {
+        self.node.get_or_init(|| node);
+    }
+
+    pub fn add_gateway(&self, database: Arc<Database>) {
+        self.gateway.get_or_init(|| database);
+    }
+
+    async fn answer(&self, request: Request<Incoming>) -> Response<Full<Bytes>> {
+        if request.uri().path() != "/metrics" {
+            return plain(StatusCode::NOT_FOUND, "The metrics are at /metrics.\n");
+        }
+        let mut metrics = self.gateway.get().map(|database| database.metrics()).unwrap_or_default();
+        if let Some(node) = self.node.get() {
+            match node.request(RequestBody::NodeStatus, SCRAPE_TIMEOUT / 2).await {
+                Ok(ResponseBody::Node(status)) => metrics.extend(status.metrics()),
+                _ => return plain(StatusCode::SERVICE_UNAVAILABLE, "The node does not answer.\n"),
+            }
+        }
+        let mut answer = Response::new(Full::from(exposition(&metrics)));
+        let format = header::HeaderValue::from_static("text/plain; version=0.0.4; charset=utf-8");
+        answer.headers_mut().insert(header::CONTENT_TYPE, format);
+        answer
+    }
+}
+
+async fn accept(listener: TcpListener, sources: Arc<Sources>) {
+    let mut connections = JoinSet::new();
+    loop {
+        tokio::select! {
+            Some(_) = connections.join_next() => {}
+            accepted = listener.accept(), if connections.len() < CONNECTIONS_MAX => match accepted {
+                Ok((stream, _)) => drop(connections.spawn(scrape(stream, sources.clone()))),
+                Err(error) => {
+                    tracing::warn!(%error, "cannot accept a scraper of metrics");
+                    tokio::time::sleep(ACCEPT_PAUSE).await;
+                }
+            },
+        }
+    }
+}
+
+async fn scrape(stream: TcpStream, sources: Arc<Sources>) {
+    let service = service_fn(|request| async { Ok::<_, Infallible>(sources.answer(request).await) });
+    let connection = http1::Builder::new().keep_alive(false).serve_connection(TokioIo::new(stream), service);
+    if !matches!(timeout(SCRAPE_TIMEOUT, connection).await, Ok(Ok(()))) {
+        tracing::debug!("a scrape of metrics did not come to its end");
+    }
+}
+
+/// By Prometheus's convention the name of a counter ends in `_total`.
+fn exposition(metrics: &[Metric]) -> String {
+    let mut text = String::new();
+    for metric @ Metric { name, is_counter, value } in metrics {
+        let suffix = if *is_counter { "_total" } else { "" };
+        let _strings_do_not_fail = writeln!(text, "# TYPE {name}{suffix} {}\n{name}{suffix} {value}", metric.kind());
+    }
+    text
+}

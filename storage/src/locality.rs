@@ -1,0 +1,83 @@
+//! Where a node stands: `region=eu,zone=eu-1,rack=7`, from the widest tier to the narrowest. Nodes that agree in their first tiers
+//! may fail together, so placement keeps the copies of a range apart. The names of tiers mean nothing here; the notation is
+//! CockroachDB's.
+
+use std::{fmt, str::FromStr};
+
+use serde::{Deserialize, Serialize};
+
+pub const TIERS_MAX: usize = 8;
+const BYTES_MAX: usize = 255;
+
+/// Nodes without one, the default, count as standing in one place.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(try_from = "String", into = "String")]
+pub struct Locality(String);
+
+impl Locality {
+    /// Returns the number of leading tiers that both have in common; [`TIERS_MAX`] if they are equal.
+    pub fn tiers_shared_with(&self, other: &Locality) -> usize {
+        if self == other {
+            return TIERS_MAX;
+        }
+        self.0.split(',').zip(other.0.split(',')).take_while(|(ours, theirs)| ours == theirs).count()
+    }
+}
+
+impl FromStr for Locality {
+    /// The reason, for people.
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Locality, String> {
+        let is_word = |word: &str| !word.is_empty() && word.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c));
+        let is_tier = |tier: &str| tier.split_once('=').is_some_and(|(name, value)| is_word(name) && is_word(value));
+        if text.len() > BYTES_MAX || text.split(',').count() > TIERS_MAX {
+            return Err(format!("a locality has at most {TIERS_MAX} tiers and {BYTES_MAX} bytes"));
+        }
+        match text.split(',').find(|tier| !text.is_empty() && !is_tier(tier)) {
+            Some(tier) => Err(format!("\"{tier}\" is not NAME=VALUE; a locality is like region=eu,zone=eu-1")),
+            None => Ok(Locality(text.to_owned())),
+        }
+    }
+}
+
+impl TryFrom<String> for Locality {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Locality, String> {
+        text.parse()
+    }
+}
+
+impl From<Locality> for String {
+    fn from(locality: Locality) -> String {
+        locality.0
+    }
+}
+
+impl fmt::Display for Locality {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_zone_is_shared_only_within_its_region() {
+        let shared = |a: &str, b: &str| a.parse::<Locality>().unwrap().tiers_shared_with(&b.parse().unwrap());
+        assert_eq!(shared("region=eu,zone=a", "region=eu,zone=b"), 1);
+        assert_eq!(shared("region=eu,zone=a", "region=us,zone=a"), 0);
+        assert_eq!(shared("region=eu", ""), 0);
+        assert_eq!(shared("", ""), TIERS_MAX);
+    }
+
+    #[test]
+    fn slips_of_the_pen_are_refused() {
+        for text in ["eu", "region=", "region=eu,", "region=eu, zone=a", "a=b=c", &["a=b"; 9].join(",")] {
+            assert!(text.parse::<Locality>().is_err(), "{text}");
+        }
+    }
+}
