@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// The version of everything on the wire between our own processes.
-pub const PROTOCOL_VERSION: u16 = 3;
+pub const PROTOCOL_VERSION: u16 = 4;
 
 /// No frame is longer; who announces a longer one is disconnected.
 pub const FRAME_BYTES_MAX: usize = 64 << 20;
