@@ -44,7 +44,7 @@ fn pair() -> impl Strategy<Value = (DataType, Value, Value)> {
     };
     let array = || {
         prop::collection::vec(prop_oneof![Just(Value::Null), (-3i32..3).prop_map(Value::Int4)], 0..4)
-            .prop_map(|values| Value::Array(Box::new(Array { element: DataType::INT4, values })))
+            .prop_map(|values| Value::Array(Box::new(Array::new(DataType::INT4, values))))
     };
     prop_oneof![
         of(DataType::INT4, || any::<i32>().prop_map(Value::Int4)),

@@ -47,6 +47,9 @@ impl ExprBinder<'_> {
                 _ => return Err(SqlError::unsupported("access to a field of a value")),
             }
         }
+        if ty.is_array() {
+            crate::types::array::check_dimensions(chain.len())?;
+        }
         match Subscripts::new(ty, exprs)? {
             Subscripts::Element(bounds) if is_slice => Ok(Subscripts::Slice(bounds)),
             _ if is_slice => Err(mismatch("jsonb subscript does not support slices")),
@@ -118,6 +121,11 @@ impl Subscripts {
             Subscripts::Path(path) => ("jsonb_subscript", path, DataType::TEXT),
             Subscripts::Key(key) => ("hstore_subscript", key, DataType::TEXT),
         };
+        // A part of a vector is a plain array, which begins at 1.
+        if let Some(whole) = args.first_mut().filter(|whole| whole.ty().is_vector()) {
+            let plain = whole.ty().element().and_then(DataType::array).unwrap_or(whole.ty());
+            *whole = cast::coerce(whole.clone(), plain, -1, CastContext::Implicit)?;
+        }
         for subscript in subscripts {
             args.push(cast::coerce(subscript.clone(), ty, -1, CastContext::Explicit)?);
         }

@@ -12,7 +12,7 @@
 //! | interval | 16 bytes: its length |
 //! | uuid | 16 bytes |
 //! | enumerations | the rank, as a bytea |
-//! | arrays | each element after `0x02`, then `0x01`; with several dimensions `0x02 0x00`, their number and lengths instead |
+//! | arrays | each element after `0x02`, then the shape: see `array` |
 //! | composite types | as a bytea: each field but the NULLs at the end, `0xfe` for a NULL, then `0xff` |
 //! | jsonb | see `encode_key_json` |
 //! | types that describe themselves | the columns that `Described::key` gives, one after the other |
@@ -26,7 +26,7 @@ use super::KeyColumn;
 use crate::{
     error::{Result, SqlError},
     types::{
-        Array, DataType, Described, EnumValue, Interval, Numeric, Record, Value,
+        DataType, Described, EnumValue, Interval, Numeric, Record, Value,
         binary::type_of,
         convert::{FromValue, IntoValue},
         datetime::MICROS_PER_DAY,
@@ -36,15 +36,12 @@ use crate::{
     },
 };
 
+mod array;
 mod json;
 
 const NULL_LAST: u8 = 0xff;
 const NULL_FIRST: u8 = 0x00;
 const NOT_NULL: u8 = 0x01;
-const ELEMENT: u8 = 0x02;
-const END: u8 = 0x01;
-/// In the place of an element's marker, and less than any: the dimensions follow.
-const SHAPE: u8 = 0x00;
 /// Less than the end of a record, which stands for nothing but NULLs.
 const NULL_FIELD: u8 = 0xfe;
 
@@ -122,7 +119,7 @@ fn put_value(key: &mut Vec<u8>, value: &Value, ty: DataType) -> Result<()> {
         }
         Value::Uuid(bytes) => key.extend_from_slice(bytes),
         Value::Char(byte) => key.push(*byte),
-        Value::Array(array) => put_array(key, array)?,
+        Value::Array(value) => array::put(key, value, ty)?,
         Value::Record(record) => put_record(key, record)?,
         Value::Enum(value) => keycode::put_bytes(key, value.rank.bytes()),
         Value::Jsonb(value) => json::put(key, value),
@@ -133,22 +130,6 @@ fn put_value(key: &mut Vec<u8>, value: &Value, ty: DataType) -> Result<()> {
         }
         Value::JsonPath(_) => return Err(SqlError::unsupported("a value of type jsonpath in an index")),
         Value::Null => return Err(SqlError::internal("a value that cannot be a key")),
-    }
-    Ok(())
-}
-
-fn put_array(key: &mut Vec<u8>, array: &Array) -> Result<()> {
-    let element = plain(array.element);
-    for item in array.items() {
-        key.push(ELEMENT);
-        put(key, item, &element)?;
-    }
-    if array.is_nested() {
-        let lengths = array.dimensions();
-        key.extend([ELEMENT, SHAPE, lengths.len() as u8]);
-        lengths.into_iter().for_each(|length| keycode::put_i64(key, length as i64));
-    } else {
-        key.push(END);
     }
     Ok(())
 }
@@ -234,27 +215,8 @@ fn take_value(input: &mut &[u8], ty: DataType) -> std::result::Result<Value, Mal
             let parts = parts.collect::<std::result::Result<Vec<Value>, Malformed>>()?;
             Value::Described(Described::from_key(ty, parts).ok_or(Malformed)?)
         }
-        ty => Value::Array(Box::new(take_array(input, ty.element().ok_or(Malformed)?)?)),
+        ty => Value::Array(Box::new(array::take(input, ty)?)),
     })
-}
-
-fn take_array(input: &mut &[u8], element: DataType) -> std::result::Result<Array, Malformed> {
-    let mut values = Vec::new();
-    loop {
-        match (take_bytes(input, 1)?[0], input.first()) {
-            (END, _) => return Ok(Array { element, values }),
-            (ELEMENT, Some(&SHAPE)) => break,
-            (ELEMENT, _) => values.push(take_plain(input, element)?),
-            _ => return Err(Malformed),
-        }
-    }
-    let lengths = (0..take_bytes(input, 2)?[1]).map(|_| keycode::take_i64(input));
-    let lengths = lengths.collect::<std::result::Result<Vec<i64>, Malformed>>()?;
-    for length in lengths.into_iter().skip(1).rev() {
-        let length = usize::try_from(length).ok().filter(|length| *length > 0).ok_or(Malformed)?;
-        values = values.chunks(length).map(|part| Array { element, values: part.to_vec() }.into_value()).collect();
-    }
-    Ok(Array { element, values })
 }
 
 fn take_bytes<'a>(input: &mut &'a [u8], count: usize) -> std::result::Result<&'a [u8], Malformed> {

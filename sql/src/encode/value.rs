@@ -68,6 +68,8 @@ impl<'a> Fields<'a> {
 
 /// Beside an item's kind: it is an array of the same element type.
 const NESTED: u8 = 8;
+/// In the place of the first item's kind: the lower bound follows, which is not 1.
+const LOWER: u8 = 16;
 
 fn take_content<'a>(input: &mut &'a [u8], kind: u64) -> Option<&'a [u8]> {
     let len = match kind {
@@ -143,14 +145,18 @@ fn bytes(content: &[u8], ty: DataType) -> Option<Value> {
         ty => {
             let element = ty.element()?;
             let mut input = content;
-            let mut values = Vec::new();
+            let (mut values, mut lower) = (Vec::new(), i32::from(!ty.is_vector()));
+            if let Some((&LOWER, rest)) = input.split_first() {
+                input = rest;
+                lower = unzigzag(take_varint(&mut input)?).try_into().ok()?;
+            }
             while let Some((kind, rest)) = input.split_first() {
                 input = rest;
                 let content = take_content(&mut input, u64::from(*kind & 7))?;
                 let ty = if *kind & NESTED != 0 { element.array()? } else { element };
                 values.push(decode(u64::from(*kind & 7), content, ty)?);
             }
-            Value::Array(Box::new(Array { element, values }))
+            Value::Array(Box::new(Array { element, lower, values }))
         }
     })
 }
@@ -234,6 +240,10 @@ fn put_content(out: &mut Vec<u8>, value: &Value) -> Result<()> {
         }
         Value::Array(array) => {
             let mut content = Vec::new();
+            if array.lower != 1 {
+                content.push(LOWER);
+                put_varint(&mut content, zigzag(array.lower.into()));
+            }
             for item in &array.values {
                 let nested = if matches!(item, Value::Array(_)) { NESTED } else { 0 };
                 content.push(kind_of(item)? as u8 | nested);

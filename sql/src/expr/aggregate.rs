@@ -452,7 +452,7 @@ fn combine_one(kind: Kind, best: &mut Option<Value>, value: &Value) -> Result<()
 pub(crate) fn accumulated(ty: DataType, values: Vec<Value>) -> Result<Array> {
     let element = ty.element().filter(|_| ty.array().is_none()).unwrap_or(ty);
     if element == ty || values.is_empty() {
-        return Ok(Array { element, values });
+        return Ok(Array::new(element, values));
     }
     let mut parts = Vec::with_capacity(values.len());
     for value in values {

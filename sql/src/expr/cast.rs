@@ -36,7 +36,7 @@ pub fn can_cast(from: DataType, to: DataType, context: CastContext) -> bool {
     }
     // The vectors of the catalog are not arrays in this respect.
     if let (Some(from), Some(element)) = (from.element(), to.element())
-        && !matches!(to, DataType::INT2VECTOR | DataType::OIDVECTOR)
+        && !to.is_vector()
     {
         return can_cast(from, element, context);
     }

@@ -97,6 +97,7 @@ impl Expr {
             {
                 self
             }
+            _ if allowed < Volatility::Stable && self.writes_by_settings() => self,
             expr if expr.own_volatility() <= allowed && expr.has_constant_children() => match expr.eval(&[], context) {
                 Ok(value) if !has_grown(&value, &expr) => Expr::Const { value, ty: expr.ty() },
                 _ => expr,
@@ -127,6 +128,21 @@ impl Expr {
             // Whatever it promises, it is evaluated in place: nobody but the executor can do that.
             Expr::Routine { .. } => Volatility::Volatile,
             _ => Volatility::Immutable,
+        }
+    }
+
+    /// Whether it makes text that `extra_float_digits` or `bytea_output` decide on. PostgreSQL calls that immutable, so it may be in
+    /// an index; but a plan outlives the settings.
+    fn writes_by_settings(&self) -> bool {
+        let plain = |ty: DataType| ty.element().unwrap_or(ty);
+        let is_affected = |value: &Expr| matches!(plain(value.ty()), DataType::FLOAT4 | DataType::FLOAT8 | DataType::BYTEA);
+        match self {
+            Expr::Cast { expr, to, .. } => registry::category(plain(*to)) == 'S' && is_affected(expr),
+            Expr::Call { function, args, .. } => {
+                let function = function::get(*function);
+                makes_text(function) && function.args.iter().any(|ty| ty.is_polymorphic()) && args.iter().any(is_affected)
+            }
+            _ => false,
         }
     }
 
@@ -184,7 +200,6 @@ fn cast_is_stable(from: DataType, to: DataType) -> bool {
     (zoned(from) || zoned(to)) && from != to
         || (moment(from) && text(to))
         || (text(from) && moment(to))
-        || (from == DataType::BYTEA && text(to))
         || needs_catalog(to)
         || needs_catalog(from)
 }
@@ -197,8 +212,11 @@ fn needs_catalog(ty: DataType) -> bool {
 
 /// Whether a function may put such values into the text (or JSON) that it makes: `concat`, `array_to_string`.
 fn writes_names(function: &Function, args: &[Expr]) -> bool {
-    let makes_text = matches!(registry::category(function.returns), 'S' | 'U');
-    makes_text && args.iter().any(|arg| needs_catalog(arg.ty()))
+    makes_text(function) && args.iter().any(|arg| needs_catalog(arg.ty()))
+}
+
+fn makes_text(function: &Function) -> bool {
+    matches!(registry::category(function.returns), 'S' | 'U')
 }
 
 /// Whether it is `||` of a text and something whose text is the same in every session, as in `'no. ' || id`.

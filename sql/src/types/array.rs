@@ -1,36 +1,144 @@
-//! Arrays as text.
+//! Arrays: their shapes and bounds. How they look as text is in `text`, assignment to their parts in `assign`.
 
-use super::{Array, DataType, FormatOptions, Value, decode_text, text::write_text};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
+
+use super::{DataType, Value};
 use crate::error::{Result, SqlError, SqlState};
+
+mod assign;
+pub(super) mod text;
 
 /// As in PostgreSQL.
 pub const DIMENSIONS_MAX: usize = 6;
 
+/// An array. Of one with several dimensions the values are arrays of the same element type, all with the same bounds:
+/// [`Array::nested`] sees to that.
+#[derive(Clone, Debug)]
+pub struct Array {
+    pub element: DataType,
+    /// The subscript of the first value. It means nothing where there is none.
+    pub lower: i32,
+    pub values: Vec<Value>,
+}
+
+/// The subscripts of one dimension.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Bounds {
+    pub lower: i32,
+    pub length: usize,
+}
+
+impl Bounds {
+    /// Fails with 54000 unless the subscript behind the last one is an `integer` too.
+    pub fn new(lower: i32, length: usize) -> Result<Bounds> {
+        match i32::try_from(length).ok().and_then(|length| lower.checked_add(length)) {
+            Some(_) => Ok(Bounds { lower, length }),
+            None => {
+                let message = format!("array lower bound is too large: {lower}");
+                Err(SqlError::new(SqlState::PROGRAM_LIMIT_EXCEEDED, message))
+            }
+        }
+    }
+
+    /// Returns the subscripts from `lower` to `upper`. Fails with 2202E if there are none, with 54000 if there are too many.
+    pub fn between(lower: i32, upper: i32) -> Result<Bounds> {
+        if upper < lower {
+            return Err(bad_subscript("upper bound cannot be less than lower bound"));
+        }
+        let length = upper.abs_diff(lower) as usize + 1;
+        super::limit::check_items(length)?;
+        Bounds::new(lower, length)
+    }
+
+    pub fn upper(self) -> i32 {
+        self.lower.saturating_add(self.length as i32 - 1)
+    }
+}
+
+impl std::fmt::Display for Bounds {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "[{}:{}]", self.lower, self.upper())
+    }
+}
+
+impl DataType {
+    /// Whether it is `int2vector` or `oidvector`: arrays of the catalog, which begin at 0.
+    pub fn is_vector(self) -> bool {
+        matches!(self, DataType::INT2VECTOR | DataType::OIDVECTOR)
+    }
+}
+
 impl Array {
-    /// An array of arrays. `None` when they differ in their shapes, or are empty.
+    /// Returns an array that begins at 1.
+    pub fn new(element: DataType, values: Vec<Value>) -> Array {
+        Array { element, lower: 1, values }
+    }
+
+    /// Returns an `int2vector` or an `oidvector`.
+    pub fn vector(element: DataType, values: Vec<Value>) -> Array {
+        Array { element, lower: 0, values }
+    }
+
+    /// An array of arrays. `None` when they differ in their bounds, or are empty.
     pub fn nested(element: DataType, parts: Vec<Array>) -> Option<Array> {
-        let shape = parts.first()?.dimensions();
-        let alike = !shape.is_empty() && parts.iter().all(|part| part.dimensions() == shape);
+        let shape = parts.first()?.bounds();
+        let alike = !shape.is_empty() && parts.iter().all(|part| part.bounds() == shape);
         let values = parts.into_iter().map(|part| Value::Array(Box::new(part))).collect();
-        (alike && shape.len() < DIMENSIONS_MAX).then_some(Array { element, values })
+        (alike && shape.len() < DIMENSIONS_MAX).then_some(Array::new(element, values))
+    }
+
+    /// Arranges items in dimensions. There must be as many as these have room for.
+    pub fn shaped(element: DataType, bounds: &[Bounds], mut items: Vec<Value>) -> Array {
+        let Some((outer, inner)) = bounds.split_first().filter(|_| !items.is_empty()) else {
+            return Array::new(element, Vec::new());
+        };
+        for Bounds { lower, length } in inner.iter().rev().copied() {
+            let mut rest = items.into_iter();
+            let part = || Some(rest.by_ref().take(length).collect::<Vec<_>>()).filter(|values| !values.is_empty());
+            let parts = std::iter::from_fn(part).map(|values| Value::Array(Box::new(Array { element, lower, values })));
+            items = parts.collect();
+        }
+        Array { element, lower: outer.lower, values: items }
     }
 
     pub fn is_nested(&self) -> bool {
         matches!(self.values.first(), Some(Value::Array(_)))
     }
 
-    /// The length of each dimension; an empty array has none.
+    /// The bounds of each dimension; an empty array has none.
+    pub fn bounds(&self) -> Vec<Bounds> {
+        self.levels().map(|level| Bounds { lower: level.lower, length: level.values.len() }).collect()
+    }
+
+    /// The length of each dimension.
     pub fn dimensions(&self) -> Vec<usize> {
-        let mut lengths = Vec::new();
-        let mut array = self;
-        while let Some(first) = array.values.first() {
-            lengths.push(array.values.len());
-            match first {
-                Value::Array(inner) => array = inner,
-                _ => break,
-            }
-        }
-        lengths
+        self.levels().map(|level| level.values.len()).collect()
+    }
+
+    /// Whether all dimensions begin at 1.
+    pub fn begins_at_one(&self) -> bool {
+        self.levels().all(|level| level.lower == 1)
+    }
+
+    /// Orders arrays of equal items: by the number of dimensions, then by their lengths, then by their lower bounds.
+    pub(super) fn cmp_shape(&self, other: &Array) -> std::cmp::Ordering {
+        let (length, lower) = (|level: &Array| level.values.len(), |level: &Array| level.lower);
+        (self.levels().count().cmp(&other.levels().count()))
+            .then_with(|| self.levels().map(length).cmp(other.levels().map(length)))
+            .then_with(|| self.levels().map(lower).cmp(other.levels().map(lower)))
+    }
+
+    /// The first array of each dimension.
+    fn levels(&self) -> impl Iterator<Item = &Array> {
+        std::iter::successors(Some(self).filter(|array| !array.values.is_empty()), |array| match array.values.first() {
+            Some(Value::Array(inner)) => Some(&**inner),
+            _ => None,
+        })
+    }
+
+    /// Returns the place among `values` that a subscript of the first dimension stands for, if there is one.
+    pub fn position(&self, subscript: i64) -> Option<usize> {
+        usize::try_from(subscript - i64::from(self.lower)).ok().filter(|position| *position < self.values.len())
     }
 
     /// The elements of all dimensions, in order.
@@ -54,179 +162,46 @@ impl Array {
             Value::Array(inner) => inner.map(element, change).map(|inner| Value::Array(Box::new(inner))),
             item => change(item),
         });
-        Ok(Array { element, values: values.collect::<std::result::Result<_, E>>()? })
+        Ok(Array { element, lower: self.lower, values: values.collect::<std::result::Result<_, E>>()? })
     }
 }
 
-pub(super) fn write(array: &Array, ty: DataType, options: &FormatOptions, out: &mut String) {
-    if matches!(ty, DataType::INT2VECTOR | DataType::OIDVECTOR) {
-        for (index, value) in array.values.iter().enumerate() {
-            if index > 0 {
-                out.push(' ');
-            }
-            write_text(value, array.element, options, out);
-        }
-        return;
+/// Fails with 54000 for more dimensions than an array can have.
+pub(crate) fn check_dimensions(count: usize) -> Result<()> {
+    if count > DIMENSIONS_MAX {
+        let message = format!("number of array dimensions ({count}) exceeds the maximum allowed ({DIMENSIONS_MAX})");
+        return Err(SqlError::new(SqlState::PROGRAM_LIMIT_EXCEEDED, message));
     }
-    out.push('{');
-    for (index, value) in array.values.iter().enumerate() {
-        if index > 0 {
-            out.push(',');
-        }
-        match value {
-            Value::Null => {
-                out.push_str("NULL");
-                continue;
-            }
-            Value::Array(inner) => {
-                write(inner, ty, options, out);
-                continue;
-            }
-            _ => {}
-        }
-        let mut text = String::new();
-        write_text(value, array.element, options, &mut text);
-        if needs_quotes(&text) {
-            out.push('"');
-            for c in text.chars() {
-                if c == '"' || c == '\\' {
-                    out.push('\\');
-                }
-                out.push(c);
-            }
-            out.push('"');
-        } else {
-            out.push_str(&text);
-        }
-    }
-    out.push('}');
+    Ok(())
 }
 
-fn needs_quotes(text: &str) -> bool {
-    text.is_empty()
-        || text.eq_ignore_ascii_case("null")
-        || text.contains(|c: char| matches!(c, '{' | '}' | ',' | '"' | '\\') || c.is_ascii_whitespace() || c == '\x0b')
+pub(crate) fn bad_subscript(message: &str) -> SqlError {
+    SqlError::new(SqlState("2202E"), message)
 }
 
-/// Reads `{1,NULL,"a b"}` and `{{1,2},{3,4}}`.
-pub(super) fn parse(text: &str, element: DataType, typmod: i32, options: &FormatOptions) -> Result<Value> {
-    let malformed = |detail: &str| {
-        SqlError::new(SqlState::INVALID_TEXT_REPRESENTATION, format!("malformed array literal: \"{text}\""))
-            .detail(detail)
-    };
-    let trimmed = text.trim();
-    let Some(body) = trimmed.strip_prefix('{') else {
-        if trimmed.starts_with('[') {
-            return Err(SqlError::unsupported("an array with explicit bounds"));
-        }
-        return Err(malformed("Array value must start with \"{\" or dimension information."));
-    };
-    let mut chars = body.chars().peekable();
-    let mut reader = Reader { element, typmod, options, malformed: &malformed };
-    let array = reader.values(&mut chars, 1)?;
-    if chars.any(|c| !c.is_ascii_whitespace()) {
-        return Err(malformed("Junk after closing right brace."));
-    }
-    Ok(Value::Array(Box::new(array)))
-}
+/// Set in the serialized element type when the last value is the lower bound. Descriptors hold arrays from before there were
+/// bounds, and their format has no names of fields.
+const WITH_LOWER: u32 = 1 << 31;
 
-struct Reader<'a> {
-    element: DataType,
-    typmod: i32,
-    options: &'a FormatOptions,
-    malformed: &'a dyn Fn(&str) -> SqlError,
-}
-
-impl Reader<'_> {
-    /// What stands between two braces, the first of which is behind us.
-    fn values(&mut self, chars: &mut Chars<'_>, depth: usize) -> Result<Array> {
-        let malformed = self.malformed;
-        let (mut values, mut parts) = (Vec::new(), Vec::new());
-        loop {
-            skip_spaces(chars);
-            match chars.peek() {
-                None => return Err(malformed("Unexpected end of input.")),
-                Some('}') if values.is_empty() && parts.is_empty() && depth == 1 => {
-                    chars.next();
-                    break;
-                }
-                Some(c @ ('}' | ',')) => return Err(malformed(&format!("Unexpected \"{c}\" character."))),
-                Some('{') if !values.is_empty() => return Err(malformed("Unexpected \"{\" character.")),
-                Some('{') if depth == DIMENSIONS_MAX => {
-                    let message = format!(
-                        "number of array dimensions ({}) exceeds the maximum allowed ({DIMENSIONS_MAX})",
-                        depth + 1
-                    );
-                    return Err(SqlError::new(SqlState::PROGRAM_LIMIT_EXCEEDED, message));
-                }
-                Some('{') => {
-                    chars.next();
-                    parts.push(self.values(chars, depth + 1)?);
-                }
-                Some(_) if !parts.is_empty() => return Err(malformed("Unexpected array element.")),
-                Some(_) => values.push(self.item(chars)?),
-            }
-            skip_spaces(chars);
-            match chars.next() {
-                Some(',') => {}
-                Some('}') => break,
-                Some(c) => return Err(malformed(&format!("Unexpected \"{c}\" character."))),
-                None => return Err(malformed("Unexpected end of input.")),
-            }
+impl Serialize for Array {
+    fn serialize<S: Serializer>(&self, serializer: S) -> std::result::Result<S::Ok, S::Error> {
+        if self.lower == 1 {
+            return (self.element.0, &self.values).serialize(serializer);
         }
-        if parts.is_empty() {
-            return Ok(Array { element: self.element, values });
-        }
-        Array::nested(self.element, parts)
-            .ok_or_else(|| malformed("Multidimensional arrays must have sub-arrays with matching dimensions."))
-    }
-
-    fn item(&self, chars: &mut Chars<'_>) -> Result<Value> {
-        let (item, quoted) = take_item(chars).ok_or_else(|| (self.malformed)("Unexpected end of input."))?;
-        if !quoted && item.eq_ignore_ascii_case("null") {
-            return Ok(Value::Null);
-        }
-        decode_text(&item, self.element, self.typmod, self.options)
+        let lower = Value::Int4(self.lower);
+        (self.element.0 | WITH_LOWER, self.values.iter().chain([&lower]).collect::<Vec<_>>()).serialize(serializer)
     }
 }
 
-type Chars<'a> = std::iter::Peekable<std::str::Chars<'a>>;
-
-fn skip_spaces(chars: &mut Chars<'_>) {
-    while chars.next_if(char::is_ascii_whitespace).is_some() {}
-}
-
-/// One item and whether it was quoted; `None` at the end of the text.
-fn take_item(chars: &mut Chars<'_>) -> Option<(String, bool)> {
-    let mut item = String::new();
-    if chars.next_if_eq(&'"').is_some() {
-        loop {
-            match chars.next()? {
-                '"' => return Some((item, true)),
-                '\\' => item.push(chars.next()?),
-                c => item.push(c),
-            }
+impl<'de> Deserialize<'de> for Array {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> std::result::Result<Array, D::Error> {
+        let (element, mut values) = <(u32, Vec<Value>)>::deserialize(deserializer)?;
+        if element & WITH_LOWER == 0 {
+            return Ok(Array::new(DataType(element), values));
+        }
+        match values.pop() {
+            Some(Value::Int4(lower)) => Ok(Array { element: DataType(element & !WITH_LOWER), lower, values }),
+            _ => Err(D::Error::custom("an array lacks its lower bound")),
         }
     }
-    let mut escaped = false;
-    loop {
-        match chars.peek()? {
-            ',' | '}' | '{' | '"' => break,
-            '\\' => {
-                chars.next();
-                item.push(chars.next()?);
-                escaped = true;
-            }
-            _ => item.extend(chars.next()),
-        }
-    }
-    Some((item.trim_end().to_owned(), escaped))
-}
-
-/// `int2vector` and `oidvector`: numbers between spaces.
-pub(super) fn parse_vector(text: &str, ty: DataType, options: &FormatOptions) -> Result<Value> {
-    let element = ty.element().unwrap_or(DataType::OID);
-    let values: Result<Vec<Value>> =
-        text.split_ascii_whitespace().map(|word| decode_text(word, element, -1, options)).collect();
-    Ok(Value::Array(Box::new(Array { element, values: values? })))
 }

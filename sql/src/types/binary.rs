@@ -4,7 +4,7 @@ use bigdecimal::num_bigint::BigInt;
 use bytes::{Buf, BufMut, BytesMut};
 
 use super::{
-    Array, DataType, Described, FormatOptions, Interval, Numeric, Record, Value, array::DIMENSIONS_MAX, decode_text,
+    Array, DataType, Described, FormatOptions, Interval, Numeric, Record, Value, array::{Bounds, DIMENSIONS_MAX}, decode_text,
     numeric::power_of_ten, registry, text::check_utf8, to_text,
 };
 use crate::error::{Result, SqlError, SqlState};
@@ -32,7 +32,7 @@ pub fn encode_binary(value: &Value, ty: DataType, options: &FormatOptions, out: 
         Value::Uuid(bytes) => out.put_slice(bytes),
         Value::Oid(oid) => out.put_u32(*oid),
         Value::Char(byte) => out.put_u8(*byte),
-        Value::Array(array) => encode_array(array, ty, options, out),
+        Value::Array(array) => encode_array(array, options, out),
         Value::Record(record) => {
             let fields = record.fields(ty, options);
             out.put_i32(fields.0.len() as i32);
@@ -64,15 +64,14 @@ pub fn encode_prefixed(value: &Value, ty: DataType, options: &FormatOptions, out
     out[at..at + 4].copy_from_slice(&len.to_be_bytes());
 }
 
-fn encode_array(array: &Array, ty: DataType, options: &FormatOptions, out: &mut BytesMut) {
-    let lower_bound = if matches!(ty, DataType::INT2VECTOR | DataType::OIDVECTOR) { 0 } else { 1 };
-    let dimensions = array.dimensions();
+fn encode_array(array: &Array, options: &FormatOptions, out: &mut BytesMut) {
+    let dimensions = array.bounds();
     out.put_i32(dimensions.len() as i32);
     out.put_i32(i32::from(array.items().any(Value::is_null)));
     out.put_u32(array.element.0);
-    for length in dimensions {
+    for Bounds { lower, length } in dimensions {
         out.put_i32(length as i32);
-        out.put_i32(lower_bound);
+        out.put_i32(lower);
     }
     for value in array.items() {
         encode_prefixed(value, array.element, options, out);
@@ -211,7 +210,11 @@ fn decode(input: &mut &[u8], ty: DataType) -> Result<Value> {
         }
         ty => match (Described::receive(input, ty)?, ty.element()) {
             (Some(value), _) => Value::Described(value),
-            (None, Some(element)) => decode_array(input, element)?,
+            (None, Some(element)) => match decode_array(input, element)? {
+                array if ty.is_vector() && (array.is_nested() || array.items().any(Value::is_null)) => return Err(malformed()),
+                array if ty.is_vector() => Value::Array(Box::new(Array::vector(element, array.values))),
+                array => Value::Array(Box::new(array)),
+            },
             (None, None) => return Err(SqlError::unsupported(format!("binary input of type {ty}"))),
         },
     })
@@ -258,7 +261,7 @@ fn decode_numeric(input: &mut &[u8]) -> Result<Numeric> {
     Ok(value.trunc(scale))
 }
 
-fn decode_array(input: &mut &[u8], element: DataType) -> Result<Value> {
+fn decode_array(input: &mut &[u8], element: DataType) -> Result<Array> {
     if input.len() < 12 {
         return Err(malformed());
     }
@@ -277,32 +280,16 @@ fn decode_array(input: &mut &[u8], element: DataType) -> Result<Value> {
     if input.len() < count * 8 {
         return Err(malformed());
     }
-    let mut lengths = Vec::with_capacity(count);
+    let mut bounds = Vec::with_capacity(count);
     for _ in 0..count {
-        lengths.push(usize::try_from(input.get_i32()).map_err(|_| malformed())?);
-        let _lower_bound = input.get_i32();
+        let length = usize::try_from(input.get_i32()).map_err(|_| malformed())?;
+        bounds.push(Bounds::new(input.get_i32(), length)?);
     }
     // Each element takes four bytes at least: a hostile count cannot make us allocate.
-    let total = lengths.iter().try_fold(1usize, |total, length| total.checked_mul(*length));
-    if total.is_none_or(|total| input.len() / 4 < total && count > 0) {
-        return Err(malformed());
-    }
-    if count == 0 || total == Some(0) {
-        return Ok(Value::Array(Box::new(Array { element, values: Vec::new() })));
-    }
-    Ok(Value::Array(Box::new(decode_dimension(input, element, &lengths)?)))
-}
-
-fn decode_dimension(input: &mut &[u8], element: DataType, lengths: &[usize]) -> Result<Array> {
-    let (length, inner) = lengths.split_first().ok_or_else(malformed)?;
-    let mut values = Vec::with_capacity(*length);
-    for _ in 0..*length {
-        values.push(match inner {
-            [] => decode_prefixed(input, element)?,
-            inner => Value::Array(Box::new(decode_dimension(input, element, inner)?)),
-        });
-    }
-    Ok(Array { element, values })
+    let total = bounds.iter().try_fold(usize::from(count > 0), |total, bounds| total.checked_mul(bounds.length));
+    let total = total.filter(|total| *total <= input.len() / 4).ok_or_else(malformed)?;
+    let items = (0..total).map(|_| decode_prefixed(input, element)).collect::<Result<_>>()?;
+    Ok(Array::shaped(element, &bounds, items))
 }
 
 pub(super) fn decode_prefixed(input: &mut &[u8], ty: DataType) -> Result<Value> {

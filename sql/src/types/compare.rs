@@ -97,11 +97,7 @@ impl Ord for Value {
             (Value::Interval(a), Value::Interval(b)) => interval::span(a).cmp(&interval::span(b)),
             (Value::Uuid(a), Value::Uuid(b)) => a.cmp(b),
             (Value::Char(a), Value::Char(b)) => a.cmp(b),
-            // All elements in order, then the number of dimensions and their lengths.
-            (Value::Array(a), Value::Array(b)) => a.items().cmp(b.items()).then_with(|| {
-                let (a, b) = (a.dimensions(), b.dimensions());
-                a.len().cmp(&b.len()).then_with(|| a.cmp(&b))
-            }),
+            (Value::Array(a), Value::Array(b)) => a.items().cmp(b.items()).then_with(|| a.cmp_shape(b)),
             (Value::Record(a), Value::Record(b)) => {
                 let positions = 0..a.values.len().max(b.values.len());
                 positions.clone().map(|at| a.get(at)).cmp(positions.map(|at| b.get(at)))

@@ -41,7 +41,7 @@ fn value() -> impl Strategy<Value = (DataType, Value)> {
         documents().prop_map(|v| (DataType::JSONB, v)),
         prop::sample::select(SAMPLED).prop_flat_map(|ty| samples(ty).prop_map(move |v| (ty, v))),
         items.prop_map(|values| {
-            (DataType::TEXT_ARRAY, Value::Array(Box::new(Array { element: DataType::TEXT, values })))
+            (DataType::TEXT_ARRAY, Value::Array(Box::new(Array::new(DataType::TEXT, values))))
         }),
     ]
 }

@@ -34,6 +34,7 @@ pub mod timezone;
 pub mod typmod;
 pub mod user;
 
+pub use array::Array;
 pub use binary::{decode_binary, encode_binary};
 pub use context::{CatalogFunctions, ClientInfo, SessionView};
 pub use described::Described;
@@ -236,14 +237,6 @@ pub struct Interval {
     pub months: i32,
     pub days: i32,
     pub micros: i64,
-}
-
-/// An array; its lower bounds are 1 (0 for `int2vector` and `oidvector`). Of an array with several dimensions the values are
-/// arrays of the same element type, all of the same shape: [`Array::nested`] sees to that.
-#[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
-pub struct Array {
-    pub element: DataType,
-    pub values: Vec<Value>,
 }
 
 impl Value {

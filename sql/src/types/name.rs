@@ -249,7 +249,7 @@ pub fn format_type(ty: DataType, typmod: i32) -> String {
     }
     let Some(info) = registry::get(ty) else { return "???".to_owned() };
     if let Some(element) = info.element
-        && !matches!(ty, DataType::INT2VECTOR | DataType::OIDVECTOR)
+        && !ty.is_vector()
     {
         return format!("{}[]", format_type(element, typmod));
     }

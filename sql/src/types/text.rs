@@ -120,7 +120,7 @@ pub fn write_text(value: &Value, ty: DataType, options: &FormatOptions, out: &mu
             Ok(())
         }
         Value::Array(array) => {
-            array::write(array, ty, options, out);
+            array::text::write(array, ty, options, out);
             Ok(())
         }
         Value::Record(record) => {
@@ -216,12 +216,12 @@ pub fn decode_text(text: &str, ty: DataType, typmod: i32, options: &FormatOption
         DataType::OID => Value::Oid(parse_oid(text, "oid")?),
         DataType::VOID => Value::text(""),
         ty if registry::is_oid_like(ty) => Value::Oid(parse_object_id(text, ty, options)?),
-        DataType::INT2VECTOR | DataType::OIDVECTOR => array::parse_vector(text, ty, options)?,
+        DataType::INT2VECTOR | DataType::OIDVECTOR => array::text::parse_vector(text, ty, options)?,
         ty if ty.is_enum() => enumeration::parse(text, ty, options)?,
         ty if ty.is_composite() => record::parse(text, ty, options)?,
         ty => match (Described::parse(text, ty, options)?, ty.element()) {
             (Some(value), _) => Value::Described(value),
-            (None, Some(element)) => array::parse(text, element, typmod, options)?,
+            (None, Some(element)) => array::text::parse(text, element, typmod, options)?,
             (None, None) => return Err(SqlError::unsupported(format!("input of type {ty}"))),
         },
     };

@@ -41,11 +41,11 @@ fn index_columns(index: &Index) -> Vec<u16> {
 }
 
 fn int2vector(values: impl Iterator<Item = i64>) -> Value {
-    Value::Array(Box::new(Array { element: DataType::INT2, values: values.map(int2).collect() }))
+    Value::Array(Box::new(Array::vector(DataType::INT2, values.map(int2).collect())))
 }
 
 fn oidvector(values: impl Iterator<Item = u32>) -> Value {
-    Value::Array(Box::new(Array { element: DataType::OID, values: values.map(oid).collect() }))
+    Value::Array(Box::new(Array::vector(DataType::OID, values.map(oid).collect())))
 }
 
 /// The default collation for types that have one.

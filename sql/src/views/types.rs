@@ -23,7 +23,7 @@ fn input_function(ty: DataType) -> u32 {
         Some('e') => "enum_in",
         Some('d') => "domain_in",
         Some('c') => "record_in",
-        _ if ty.is_array() && !matches!(ty, DataType::INT2VECTOR | DataType::OIDVECTOR) => "array_in",
+        _ if ty.is_array() && !ty.is_vector() => "array_in",
         _ => return 0,
     };
     INPUT_FUNCTIONS.iter().find(|(known, _)| *known == name).map_or(0, |(_, oid)| *oid)
@@ -197,7 +197,7 @@ impl SystemViews {
                 ("pronargs", int2(function.args.len() as i64)),
                 ("pronargdefaults", int2(0)),
                 ("prorettype", oid(function.returns.0)),
-                ("proargtypes", Value::Array(Box::new(Array { element: DataType::OID, values: args }))),
+                ("proargtypes", Value::Array(Box::new(Array::vector(DataType::OID, args)))),
                 ("prosrc", text(function.name)),
             ]);
         }

@@ -1,13 +1,14 @@
-//! Arrays. Their lower bounds are 1; the vectors of the catalog begin at 0.
+//! Functions and operators of arrays.
 
-use std::{collections::BTreeSet, ops::Range};
+use std::collections::BTreeSet;
 
 use crate::{
     error::{Result, SqlError, SqlState},
     expr::function::{Body, Call, Registry, define},
     types::{
         Array, DataType, FormatOptions, Value,
-        array::DIMENSIONS_MAX,
+        array::{Bounds, bad_subscript, check_dimensions},
+        convert::IntoValue,
         limit::{check_bytes, check_items, collect_items},
         text::write_text,
     },
@@ -27,40 +28,37 @@ pub(super) fn register(registry: &mut Registry) {
         }),
     );
     registry.add("generate_subscripts(anyarray, int4) setof int4", Body::Set(subscripts));
-    registry.add("generate_subscripts(int2vector, int4) setof int4", Body::Set(subscripts));
-    registry.add("generate_subscripts(oidvector, int4) setof int4", Body::Set(subscripts));
+    registry.add("generate_subscripts(anyarray, int4, bool) setof int4", Body::Set(subscripts));
 }
 
-fn subscripts(call: &Call<'_>, args: &[Value]) -> Result<Vec<Value>> {
-    let [Value::Array(array), Value::Int4(dimension)] = args else { return Ok(Vec::new()) };
-    let first = lower_bound(call.arg_type(0)) as i32;
-    Ok((0..length(array, *dimension).unwrap_or(0)).map(|at| Value::Int4(first + at)).collect())
-}
-
-fn lower_bound(ty: DataType) -> i64 {
-    if matches!(ty, DataType::INT2VECTOR | DataType::OIDVECTOR) { 0 } else { 1 }
+fn subscripts(_: &Call<'_>, args: &[Value]) -> Result<Vec<Value>> {
+    let [Value::Array(array), Value::Int4(dimension), reverse @ ..] = args else { return Ok(Vec::new()) };
+    let all = bounds_of(array, *dimension).into_iter().flat_map(|bounds| bounds.lower..=bounds.upper()).map(Value::Int4);
+    Ok(if matches!(reverse, [Value::Bool(true)]) { all.rev().collect() } else { all.collect() })
 }
 
 /// The element under one subscript for each dimension; NULL where there is none.
-fn element_at(call: &Call<'_>, args: &[Value]) -> Result<Value> {
+fn element_at(_: &Call<'_>, args: &[Value]) -> Result<Value> {
     let Some((array, subscripts)) = args.split_first() else { return Ok(Value::Null) };
     let mut found = array;
     for subscript in subscripts {
         let (Value::Array(array), Some(index)) = (found, subscript.as_integer()) else { return Ok(Value::Null) };
-        let at = usize::try_from(index - lower_bound(call.arg_type(0))).ok();
-        let Some(inner) = at.and_then(|at| array.values.get(at)) else { return Ok(Value::Null) };
-        found = inner;
+        let Some(position) = array.position(index) else { return Ok(Value::Null) };
+        found = &array.values[position];
     }
     Ok(if matches!(found, Value::Array(_)) { Value::Null } else { found.clone() })
 }
 
-/// `array[from:to][from:to]`. Dimensions without bounds are taken whole.
+/// `array[from:to][from:to]`, which begins at 1. Dimensions without bounds are taken whole.
 fn slice(array: &Array, bounds: &[Value]) -> Array {
-    let [from, to, inner @ ..] = bounds else { return array.clone() };
-    let length = array.values.len() as i64;
-    let from = from.as_integer().unwrap_or(1).max(1);
-    let to = to.as_integer().unwrap_or(length).min(length);
-    let kept = if from > to { &[][..] } else { &array.values[from as usize - 1..to as usize] };
+    let (from, to, inner) = match bounds {
+        [from, to, inner @ ..] => (from.as_integer(), to.as_integer(), inner),
+        _ => (None, None, bounds),
+    };
+    let (lower, length) = (i64::from(array.lower), array.values.len() as i64);
+    let start = from.map_or(0, |from| (from - lower).clamp(0, length));
+    let end = to.map_or(length, |to| (to - lower + 1).clamp(start, length));
+    let kept = &array.values[start as usize..end as usize];
     let mut values = Vec::with_capacity(kept.len());
     for value in kept {
         match value {
@@ -72,11 +70,11 @@ fn slice(array: &Array, bounds: &[Value]) -> Array {
                 values.push(Value::Array(Box::new(part)));
             }
             // More subscripts than dimensions.
-            _ if !inner.is_empty() => return Array { element: array.element, values: Vec::new() },
+            _ if !inner.is_empty() => return Array::new(array.element, Vec::new()),
             value => values.push(value.clone()),
         }
     }
-    Array { element: array.element, values }
+    Array::new(array.element, values)
 }
 
 fn access(registry: &mut Registry) {
@@ -85,8 +83,6 @@ fn access(registry: &mut Registry) {
         .null_aware();
     registry.add("array_slice_assign(anyarray, anyarray, variadic int4) anyarray", Body::Many(with_slice)).null_aware();
     registry.add("array_subscript(anyarray, variadic int4) anyelement", Body::Many(element_at));
-    registry.add("array_subscript(int2vector, int4) int2", Body::Many(element_at));
-    registry.add("array_subscript(oidvector, int4) oid", Body::Many(element_at));
     // Names can be read letter by letter, from 0.
     define!(registry, "array_subscript(name, int4) \"char\"", |_, name: &str, position: i32| {
         let letter = usize::try_from(position).ok().and_then(|position| name.as_bytes().get(position).copied());
@@ -114,45 +110,46 @@ fn access(registry: &mut Registry) {
             let message = format!("number of elements to trim must be between 0 and {length}");
             SqlError::new(SqlState("2202E"), message)
         })?;
-        Ok(Array { element: array.element, values: array.values[..kept].to_vec() })
+        Ok(slice(&Array::new(array.element, array.values[..kept].to_vec()), &[]))
     });
 }
 
-/// The length of a dimension, from 1.
-fn length(array: &Array, dimension: i32) -> Option<i32> {
-    let index = usize::try_from(dimension).ok()?.checked_sub(1)?;
-    array.dimensions().get(index).map(|length| *length as i32)
+/// The bounds of a dimension, from 1.
+fn bounds_of(array: &Array, dimension: i32) -> Option<Bounds> {
+    array.bounds().get(usize::try_from(dimension).ok()?.checked_sub(1)?).copied()
 }
 
 fn measures(registry: &mut Registry) {
-    for name in ["array_length", "array_upper"] {
-        define!(registry, super::leak(format!("{name}(anyarray, int4) int4")), |_, array: &Array, dimension: i32| {
-            length(array, dimension)
-        });
-    }
-    define!(registry, "array_lower(anyarray, int4) int4", |_, array: &Array, dimension: i32| {
-        length(array, dimension).map(|_| 1)
+    define!(registry, "array_length(anyarray, int4) int4", |_, array: &Array, dimension: i32| {
+        bounds_of(array, dimension).map(|bounds| bounds.length as i32)
     });
-    for vector in ["int2vector", "oidvector"] {
-        let name = |function: &str| super::leak(format!("{function}({vector}, int4) int4"));
-        define!(registry, name("array_upper"), |_, array: &Array, dimension: i32| {
-            length(array, dimension).map(|length| length - 1)
-        });
-        define!(registry, name("array_lower"), |_, array: &Array, dimension: i32| length(array, dimension).map(|_| 0));
-    }
+    define!(registry, "array_lower(anyarray, int4) int4", |_, array: &Array, dimension: i32| {
+        bounds_of(array, dimension).map(|bounds| bounds.lower)
+    });
+    define!(registry, "array_upper(anyarray, int4) int4", |_, array: &Array, dimension: i32| {
+        bounds_of(array, dimension).map(Bounds::upper)
+    });
     define!(registry, "array_ndims(anyarray) int4", |_, array: &Array| {
         (!array.values.is_empty()).then(|| array.dimensions().len() as i32)
     });
     define!(registry, "array_dims(anyarray) text", |_, array: &Array| {
-        let text: String = array.dimensions().iter().map(|length| format!("[1:{length}]")).collect();
+        let text: String = array.bounds().iter().map(Bounds::to_string).collect();
         (!text.is_empty()).then_some(text)
     });
     define!(registry, "cardinality(anyarray) int4", |_, array: &Array| array.items().count() as i32);
 }
 
-/// An array of the call's result type.
-fn result(call: &Call<'_>, values: Vec<Value>) -> Value {
-    Value::Array(Box::new(Array { element: call.ty.element().unwrap_or(DataType::TEXT), values }))
+/// An array of the call's result type, which begins where `like` does if that has items.
+fn result(call: &Call<'_>, like: &Value, values: Vec<Value>) -> Result<Value> {
+    let lower = match like {
+        Value::Array(like) if !like.values.is_empty() => Bounds::new(like.lower, values.len())?.lower,
+        _ => 1,
+    };
+    Ok(Array { element: element_type(call), lower, values }.into_value())
+}
+
+fn element_type(call: &Call<'_>) -> DataType {
+    call.ty.element().unwrap_or(DataType::TEXT)
 }
 
 fn items(value: &Value) -> &[Value] {
@@ -172,7 +169,7 @@ fn extended(call: &Call<'_>, array: &Value, head: &[Value], tail: &[Value]) -> R
         return Err(SqlError::new(SqlState("22000"), "argument must be empty or one-dimensional array"));
     }
     check_items(items(array).len() + 1)?;
-    Ok(result(call, [head, items(array), tail].concat()))
+    result(call, array, [head, items(array), tail].concat())
 }
 
 /// Arrays of the same number of dimensions one behind the other; one of a dimension less becomes an element of the other.
@@ -180,8 +177,8 @@ fn concatenated(call: &Call<'_>, a: &Value, b: &Value) -> Result<Value> {
     let (Value::Array(left), Value::Array(right)) = (a, b) else {
         return Ok(if a.is_null() { b.clone() } else { a.clone() });
     };
-    let (left_lengths, right_lengths) = (left.dimensions(), right.dimensions());
-    let (m, n) = (left_lengths.len(), right_lengths.len());
+    let (left_bounds, right_bounds) = (left.bounds(), right.bounds());
+    let (m, n) = (left_bounds.len(), right_bounds.len());
     if m == 0 || n == 0 {
         return Ok(if m == 0 { b.clone() } else { a.clone() });
     }
@@ -191,14 +188,14 @@ fn concatenated(call: &Call<'_>, a: &Value, b: &Value) -> Result<Value> {
         Err(SqlError::new(SqlState("2202E"), "cannot concatenate incompatible arrays").detail(detail))
     };
     if m == n {
-        return match left_lengths[1..] == right_lengths[1..] {
-            true => Ok(result(call, [&left.values[..], &right.values[..]].concat())),
+        return match left_bounds[1..] == right_bounds[1..] {
+            true => result(call, a, [&left.values[..], &right.values[..]].concat()),
             false => incompatible("with differing element dimensions"),
         };
     }
-    match (m + 1 == n && left_lengths == right_lengths[1..], n + 1 == m && right_lengths == left_lengths[1..]) {
-        (true, _) => Ok(result(call, [std::slice::from_ref(a), &right.values].concat())),
-        (_, true) => Ok(result(call, [&left.values, std::slice::from_ref(b)].concat())),
+    match (m + 1 == n && left_bounds == right_bounds[1..], n + 1 == m && right_bounds == left_bounds[1..]) {
+        (true, _) => result(call, b, [std::slice::from_ref(a), &right.values].concat()),
+        (_, true) => result(call, a, [&left.values, std::slice::from_ref(b)].concat()),
         _ if m.abs_diff(n) == 1 => incompatible("with differing dimensions"),
         _ => incompatible(&format!("of {m} and {n} dimensions")),
     }
@@ -236,9 +233,7 @@ fn building(registry: &mut Registry) {
                 Value::Array(array) if array.is_nested() => {
                     Err(SqlError::unsupported("removing elements from multidimensional arrays"))
                 }
-                Value::Array(array) => {
-                    Ok(result(call, array.values.iter().filter(|value| *value != item).cloned().collect()))
-                }
+                Value::Array(_) => result(call, array, items(array).iter().filter(|value| *value != item).cloned().collect()),
                 _ => Ok(Value::Null),
             }),
         )
@@ -256,38 +251,37 @@ fn building(registry: &mut Registry) {
             }),
         )
         .null_aware();
-    registry.add("array_fill(anyelement, int4[]) anyarray", Body::Two(fill)).null_aware();
+    registry.add("array_fill(anyelement, int4[]) anyarray", Body::Many(fill)).null_aware();
+    registry.add("array_fill(anyelement, int4[], int4[]) anyarray", Body::Many(fill)).null_aware();
 }
 
-fn fill(call: &Call<'_>, item: &Value, lengths: &Value) -> Result<Value> {
-    let null = |what: &str| Err(SqlError::new(SqlState("22004"), format!("{what} cannot be null")));
-    let Value::Array(lengths) = lengths else { return null("dimension array or low bound array") };
-    if lengths.is_nested() {
-        return Err(SqlError::new(SqlState("2202E"), "wrong number of array subscripts")
-            .detail("Dimension array must be one dimensional."));
-    }
-    if lengths.values.iter().any(Value::is_null) {
-        return null("dimension values");
-    }
-    let count = lengths.values.len();
-    if count > DIMENSIONS_MAX {
-        let message = format!("number of array dimensions ({count}) exceeds the maximum allowed ({DIMENSIONS_MAX})");
-        return Err(SqlError::new(SqlState::PROGRAM_LIMIT_EXCEEDED, message));
+fn fill(call: &Call<'_>, args: &[Value]) -> Result<Value> {
+    let [item, lengths, lowers @ ..] = args else { return Ok(Value::Null) };
+    let lengths = numbers_by_dimension(lengths)?;
+    let lowers = lowers.first().map_or_else(|| Ok(vec![1; lengths.len()]), numbers_by_dimension)?;
+    if lowers.len() != lengths.len() {
+        return Err(bad_subscript("wrong number of array subscripts")
+            .detail("Low bound array has different size than dimensions array."));
     }
     // A negative length is too large a one, as in PostgreSQL.
-    let sizes = lengths.values.iter().map(|length| usize::try_from(length.as_integer().unwrap_or(0)).ok());
-    let sizes: Vec<usize> = sizes.map(|size| size.unwrap_or(usize::MAX)).collect();
-    if count == 0 || sizes.contains(&0) {
-        return Ok(result(call, Vec::new()));
-    }
-    let items = sizes.iter().fold(1, |total: usize, size| total.saturating_mul(*size));
+    let lengths: Vec<usize> = lengths.into_iter().map(|length| usize::try_from(length).unwrap_or(usize::MAX)).collect();
+    let items = lengths.iter().fold(usize::from(!lengths.is_empty()), |total, length| total.saturating_mul(*length));
     check_items(items)?;
     check_bytes(items.saturating_mul(item.size_bytes()))?;
-    let mut filled = item.clone();
-    for size in sizes.into_iter().rev() {
-        filled = result(call, vec![filled; size]);
+    let bounds = lowers.into_iter().zip(lengths).map(|(lower, length)| Bounds::new(lower, length));
+    Ok(Array::shaped(element_type(call), &bounds.collect::<Result<Vec<_>>>()?, vec![item.clone(); items]).into_value())
+}
+
+/// The lengths or the lower bounds that `array_fill` is given.
+fn numbers_by_dimension(numbers: &Value) -> Result<Vec<i32>> {
+    let null = |what: &str| SqlError::new(SqlState("22004"), format!("{what} cannot be null"));
+    let Value::Array(numbers) = numbers else { return Err(null("dimension array or low bound array")) };
+    if numbers.is_nested() {
+        return Err(bad_subscript("wrong number of array subscripts").detail("Dimension array must be one dimensional."));
     }
-    Ok(filled)
+    check_dimensions(numbers.values.len())?;
+    let number = |value: &Value| if let Value::Int4(number) = value { Ok(*number) } else { Err(null("dimension values")) };
+    numbers.values.iter().map(number).collect()
 }
 
 fn containment(registry: &mut Registry) {
@@ -300,7 +294,7 @@ fn containment(registry: &mut Registry) {
     registry
         .add(
             "array_position(anycompatiblearray, anycompatible) int4",
-            Body::Two(|_, array, item| position(array, item, 1)),
+            Body::Two(|_, array, item| position(array, item, i32::MIN)),
         )
         .null_aware();
     registry
@@ -317,10 +311,7 @@ fn containment(registry: &mut Registry) {
             "array_positions(anycompatiblearray, anycompatible) int4[]",
             Body::Two(|call, array, item| match array {
                 _ if is_nested(array) => Err(one_dimension_only()),
-                Value::Array(array) => {
-                    let found = array.values.iter().enumerate().filter(|(_, value)| *value == item);
-                    Ok(result(call, found.map(|(at, _)| Value::Int4(at as i32 + 1)).collect()))
-                }
+                Value::Array(array) => result(call, &Value::Null, positions(array, item).map(Value::Int4).collect()),
                 _ => Ok(Value::Null),
             }),
         )
@@ -341,9 +332,13 @@ fn position(array: &Value, item: &Value, from: i32) -> Result<Value> {
     if is_nested(array) {
         return Err(one_dimension_only());
     }
-    let skip = (from.max(1) - 1) as usize;
-    let found = items(array).iter().enumerate().skip(skip).find(|(_, value)| *value == item);
-    Ok(found.map_or(Value::Null, |(at, _)| Value::Int4(at as i32 + 1)))
+    let Value::Array(array) = array else { return Ok(Value::Null) };
+    Ok(positions(array, item).find(|subscript| *subscript >= from).into_value())
+}
+
+/// The subscripts under which an item stands.
+fn positions<'a>(array: &'a Array, item: &'a Value) -> impl Iterator<Item = i32> + 'a {
+    (array.lower..=i32::MAX).zip(&array.values).filter(move |(_, value)| *value == item).map(|(subscript, _)| subscript)
 }
 
 fn text(registry: &mut Registry) {
@@ -417,86 +412,40 @@ fn split(text: Option<&str>, delimiter: Option<&str>, null: Option<&str>) -> Res
         Some("") => vec![item(text)],
         Some(delimiter) => collect_items(text.split(delimiter).map(item))?,
     };
-    Ok(Some(Array { element: DataType::TEXT, values }))
+    Ok(Some(Array::new(DataType::TEXT, values)))
 }
 
 /// `array[i][j] = value`.
 fn with_element(call: &Call<'_>, args: &[Value]) -> Result<Value> {
     let [array, value, subscripts @ ..] = args else { return Ok(Value::Null) };
-    if let Value::Array(array) = array
-        && ![0, subscripts.len()].contains(&array.dimensions().len())
-    {
-        return Err(bad_subscript("wrong number of array subscripts"));
-    }
-    let bounds: Vec<Value> = subscripts.iter().flat_map(|subscript| [subscript.clone(), subscript.clone()]).collect();
-    with_items(call, array, &bounds, &mut std::iter::once(value))
+    let mut array = or_empty(call, array);
+    array.set(&assigned_subscripts(subscripts)?, value.clone())?;
+    Ok(array.into_value())
 }
 
 /// `array[from:to] = source`. A NULL source changes nothing.
 fn with_slice(call: &Call<'_>, args: &[Value]) -> Result<Value> {
-    match args {
-        [array, Value::Array(source), bounds @ ..] => with_items(call, array, bounds, &mut source.items()),
-        _ => Ok(args.first().cloned().unwrap_or_default()),
+    let [array, source, bounds @ ..] = args else { return Ok(Value::Null) };
+    let (mut array, bounds) = (or_empty(call, array), assigned_subscripts(bounds)?);
+    if let Value::Array(source) = source {
+        let given = |bound: i32, left_out: i32| (bound != left_out).then_some(bound);
+        let slice: Vec<_> = bounds.chunks_exact(2).map(|pair| (given(pair[0], i32::MIN), given(pair[1], i32::MAX))).collect();
+        array.set_slice(&slice, source)?;
+    }
+    Ok(array.into_value())
+}
+
+fn or_empty(call: &Call<'_>, array: &Value) -> Array {
+    match array {
+        Value::Array(array) => Array::clone(array),
+        _ => Array::new(element_type(call), Vec::new()),
     }
 }
 
-/// Returns the array with items of `source` between two bounds for each dimension. An empty array takes that shape, and one of one
-/// dimension grows at its end.
-fn with_items(
-    call: &Call<'_>,
-    array: &Value,
-    bounds: &[Value],
-    source: &mut dyn Iterator<Item = &Value>,
-) -> Result<Value> {
-    let mut whole = Array { element: call.ty.element().unwrap_or(DataType::TEXT), values: items(array).to_vec() };
-    let (lengths, count) = (whole.dimensions(), bounds.len() / 2);
-    if count > if lengths.is_empty() { DIMENSIONS_MAX } else { lengths.len() } {
-        return Err(bad_subscript("wrong number of array subscripts"));
-    }
-    let mut ranges = Vec::new();
-    for dimension in 0..count.max(lengths.len()) {
-        let length = lengths.get(dimension).map_or(0, |length| *length as i32);
-        let bound = |at: usize, left_out: i32, otherwise: i32| match bounds.get(2 * dimension + at) {
-            Some(Value::Int4(bound)) if *bound != left_out => Ok(*bound),
-            Some(Value::Null) => {
-                Err(SqlError::new(SqlState("22004"), "array subscript in assignment must not be null"))
-            }
-            _ if length == 0 => Err(bad_subscript("array slice subscript must provide both boundaries")),
-            _ => Ok(otherwise),
-        };
-        let (from, to) = (bound(0, i32::MIN, 1)?, bound(1, i32::MAX, length)?);
-        if from > to {
-            return Err(bad_subscript("upper bound cannot be less than lower bound"));
-        }
-        if lengths.len() > 1 && (from < 1 || to > length) {
-            return Err(bad_subscript("array subscript out of range"));
-        }
-        if from < 1 || from > 1 && length == 0 {
-            return Err(SqlError::unsupported("an array that does not begin at 1"));
-        }
-        check_items(to as usize)?;
-        ranges.push(from as usize - 1..to as usize);
-    }
-    put_items(&mut whole, &ranges, source)?;
-    Ok(Value::Array(Box::new(whole)))
-}
-
-fn put_items(array: &mut Array, ranges: &[Range<usize>], source: &mut dyn Iterator<Item = &Value>) -> Result<()> {
-    let Some((range, inner)) = ranges.split_first() else { return Ok(()) };
-    for position in range.clone() {
-        if array.values.len() <= position {
-            let empty = (!inner.is_empty())
-                .then(|| Value::Array(Box::new(Array { element: array.element, values: Vec::new() })));
-            array.values.resize(position + 1, empty.unwrap_or_default());
-        }
-        match &mut array.values[position] {
-            Value::Array(part) if !inner.is_empty() => put_items(part, inner, source)?,
-            item => item.clone_from(source.next().ok_or_else(|| bad_subscript("source array too small"))?),
-        }
-    }
-    Ok(())
-}
-
-fn bad_subscript(message: &str) -> SqlError {
-    SqlError::new(SqlState("2202E"), message)
+fn assigned_subscripts(subscripts: &[Value]) -> Result<Vec<i32>> {
+    let number = |subscript: &Value| match subscript {
+        Value::Int4(number) => Ok(*number),
+        _ => Err(SqlError::new(SqlState("22004"), "array subscript in assignment must not be null")),
+    };
+    subscripts.iter().map(number).collect()
 }

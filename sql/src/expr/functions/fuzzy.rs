@@ -43,7 +43,7 @@ pub(super) fn register(registry: &mut Registry) {
     define!(registry, "set_limit(float4) float4", |call, limit: f32| set_limit(call, limit)).volatile().local();
     define!(registry, "show_trgm(text) text[]", |_, text: &str| {
         let values = trigram::of(text)?.iter().map(|trigram| Value::text(String::from_iter(trigram))).collect();
-        Array { element: DataType::TEXT, values }
+        Array::new(DataType::TEXT, values)
     });
     define!(registry, "unaccent(text) text", |_, text: &str| unaccent(text)).stable();
     define!(registry, "unaccent(text, text) text", |_, dictionary: &str, text: &str| {

@@ -189,5 +189,5 @@ fn texts(array: &Array) -> impl Iterator<Item = Option<&str>> {
 }
 
 fn array<'t>(texts: impl Iterator<Item = Option<&'t str>>) -> Array {
-    Array { element: DataType::TEXT, values: texts.map(IntoValue::into_value).collect() }
+    Array::new(DataType::TEXT, texts.map(IntoValue::into_value).collect())
 }

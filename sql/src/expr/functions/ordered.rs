@@ -55,8 +55,7 @@ fn percentile(call: &Call<'_>, fraction: &Value, values: &Value) -> Result<Value
     match fraction {
         Value::Array(fractions) => {
             let element = if call.name == "percentile_disc" { values.element } else { DataType::FLOAT8 };
-            let values = fractions.values.iter().map(one).collect::<Result<_>>()?;
-            Ok(Value::Array(Array { element, values }.into()))
+            Ok(Value::Array(fractions.map(element, &mut |fraction| one(fraction))?.into()))
         }
         fraction => one(fraction),
     }

@@ -435,7 +435,7 @@ fn splitting(registry: &mut Registry) {
 }
 
 pub(super) fn text_array(values: Vec<Value>) -> Array {
-    Array { element: DataType::TEXT, values }
+    Array::new(DataType::TEXT, values)
 }
 
 /// An empty match does not split at the beginning or the end, or right behind another match.

@@ -218,7 +218,7 @@ fn vectors(registry: &mut Registry) {
     registry.add("unnest(tsvector) setof (lexeme text, positions int2[], weights text[])", Body::Set(lexemes));
     define!(registry, "tsvector_to_array(tsvector) text[]", |_, a: &TsVector| {
         let values = a.words().iter().map(|lexeme| Value::text(&*lexeme.word)).collect();
-        Array { element: DataType::TEXT, values }
+        Array::new(DataType::TEXT, values)
     });
     define!(registry, "array_to_tsvector(text[]) tsvector", |_, words: &Array| {
         let word = |value: &Value| match value {
@@ -345,7 +345,7 @@ fn lexemes(_: &Call<'_>, args: &[Value]) -> Result<Vec<Value>> {
     let rows = <&TsVector>::from_value(&args[0])?.words().iter().map(|lexeme| {
         let of_places = |element, value: fn(&Place) -> Value| {
             (!lexeme.places.is_empty())
-                .then(|| Array { element, values: lexeme.places.iter().map(value).collect() })
+                .then(|| Array::new(element, lexeme.places.iter().map(value).collect()))
                 .into_value()
         };
         let positions = of_places(DataType::INT2, |place| Value::Int2(place.position() as i16));

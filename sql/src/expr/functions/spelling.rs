@@ -23,7 +23,7 @@ fn parse_ident(text: &str, is_strict: bool) -> Result<Array> {
         match after.trim_start().strip_prefix('.') {
             Some(next) => rest = next,
             None if is_strict && !after.trim().is_empty() => return Err(invalid()),
-            None => return Ok(Array { element: DataType::TEXT, values }),
+            None => return Ok(Array::new(DataType::TEXT, values)),
         }
     }
 }

@@ -44,7 +44,7 @@ fn session(registry: &mut Registry) {
         }
         let counts = |name: &&String| !name.starts_with('$') && (implicit || !is_temporary(name));
         values.extend(path.iter().filter(counts).map(|name| Value::text(name.as_str())));
-        Array { element: DataType::NAME, values }
+        Array::new(DataType::NAME, values)
     })
     .stable();
     define!(registry, "pg_backend_pid() int4", |call| call.context.session.backend_pid).stable();

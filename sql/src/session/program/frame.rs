@@ -379,7 +379,7 @@ impl<'s> Frame<'s> {
         }
         // Loops fill arrays this way, so it is done in place.
         if let ([Expr::Const { value: Value::Int4(index), .. }], Some(element), None, []) =
-            (&subscripts[..], slot.ty.element(), &slot.checks, subfields)
+            (&subscripts[..], slot.ty.element().filter(|_| !slot.ty.is_vector()), &slot.checks, subfields)
         {
             let value = self.converted(typed.value, typed.ty, element, slot.typmod)?;
             let bytes = value.size_bytes();
@@ -545,22 +545,13 @@ fn single(ran: Ran) -> Result<Typed> {
     Ok(Typed { value, ty: column.ty })
 }
 
-/// `a[i] := value`; what lies between the end and a later item is NULL. Answers the size of what was there.
+/// Does `a[i] := value`, and returns the size of what was there.
 fn put_item(array: &mut Value, element: DataType, index: i32, value: Value) -> Result<usize> {
     if array.is_null() {
-        *array = Value::Array(Box::new(Array { element, values: Vec::new() }));
+        *array = Value::Array(Box::new(Array::new(element, Vec::new())));
     }
-    let (Value::Array(array), Ok(place @ 1..)) = (array, usize::try_from(index)) else {
-        return Err(SqlError::unsupported("an array that does not begin at 1"));
-    };
-    if array.is_nested() {
-        return Err(SqlError::new(SqlState("2202E"), "wrong number of array subscripts"));
-    }
-    crate::types::limit::check_items(place)?;
-    if array.values.len() < place {
-        array.values.resize(place, Value::Null);
-    }
-    Ok(std::mem::replace(&mut array.values[place - 1], value).size_bytes())
+    let Value::Array(array) = array else { return Err(SqlError::internal("a variable of an array type holds none")) };
+    Ok(array.set(&[index], value)?.size_bytes())
 }
 
 pub(super) fn asks_for_rows(inner: &Inner) -> bool {

@@ -74,7 +74,7 @@ async fn run_trigger(session: &mut Session, routine: &Arc<Routine>, firing: Firi
         Value::text(table.name.as_str()),
         Value::text(table.schema.as_str()),
         Value::Int4(trigger.arguments.len() as i32),
-        Value::Array(Box::new(Array { element: DataType::TEXT, values: arguments })),
+        Value::Array(Box::new(Array::new(DataType::TEXT, arguments))),
     ];
     for (slot, value) in frame.slots[2..].iter_mut().zip(told) {
         slot.value = value;

@@ -204,7 +204,7 @@ fn array(
         place.index.pop();
     }
     if parts.iter().all(|part| part.values.is_empty()) {
-        return Ok(Array { element, values });
+        return Ok(Array::new(element, values));
     }
     Array::nested(element, parts).ok_or_else(|| {
         SqlError::new(SqlState::INVALID_TEXT_REPRESENTATION, "malformed JSON array")
