@@ -43,8 +43,14 @@ fn pair() -> impl Strategy<Value = (DataType, Value, Value)> {
         })
     };
     let array = || {
-        prop::collection::vec(prop_oneof![Just(Value::Null), (-3i32..3).prop_map(Value::Int4)], 0..4)
-            .prop_map(|values| Value::Array(Box::new(Array::new(DataType::INT4, values))))
+        // Few items, so that shapes and bounds often decide.
+        let items = prop::collection::vec(prop_oneof![1 => Just(Value::Null), 5 => (0i32..2).prop_map(Value::Int4)], 4);
+        (items, prop::collection::vec((0i32..3, 1usize..3), 0..3)).prop_map(|(mut items, bounds)| {
+            let bounds =
+                Vec::from_iter(bounds.into_iter().map(|(lower, length)| crate::types::array::Bounds { lower, length }));
+            items.truncate(bounds.iter().map(|bounds| bounds.length).product());
+            Value::Array(Box::new(Array::shaped(DataType::INT4, &bounds, items)))
+        })
     };
     prop_oneof![
         of(DataType::INT4, || any::<i32>().prop_map(Value::Int4)),

@@ -40,6 +40,7 @@ mod run;
 mod set;
 mod state;
 mod statements;
+mod suspended;
 mod table_lock;
 mod temporary;
 mod transcript;
@@ -199,6 +200,7 @@ impl Session {
 
     /// Runs a portal, at most `max_rows` rows (0: all) before `Step::Suspended`. Rows come in batches of bounded size.
     pub async fn execute(&mut self, portal: &mut Portal, max_rows: usize, ending: Ending) -> Result<Step> {
+        suspended::resume(portal);
         let first = matches!(portal.run, Run::Ready);
         let now = self.database.client.runtime.now();
         if first {
@@ -230,6 +232,9 @@ impl Session {
             self.refuse(error);
             // Whatever the statement did to the transaction has been undone with it, unless the error came before.
             self.undo().await;
+        }
+        if let Ok(Step::Suspended(_)) = outcome {
+            suspended::suspend(self, portal);
         }
         // With rows or data on their way it goes on.
         if !matches!(outcome, Ok(Step::Rows(_) | Step::CopyIn { .. } | Step::CopyOut { .. } | Step::CopyData(_))) {

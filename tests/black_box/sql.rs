@@ -143,6 +143,22 @@ async fn portals_bring_rows_in_portions() {
 }
 
 #[tokio::test]
+async fn a_suspended_portal_does_not_see_later_writes() {
+    let mut client = connect(&shared().url).await;
+    // More rows than are read at a time.
+    let setup = "CREATE TABLE unread (id int PRIMARY KEY); INSERT INTO unread SELECT generate_series(1, 30000)";
+    client.batch_execute(setup).await.unwrap();
+    let transaction = client.transaction().await.unwrap();
+    let portal = transaction.bind("SELECT id FROM unread ORDER BY id", &[]).await.unwrap();
+    let mut rows = transaction.query_portal(&portal, 10).await.unwrap();
+    transaction.batch_execute("UPDATE unread SET id = id + 10 WHERE id > 29995").await.unwrap();
+    rows.extend(transaction.query_portal(&portal, 7000).await.unwrap());
+    assert_eq!(rows.len(), 7010);
+    rows.extend(transaction.query_portal(&portal, 0).await.unwrap());
+    assert!(rows.iter().map(|row| row.get::<_, i32>(0)).eq(1..=30000));
+}
+
+#[tokio::test]
 async fn a_waiting_statement_can_be_cancelled() {
     let (holder, waiter) = (connect(&shared().url).await, connect(&shared().url).await);
     holder

@@ -12,3 +12,14 @@ SELECT id, CASE WHEN id = 9 THEN (SELECT id FROM things) WHEN id > 1 THEN (n IN 
 SELECT n, CASE WHEN count(*) > 1 THEN (SELECT 1 / n) END FROM things GROUP BY n ORDER BY n;
 SELECT id > 2 AND pg_try_advisory_lock(id), CASE WHEN false THEN pg_notify('', '') END FROM things ORDER BY id;
 SELECT objid FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid();
+
+-- What decides may be volatile: it is evaluated once, and what it leaves out is not.
+CREATE SEQUENCE tickets;
+CREATE SEQUENCE tosses;
+CREATE FUNCTION toss() RETURNS boolean LANGUAGE plpgsql AS $$ BEGIN RETURN nextval('tosses') % 2 = 0; END $$;
+SELECT CASE WHEN random() < 2 THEN 0 ELSE nextval('tickets') END, coalesce(random() * 0, (SELECT n FROM generate_series(1, 2) n)),
+       random() < 2 OR nextval('tickets') > 0;
+SELECT n, CASE WHEN n = 1 THEN -1 WHEN toss() THEN nextval('tickets') END FROM generate_series(1, 5) n;
+SELECT n FROM generate_series(1, 4) n WHERE n > 2 AND (toss() OR EXISTS (SELECT 1 WHERE n = 0));
+SELECT count(*) FROM generate_series(1, 200) n WHERE CASE WHEN random() < 0.5 THEN (SELECT n) ELSE (SELECT -n) END IS NULL;
+SELECT nextval('tickets'), nextval('tosses');

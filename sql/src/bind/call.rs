@@ -80,9 +80,12 @@ impl ExprBinder<'_> {
         if names.last().is_some_and(|name| name.as_deref() == Some(crate::parse::VARIADIC)) {
             return internal::variadic_call(&name, schema, args);
         }
+        let makes_record = name.ends_with("populate_record");
+        let like = makes_record.then(|| plain_args(call).ok()?.first().copied()).flatten();
+        let domain = like.zip(args.first()).and_then(|(syntax, like)| self.domain_of(syntax, like));
         let expr = citext::call(&name, schema, named::by_position(&name, &names, args)?)?;
-        if name.ends_with("populate_record") {
-            return self.binder.checked(expr.ty(), expr);
+        if makes_record {
+            return self.binder.checked(domain.unwrap_or(expr.ty()), expr);
         }
         self.set_returning(expr)
     }

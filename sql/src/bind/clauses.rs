@@ -38,6 +38,7 @@ impl Binder<'_> {
         if list.is_empty() {
             return Ok(None);
         }
+        let (is_distinct, list) = sets::quantified(list);
         let mut by = GroupBy { keys: Vec::new(), sets: vec![Vec::new()] };
         for item in list {
             let mut lists = Vec::new();
@@ -52,6 +53,9 @@ impl Binder<'_> {
         }
         if !list.iter().any(sets::is_of_sets) {
             by.sets.clear();
+        } else if is_distinct {
+            let mut seen = std::collections::BTreeSet::new();
+            by.sets.retain(|set| seen.insert(std::collections::BTreeSet::from_iter(set.clone())));
         }
         Ok(Some(by))
     }

@@ -25,6 +25,8 @@ pub(super) enum Marker {
     Set(usize),
     Sequence(usize),
     Subquery(usize),
+    /// A volatile condition that a guard looks at too.
+    Decision(usize),
 }
 
 impl Marker {
@@ -35,6 +37,7 @@ impl Marker {
             Marker::Set(index) => (3 << 32) + index,
             Marker::Sequence(index) => (4 << 32) + index,
             Marker::Subquery(index) => (5 << 32) + index,
+            Marker::Decision(index) => (6 << 32) + index,
         }
     }
 
@@ -46,6 +49,7 @@ impl Marker {
             3 => Marker::Set(index),
             4 => Marker::Sequence(index),
             5 => Marker::Subquery(index),
+            6 => Marker::Decision(index),
             _ => return None,
         })
     }
@@ -73,12 +77,15 @@ pub(super) struct Pending {
 #[derive(Clone, Default)]
 pub(super) struct Collected {
     pub aggregates: Vec<AggregateCall>,
+    /// Direct arguments of `rank(…) WITHIN GROUP` and its kin. They are within `aggregates`, but may look at grouped columns only.
+    pub direct_args: Vec<Expr>,
     pub windows: Vec<WindowCall>,
     pub sets: Vec<SetFunction>,
     pub sequences: Vec<SequenceCall>,
     pub subqueries: Vec<Pending>,
     /// Of the markers that are being attached, by slot.
     guards: BTreeMap<usize, Expr>,
+    decisions: Vec<Expr>,
 }
 
 impl Collected {
@@ -99,7 +106,8 @@ impl Collected {
     pub fn attach(&mut self, mut plan: Plan, exprs: &mut [&mut Expr]) -> Result<Plan> {
         let mut slots = BTreeMap::new();
         if !self.is_empty() {
-            self.guards = guard::guards(exprs);
+            exprs.iter_mut().for_each(|expr| guard::put_decisions_aside(expr, false, &mut self.decisions));
+            self.guards = guard::guards(exprs, &self.decisions);
         }
         for expr in exprs.iter() {
             plan = self.attach_one(plan, expr, &mut slots)?;
@@ -138,6 +146,14 @@ impl Collected {
                     guard.into_iter().for_each(|guard| guard::guard_call(&mut call, guard));
                     slots.insert(slot, plan.width());
                     plan = Plan::Sequence { input: Box::new(plan), calls: vec![call] };
+                }
+                Some(Marker::Decision(index)) => {
+                    let mut decision = self.decisions[index].clone();
+                    plan = self.attach_one(plan, &decision, slots)?;
+                    resolve(&mut decision, slots);
+                    slots.insert(slot, plan.width());
+                    let expressions = plan.columns().into_iter().chain([guard::guarded(decision, guard)]).collect();
+                    plan = Plan::Project { input: Box::new(plan), expressions };
                 }
                 _ => {}
             }
@@ -207,7 +223,7 @@ impl Collected {
                         open.extend(comparison.columns());
                     }
                 }
-                Marker::Aggregate(_) | Marker::Window(_) => {}
+                Marker::Aggregate(_) | Marker::Window(_) | Marker::Decision(_) => {}
             }
         }
         seen

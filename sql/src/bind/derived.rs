@@ -33,6 +33,7 @@ pub(super) fn hypothetical_rank(expressions: &mut ExprBinder<'_>, call: &ast::Fu
         let message = format!("function {name} takes as many direct arguments as ordering columns");
         return Err(SqlError::new(SqlState::UNDEFINED_FUNCTION, message));
     }
+    expressions.collected.direct_args.extend(values.iter().cloned());
     let mut branches = Vec::new();
     for (key, value) in keys.iter().zip(values) {
         branches.push(comes_before(key, value)?);

@@ -103,7 +103,8 @@ impl Binder<'_> {
 }
 
 impl ExprBinder<'_> {
-    /// The domain of a column, a cast or a function's result; `expr` is what `syntax` was bound as.
+    /// The domain of a column, a cast or a function's result, or of a choice among or an array of values of one domain;
+    /// `expr` is what `syntax` was bound as.
     pub(super) fn domain_of(&mut self, syntax: &Syntax, expr: &Expr) -> Option<DataType> {
         let declared = match (syntax, expr) {
             (Syntax::Nested(inner), _) => return self.domain_of(inner, expr),
@@ -111,10 +112,32 @@ impl ExprBinder<'_> {
             (Syntax::CompoundIdentifier(parts), _) => self.compound(parts).ok()?.domain?,
             (Syntax::Cast { data_type, .. }, _) => self.binder.data_type(data_type).ok()?.0,
             (Syntax::Function(_), Expr::Routine { call, .. }) => self.binder.catalog.routine_by_oid(call.oid)?.returns,
+            (Syntax::Function(call), Expr::Coalesce { args, .. }) => {
+                self.common_domain(plain_args(call).ok()?, args)?
+            }
+            (Syntax::Case { conditions, else_result: Some(last), .. }, Expr::Case { branches, otherwise, .. }) => {
+                let written = conditions.iter().map(|branch| &branch.result).chain([&**last]);
+                self.common_domain(written, branches.iter().map(|(_, result)| result).chain(otherwise.as_deref()))?
+            }
+            (Syntax::Array(array), Expr::Array { elements, .. }) => {
+                self.common_domain(&array.elem, elements)?.array()?
+            }
             _ => return None,
         };
         let is_domain = declared.user_kind() == Some(Kind::Domain);
         (is_domain && base_type((declared, -1), self.binder.catalog).0 == expr.ty()).then_some(declared)
+    }
+
+    fn common_domain<'e>(
+        &mut self,
+        written: impl IntoIterator<Item = &'e Syntax>,
+        bound: impl IntoIterator<Item = &'e Expr>,
+    ) -> Option<DataType> {
+        written
+            .into_iter()
+            .zip(bound)
+            .map(|(syntax, expr)| self.domain_of(syntax, expr))
+            .reduce(|a, b| a.filter(|_| a == b))?
     }
 
     /// The domain that a polymorphic result stands for: that of all arguments which are `declared` as it is.
@@ -130,7 +153,8 @@ impl ExprBinder<'_> {
         }
         let given = plain_args(call).ok()?.into_iter().zip(args).zip(declared);
         let alike = given.filter(|((_, arg), declared)| **declared == result && arg.ty() != DataType::UNKNOWN);
-        alike.map(|((syntax, arg), _)| self.domain_of(syntax, arg)).reduce(|a, b| a.filter(|_| a == b))?
+        let (written, bound): (Vec<_>, Vec<_>) = alike.map(|(pair, _)| pair).unzip();
+        self.common_domain(written, bound)
     }
 
     /// An explicit cast.

@@ -12,7 +12,7 @@ use super::{
     condition::{apply_filtered, full_join, make_nullable, right_join},
     expr::{Clause, ExprBinder},
     scope::{Names, Scope, ScopeColumn, qualified},
-    table_function::{calls_of, defined_columns},
+    table_function::{TableCall, calls_of, defined_columns},
 };
 use crate::{
     catalog::{Relation, RelationKind, system},
@@ -31,6 +31,8 @@ pub(super) struct CteEnv {
     pub name: String,
     pub id: u32,
     pub columns: Vec<OutputColumn>,
+    /// False for a change without RETURNING.
+    pub has_rows: bool,
     pub up: Ctes,
 }
 
@@ -113,7 +115,8 @@ impl Binder<'_> {
                 self.table_function(&calls_of(call)?, alias.as_ref(), *with_ordinality, left, around)
             }
             TableFactor::UNNEST { alias, array_exprs, with_ordinality, .. } => {
-                let calls: Vec<ast::Function> = array_exprs.iter().map(super::table_function::unnest).collect();
+                let call = |array| TableCall { call: super::table_function::unnest(array), columns: Vec::new() };
+                let calls: Vec<TableCall> = array_exprs.iter().map(call).collect();
                 self.table_function(&calls, alias.as_ref(), *with_ordinality, left, around)
             }
             TableFactor::Derived { lateral, subquery, alias, sample: None } => {
@@ -147,6 +150,12 @@ impl Binder<'_> {
         if schema.is_none() {
             let mut cte = around.ctes.as_ref();
             while let Some(found) = cte {
+                if found.name == table && !found.has_rows {
+                    let message = format!("WITH query \"{table}\" does not have a RETURNING clause");
+                    return Err(
+                        SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message).at(self.position(name.span().start))
+                    );
+                }
                 if found.name == table {
                     let scope = Scope::of_columns(alias_name.as_deref().unwrap_or(&table), &found.columns);
                     let types = found.columns.iter().map(|column| column.ty).collect();
@@ -231,7 +240,7 @@ impl Binder<'_> {
 
     fn table_function(
         &self,
-        calls: &[ast::Function],
+        calls: &[TableCall],
         alias: Option<&ast::TableAlias>,
         ordinality: bool,
         left: &Scope,
@@ -243,9 +252,14 @@ impl Binder<'_> {
         let mut expressions = ExprBinder::new(self, names, around.ctes.clone(), Clause::From);
         let mut functions = Vec::new();
         let mut columns = Vec::new();
-        let defined = defined_columns(self, alias)?;
-        let name = calls.first().map_or(Ok(String::new()), |call| qualified(&call.name).map(|(_, name)| name))?;
-        for call in calls {
+        // The types that lists of columns name, by the places of those columns.
+        let mut declared = Vec::new();
+        let name =
+            calls.first().map_or(Ok(String::new()), |first| qualified(&first.call.name).map(|(_, name)| name))?;
+        for listed @ TableCall { call, .. } in calls {
+            let list = listed.columns(alias, calls.len())?;
+            let defined = defined_columns(self, list)?;
+            declared.extend((columns.len()..).zip(list.iter().filter_map(|column| column.data_type.as_ref())));
             let sets = expressions.collected.sets.len();
             let expr = expressions.table_function(call, defined.as_ref())?;
             let mut function = match expressions.collected.sets.len() - sets {
@@ -272,13 +286,12 @@ impl Binder<'_> {
             });
         }
         let mut plan = Plan::ProjectSet { input: Box::new(input), functions, ordinality };
-        if skip > 0 || defined.is_some() {
+        if skip > 0 || !declared.is_empty() {
             let mut expressions = plan.columns().split_off(skip);
-            for (expr, ty) in expressions
-                .iter_mut()
-                .zip(alias.iter().flat_map(|alias| &alias.columns).filter_map(|column| column.data_type.as_ref()))
-            {
-                *expr = self.checked(self.data_type(ty)?.0, expr.clone())?;
+            for (at, ty) in declared {
+                let sized =
+                    cast::coerce(expressions[at].clone(), columns[at].ty, columns[at].typmod, CastContext::Assignment)?;
+                expressions[at] = self.checked(self.data_type(ty)?.0, sized)?;
             }
             plan = Plan::Project { input: Box::new(plan), expressions };
         }

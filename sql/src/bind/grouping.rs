@@ -40,6 +40,12 @@ impl ExprBinder<'_> {
         let plan = self.collected.attach(plan, &mut before)?;
         let mut state =
             Groups { scope: self.names.scope, exprs: groups, keys, in_sets: !sets.is_empty(), relied_on: Vec::new() };
+        for mut arg in std::mem::take(&mut self.collected.direct_args) {
+            state.rewrite(&mut arg, self)?;
+            if state.in_sets && !arg.columns().is_empty() {
+                return Err(SqlError::unsupported("a column of a grouping set as the direct argument of a rank"));
+            }
+        }
         let mut failure = None;
         self.for_each_after(outputs, &mut |this, expr| {
             if let Err(error) = state.rewrite(expr, this)

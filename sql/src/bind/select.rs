@@ -123,7 +123,7 @@ impl Binder<'_> {
             Ok(columns)
         };
         if recursive && let Some((plan, columns)) = self.recursive(&cte.query, id, &name, &rename, up, ctes)? {
-            return Ok((CteEnv { name, id, columns, up: ctes.clone() }, plan));
+            return Ok((CteEnv { name, id, columns, has_rows: true, up: ctes.clone() }, plan));
         }
         if matches!(&*cte.query.body, SetExpr::Merge(_)) {
             return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "MERGE not supported in WITH query"));
@@ -139,7 +139,8 @@ impl Binder<'_> {
             Some(output) => self.change_cte(output)?,
             None => self.settled_query(&cte.query, up, ctes)?,
         };
-        Ok((CteEnv { name: name.clone(), id, columns: rename(columns)?, up: ctes.clone() }, plan))
+        let has_rows = !columns.is_empty() || !is_change(&cte.query);
+        Ok((CteEnv { name: name.clone(), id, columns: rename(columns)?, has_rows, up: ctes.clone() }, plan))
     }
 
     /// A UNION whose right side reads what is being defined; `None` where it is an ordinary query.
@@ -161,7 +162,7 @@ impl Binder<'_> {
         let (ctes, definitions) = self.definitions(query, up, ctes)?;
         let (initial, columns) = self.settle_bound(self.set_expr(left, up, &ctes)?)?;
         let columns = rename(columns)?;
-        let itself = CteEnv { name: name.to_owned(), id, columns: columns.clone(), up: ctes };
+        let itself = CteEnv { name: name.to_owned(), id, columns: columns.clone(), has_rows: true, up: ctes };
         let (mut step, step_columns) = self.set_expr(right, up, &Some(Rc::new(itself)))?;
         let refused = [
             (query.order_by.is_some(), "ORDER BY"),
@@ -389,6 +390,7 @@ impl Binder<'_> {
         let Item { mut plan, scope } = self.from(&select.from, around)?;
         let names = Names { scope: &scope, up };
         let mut expressions = ExprBinder::new(self, names, ctes.clone(), Clause::Where);
+        super::window::check_names(&select.named_window)?;
         expressions.windows = &select.named_window;
         if let Some(selection) = &select.selection {
             let mut condition = expressions.condition(selection)?;

@@ -21,6 +21,17 @@ pub(super) struct GroupBy {
     pub sets: Vec<Vec<usize>>,
 }
 
+/// Returns whether it is `GROUP BY DISTINCT`, and the items behind that word.
+pub(super) fn quantified(items: &[ast::Expr]) -> (bool, &[ast::Expr]) {
+    let is_mark = |name: &ast::ObjectName| {
+        super::scope::qualified(name).is_ok_and(|(_, name)| name == crate::parse::DISTINCT_SETS)
+    };
+    match items {
+        [ast::Expr::Function(call), rest @ ..] if is_mark(&call.name) => (true, rest),
+        _ => (false, items),
+    }
+}
+
 pub(super) fn is_of_sets(item: &ast::Expr) -> bool {
     matches!(item, ast::Expr::GroupingSets(_) | ast::Expr::Cube(_) | ast::Expr::Rollup(_))
 }

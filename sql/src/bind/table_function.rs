@@ -21,9 +21,14 @@ const DEFINED: [(&str, &str); 4] = [
     ("jsonb_to_recordset", "jsonb_populate_recordset"),
 ];
 
+/// A call in FROM, and the columns that it is said to have within `ROWS FROM`.
+pub(super) struct TableCall {
+    pub call: ast::Function,
+    pub columns: Vec<ast::TableAliasColumnDef>,
+}
+
 /// `AS t (a integer, b text)`: a list with types, which is for functions that return any record.
-pub(super) fn defined_columns(binder: &Binder<'_>, alias: Option<&ast::TableAlias>) -> Result<Option<RowType>> {
-    let columns = alias.map_or(&[][..], |alias| &alias.columns);
+pub(super) fn defined_columns(binder: &Binder<'_>, columns: &[ast::TableAliasColumnDef]) -> Result<Option<RowType>> {
     if columns.iter().all(|column| column.data_type.is_none()) {
         return Ok(None);
     }
@@ -36,17 +41,65 @@ pub(super) fn defined_columns(binder: &Binder<'_>, alias: Option<&ast::TableAlia
 }
 
 /// Returns the calls of `ROWS FROM (…)`, or the one that stands alone.
-pub(super) fn calls_of(call: ast::Function) -> Result<Vec<ast::Function>> {
+pub(super) fn calls_of(call: ast::Function) -> Result<Vec<TableCall>> {
+    let plain = |call| TableCall { call, columns: Vec::new() };
     match qualified(&call.name)?.1.as_str() {
-        "unnest" if plain_args(&call)?.len() > 1 => return Ok(plain_args(&call)?.into_iter().map(unnest).collect()),
+        "unnest" if plain_args(&call).is_ok_and(|args| args.len() > 1) => {
+            return Ok(plain_args(&call)?.into_iter().map(unnest).map(plain).collect());
+        }
         crate::parse::ROWS_FROM => {}
-        _ => return Ok(vec![call]),
+        _ => return Ok(vec![plain(call)]),
     }
-    let inner = plain_args(&call)?.into_iter().map(|arg| match arg {
-        ast::Expr::Function(call) => calls_of(call.clone()),
-        other => Err(SqlError::new(SqlState::SYNTAX_ERROR, format!("syntax error at or near \"{other}\""))),
-    });
-    Ok(inner.collect::<Result<Vec<_>>>()?.concat())
+    let mut calls: Vec<TableCall> = Vec::new();
+    for arg in plain_args(&call)? {
+        match (arg, calls.last_mut()) {
+            (ast::Expr::Function(list), Some(last)) if qualified(&list.name)?.1 == crate::parse::COLUMN_LIST => {
+                last.columns = listed_columns(list).ok_or_else(|| misplaced(&"AS"))?;
+            }
+            (ast::Expr::Function(call), _) => calls.extend(calls_of(call.clone())?),
+            (other, _) => return Err(misplaced(other)),
+        }
+    }
+    Ok(calls)
+}
+
+/// Reads what `parse::spellings` has made of a list of columns.
+fn listed_columns(list: &ast::Function) -> Option<Vec<ast::TableAliasColumnDef>> {
+    let ast::FunctionArguments::List(list) = &list.args else { return None };
+    let column = |arg: &ast::FunctionArg| match arg {
+        ast::FunctionArg::Named { name, arg, .. }
+        | ast::FunctionArg::ExprNamed { name: ast::Expr::Identifier(name), arg, .. } => {
+            let ast::FunctionArgExpr::Expr(ast::Expr::Cast { data_type, .. }) = arg else { return None };
+            Some(ast::TableAliasColumnDef { name: name.clone(), data_type: Some(data_type.clone()) })
+        }
+        _ => None,
+    };
+    list.args.iter().map(column).collect()
+}
+
+fn misplaced(syntax: &dyn std::fmt::Display) -> SqlError {
+    SqlError::new(SqlState::SYNTAX_ERROR, format!("syntax error at or near \"{syntax}\""))
+}
+
+impl TableCall {
+    /// Returns its list of columns: its own, or that of the alias if it is the only one of `count` calls. Fails with 42601 where
+    /// the alias has a list with types that is for nobody.
+    pub(super) fn columns<'c>(
+        &'c self,
+        alias: Option<&'c ast::TableAlias>,
+        count: usize,
+    ) -> Result<&'c [ast::TableAliasColumnDef]> {
+        let typed = alias.filter(|alias| alias.columns.iter().any(|column| column.data_type.is_some()));
+        let message = match typed {
+            None => return Ok(&self.columns),
+            Some(_) if count > 1 => "ROWS FROM() with multiple functions cannot have a column definition list",
+            Some(_) if !self.columns.is_empty() => {
+                "multiple column definition lists are not allowed for the same function"
+            }
+            Some(alias) => return Ok(&alias.columns),
+        };
+        Err(SqlError::new(SqlState::SYNTAX_ERROR, message))
+    }
 }
 
 pub(super) fn unnest(array: &ast::Expr) -> ast::Function {

@@ -42,6 +42,8 @@ pub(super) fn as_written(mut relation: Arc<Relation>, alias: Option<&str>) -> Ar
         && let RelationKind::Table(table) = &mut Arc::make_mut(&mut relation).kind
     {
         table.details.materialized = None;
+        // It takes what its query gives, also the NULLs of an outer join.
+        table.domains.clear();
     }
     relation
 }

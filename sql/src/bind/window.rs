@@ -3,7 +3,7 @@
 use sqlparser::ast;
 
 use super::{
-    build::{marked, settle, unify},
+    build::{marked, settle, text, unify},
     call::plain_args,
     collect::Marker,
     expr::{Clause, ExprBinder},
@@ -14,7 +14,7 @@ use crate::{
     names::fold,
     parse::Exclusion,
     plan::{Frame, FrameBound, FrameUnit, SortKey, WindowCall, WindowFunction},
-    types::{DataType, convert::CastContext},
+    types::{DataType, Interval, Value, convert::CastContext},
 };
 
 /// Named windows of one query; each may inherit from the one before.
@@ -194,8 +194,9 @@ impl ExprBinder<'_> {
                 format!("argument of {units} must not contain variables"),
             ));
         }
-        if !offset.columns().is_empty() {
-            return Err(SqlError::unsupported("a subquery or an aggregate in the offset of a frame"));
+        if offset.columns().into_iter().any(|slot| !matches!(Marker::of(slot), Some(Marker::Subquery(_)))) {
+            let message = format!("aggregate functions are not allowed in window {units}");
+            return Err(SqlError::new(SqlState::GROUPING_ERROR, message));
         }
         if units != ast::WindowFrameUnits::Range {
             return cast::coerce(offset, DataType::INT8, -1, CastContext::Assignment);
@@ -208,6 +209,11 @@ impl ExprBinder<'_> {
         if key.expr.ty() == DataType::TIME {
             // The same order, and sums do not wrap round at midnight.
             key.expr = cast::coerce(key.expr.clone(), DataType::INTERVAL, -1, CastContext::Explicit)?;
+        }
+        if key.expr.ty() == DataType::TIMETZ {
+            let seconds = function::call("date_part", None, vec![text("epoch"), key.expr.clone()])?;
+            let second = Value::Interval(Interval { micros: 1_000_000, ..Interval::default() });
+            key.expr = function::operator("*", Some(seconds), Expr::constant(second, DataType::INTERVAL))?;
         }
         let ty = match key.expr.ty() {
             DataType::INT2 | DataType::INT4 | DataType::INT8 => DataType::INT8,
@@ -224,6 +230,15 @@ impl ExprBinder<'_> {
         }
         let sign = if precedes == key.descending { "+" } else { "-" };
         function::operator(sign, Some(key.expr.clone()), cast::coerce(offset, ty, -1, CastContext::Implicit)?)
+    }
+}
+
+/// Fails with 42P20 if the WINDOW clause has a name twice.
+pub(super) fn check_names(windows: &[ast::NamedWindowDefinition]) -> Result<()> {
+    let mut names = std::collections::BTreeSet::new();
+    match windows.iter().map(|window| fold(&window.0)).find(|name| !names.insert(name.clone())) {
+        Some(name) => Err(windowing(format!("window \"{name}\" is already defined"))),
+        None => Ok(()),
     }
 }
 

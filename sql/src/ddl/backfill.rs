@@ -13,6 +13,7 @@ use txn::{LockMode, ScanRequest, Txn, WaitPolicy};
 use super::{
     ChangeState, SchemaChange,
     callers::must_be_callable,
+    composite::DroppedField,
     constraint::{verify_check, verify_unique},
     drop::discard,
     pass::Pass,
@@ -43,6 +44,8 @@ pub struct Rebuild {
     pub fill_default: Option<ColumnId>,
     /// The column at this position of the old table is computed anew, over the old row.
     pub convert: Option<(usize, Expr)>,
+    /// Records lose this field.
+    pub dropped_field: Option<DroppedField>,
 }
 
 /// Makes key spaces ready for bulk writes: should this transaction not commit, their garbage records stay behind.
@@ -133,7 +136,7 @@ pub(super) async fn rebuild_table(
     for space in kept {
         discard(change, old.id, space).await?;
     }
-    if how.convert.is_some() {
+    if how.convert.is_some() || how.dropped_field.is_some() {
         for check in table.checks.iter().filter(|check| table.is_validated(check.oid)) {
             verify_check(change, &new, check).await?;
         }
@@ -169,7 +172,7 @@ async fn convert_row(
 ) -> Result<Row> {
     let mut result = Vec::with_capacity(row.len() + 1);
     for column in new.columns() {
-        let value = match (old.slot(column.id), &how.convert) {
+        let mut value = match (old.slot(column.id), &how.convert) {
             (Some(slot), Some((converted, expr))) if slot == *converted => expr.eval(row, &change.environment.eval)?,
             (Some(slot), _) => row[slot].clone(),
             (None, _) => match filler {
@@ -183,6 +186,9 @@ async fn convert_row(
                 None => Value::Null,
             },
         };
+        if let Some(field) = &how.dropped_field {
+            field.remove(&mut value, column.ty);
+        }
         if value.is_null() && column.not_null {
             return Err(super::constraint::contains_nulls(new, &column.name));
         }

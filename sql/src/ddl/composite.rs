@@ -1,26 +1,34 @@
 //! Composite types: CREATE TYPE … AS (…), and ALTER TYPE … ATTRIBUTE.
 //!
 //! Stored records have their fields by position. So a type that a table uses may get more of them, which are NULL in what is
-//! stored; but it cannot lose one, or change its type.
+//! stored. When it loses one, the rows of those tables are written anew. The type of a field in use cannot change, as in PostgreSQL.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use sqlparser::ast;
 
 use super::{
     SchemaChange,
+    backfill::{Rebuild, rebuild_table},
     comment::move_up_comments,
+    create::check_defaults,
     fields::{check_mentions, check_other_mentions, rename_field},
+    foreign::stored,
+    parameters::collation_for,
+    table_mut,
     types::{may_use_type, put_type},
 };
 use crate::{
-    catalog::{CatalogView, Column, Relation, types::data_type},
+    catalog::{
+        CatalogView, Column, Relation, SessionCatalog,
+        types::{base_type, data_type},
+    },
     error::{Result, SqlError, SqlState},
     expr::functions::record::FIELDS_MAX,
     names::object_name,
     parse::types::{AttributeChange, NewAttribute},
     types::{
-        DataType, UserType,
+        DataType, UserType, UserTypes, Value,
         user::{Attribute, Definition},
     },
 };
@@ -34,24 +42,37 @@ pub(super) fn composite_named(change: &SchemaChange<'_>, name: &ast::ObjectName)
     Ok(found.filter(|ty| ty.attributes().is_some()).cloned())
 }
 
-pub(super) fn new_attributes(change: &SchemaChange<'_>, new: &[NewAttribute]) -> Result<Vec<Attribute>> {
+/// Returns the attributes of a new type, and the collations that were named for them.
+pub(super) fn new_attributes(
+    change: &SchemaChange<'_>,
+    new: &[NewAttribute],
+) -> Result<(Vec<Attribute>, BTreeMap<String, u32>)> {
     if new.len() > FIELDS_MAX {
         return Err(too_many());
     }
     let mut attributes: Vec<Attribute> = Vec::with_capacity(new.len());
-    for (name, ty) in new {
+    let mut collations = BTreeMap::new();
+    for new @ NewAttribute { name, .. } in new {
         if attributes.iter().any(|known| known.name == *name) {
             let message = format!("column \"{name}\" specified more than once");
             return Err(SqlError::new(SqlState::DUPLICATE_COLUMN, message));
         }
-        attributes.push(attribute(change, name, ty)?);
+        attributes.push(attribute(change, new, &mut collations)?);
     }
-    Ok(attributes)
+    Ok((attributes, collations))
 }
 
-fn attribute(change: &SchemaChange<'_>, name: &str, written: &ast::DataType) -> Result<Attribute> {
-    let (ty, typmod) = data_type(&written.to_string(), &change.catalog)?;
-
+/// Checks an attribute, and notes its collation.
+fn attribute(
+    change: &SchemaChange<'_>,
+    new: &NewAttribute,
+    collations: &mut BTreeMap<String, u32>,
+) -> Result<Attribute> {
+    let (name, (ty, typmod)) = (&new.name, data_type(&new.ty.to_string(), &change.catalog)?);
+    collations.remove(name);
+    if let Some(collation) = &new.collation {
+        collations.insert(name.clone(), collation_for(base_type((ty, typmod), &change.catalog).0, collation)?);
+    }
     if ty.relation().is_some() {
         return Err(SqlError::unsupported("the type of a table's rows within a composite type"));
     }
@@ -63,7 +84,7 @@ fn attribute(change: &SchemaChange<'_>, name: &str, written: &ast::DataType) -> 
     Ok(Attribute { name: name.to_owned(), ty, typmod })
 }
 
-pub(super) fn alter_attributes(
+pub(super) async fn alter_attributes(
     change: &mut SchemaChange<'_>,
     mut ty: UserType,
     changes: &[AttributeChange],
@@ -75,17 +96,69 @@ pub(super) fn alter_attributes(
         let field = match alteration {
             AttributeChange::Add(_) => continue,
             AttributeChange::Rename { from, to } => rename_field(change, &before, ty.oid, from, to).map(|()| from)?,
-            AttributeChange::Drop { name, .. } | AttributeChange::Type((name, _)) => {
+            AttributeChange::Drop { name, .. } | AttributeChange::Type(NewAttribute { name, .. }) => {
                 check_mentions(change, &before, name).map(|()| name)?
             }
         };
         check_other_mentions(change, &types_holding(change, ty.oid), field)?;
+        let position = before.attributes(ty.oid).into_iter().flatten().position(|known| known.name == *field);
+        if let (AttributeChange::Drop { .. }, Some(position)) = (alteration, position) {
+            drop_stored_field(change, DroppedField { ty: ty.oid, position, before }).await?;
+        }
+    }
+    Ok(())
+}
+
+/// An attribute that stored records still have.
+#[derive(Clone)]
+pub struct DroppedField {
+    ty: DataType,
+    position: usize,
+    /// The catalog that they were written by.
+    before: SessionCatalog,
+}
+
+impl DroppedField {
+    /// Takes the field out of all records within a value of type `ty`.
+    pub(super) fn remove(&self, value: &mut Value, ty: DataType) {
+        match value {
+            Value::Array(array) => {
+                array.values.iter_mut().for_each(|item| self.remove(item, ty.element().unwrap_or(ty)))
+            }
+            Value::Record(record) => {
+                let attributes = self.before.attributes(ty).unwrap_or_default();
+                record
+                    .values
+                    .iter_mut()
+                    .zip(attributes)
+                    .for_each(|(field, attribute)| self.remove(field, attribute.ty));
+                if ty == self.ty && self.position < record.values.len() {
+                    record.values.remove(self.position);
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Rewrites the tables that hold values of the type.
+async fn drop_stored_field(change: &mut SchemaChange<'_>, field: DroppedField) -> Result<()> {
+    let holders = types_holding(change, field.ty);
+    let holds = |column: &Column| is_among(column.ty, &holders);
+    let relations = field.before.snapshot.relations();
+    for relation in relations.filter(|relation| relation.table().is_some() && relation.columns().iter().any(holds)) {
+        let old = stored(change, relation.id)?;
+        check_defaults(change, &old)?;
+        let mut new = old.clone();
+        table_mut(&mut new)?.columns.iter_mut().for_each(|column| column.missing = None);
+        rebuild_table(change, &old, new, Rebuild { dropped_field: Some(field.clone()), ..Rebuild::default() }).await?;
     }
     Ok(())
 }
 
 fn alter_attribute(change: &mut SchemaChange<'_>, ty: &mut UserType, alteration: &AttributeChange) -> Result<()> {
     let (oid, type_name) = (ty.oid, ty.name.clone());
+    let collations = &mut ty.attribute_collations;
     let Definition::Composite(attributes) = &mut ty.definition else {
         return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("\"{type_name}\" is not a composite type")));
     };
@@ -112,9 +185,9 @@ fn alter_attribute(change: &mut SchemaChange<'_>, ty: &mut UserType, alteration:
         }
     };
     match alteration {
-        AttributeChange::Add((name, written)) => {
-            check_free(attributes, name)?;
-            let attribute = attribute(change, name, written)?;
+        AttributeChange::Add(new) => {
+            check_free(attributes, &new.name)?;
+            let attribute = attribute(change, new, collations)?;
             must_not_contain(&attribute)?;
             if attributes.len() >= FIELDS_MAX {
                 return Err(too_many());
@@ -123,7 +196,7 @@ fn alter_attribute(change: &mut SchemaChange<'_>, ty: &mut UserType, alteration:
         }
         AttributeChange::Drop { name, if_exists } => match find(attributes, name) {
             Ok(position) => {
-                check_unused(change, oid, &type_name, &[])?;
+                collations.remove(name);
                 move_up_comments(change, oid, position)?;
                 attributes.remove(position);
             }
@@ -132,16 +205,18 @@ fn alter_attribute(change: &mut SchemaChange<'_>, ty: &mut UserType, alteration:
             }
             Err(error) => return Err(error),
         },
-        AttributeChange::Type((name, written)) => {
-            let position = find(attributes, name)?;
+        AttributeChange::Type(new) => {
+            let position = find(attributes, &new.name)?;
             check_unused(change, oid, &type_name, &[])?;
-            attributes[position] = attribute(change, name, written)?;
+            attributes[position] = attribute(change, new, collations)?;
             must_not_contain(&attributes[position])?;
         }
         AttributeChange::Rename { from, to } => {
             let position = find(attributes, from)?;
             check_free(attributes, to)?;
             attributes[position].name.clone_from(to);
+            let collation = collations.remove(from);
+            collations.extend(collation.map(|collation| (to.clone(), collation)));
         }
     }
     Ok(())

@@ -60,7 +60,7 @@ pub(super) async fn create_domain(
     }
     let collation =
         new.collation.as_ref().map(|collation| super::parameters::collation_for(base, collation)).transpose()?;
-    create_type(change, name, Kind::Domain, Definition::Domain(domain), collation).await
+    create_type(change, name, Kind::Domain, Definition::Domain(domain), |ty| ty.collation = collation).await
 }
 
 /// Of a domain or an array of one: itself, and what it is made of in the end.

@@ -38,9 +38,10 @@ pub(super) fn columns_like(
     if let Some(ty) = composite_named(change, &like.model)? {
         may_use_type(change, ty.oid)?;
         let column = |(position, field): (usize, &Attribute)| {
+            let collation = ty.attribute_collations.get(&field.name).copied();
             let (domain, ty, typmod) = base_of(change, (field.ty, field.typmod))?;
             let column = Column::plain(ColumnId((taken + position + 1) as u16), field.name.clone(), ty, typmod);
-            Ok(ColumnSpec { column, domain, sequence: None, generated: None, collation: None })
+            Ok(ColumnSpec { column, domain, sequence: None, generated: None, collation })
         };
         return ty.attributes().unwrap_or_default().iter().enumerate().map(column).collect();
     }

@@ -57,6 +57,7 @@ async fn new_view(change: &mut SchemaChange<'_>, create: &ast::CreateView) -> Re
         return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
     }
     let mut relation = new_table(change, &schema, &name, view.columns).await?;
+    table_mut(&mut relation)?.domains = view.domains;
     let details = &mut table_mut(&mut relation)?.details;
     set_parameters(&mut details.options, OF_TABLES, &storage::of_relation(&create.options)?)?;
     for (id, collation) in view.collations {

@@ -40,11 +40,12 @@ pub(super) async fn type_statement(change: &mut SchemaChange<'_>, statement: &Ty
     match statement {
         TypeStatement::CreateEnum { name, labels } => {
             let definition = Definition::Enum(new_labels(change, labels).await?);
-            create_type(change, name, Kind::Enum, definition, None).await
+            create_type(change, name, Kind::Enum, definition, |_| ()).await
         }
         TypeStatement::CreateComposite { name, attributes } => {
-            let definition = Definition::Composite(new_attributes(change, attributes)?);
-            create_type(change, name, Kind::Composite, definition, None).await
+            let (attributes, collations) = new_attributes(change, attributes)?;
+            let collate = |ty: &mut UserType| ty.attribute_collations = collations;
+            create_type(change, name, Kind::Composite, Definition::Composite(attributes), collate).await
         }
         TypeStatement::CreateDomain { name, domain } => create_domain(change, name, domain).await,
         TypeStatement::Alter { name, change: alteration, .. } => alter_type(change, name, alteration).await,
@@ -53,12 +54,13 @@ pub(super) async fn type_statement(change: &mut SchemaChange<'_>, statement: &Ty
     }
 }
 
+/// Stores a new type, to which `collate` gives its collations.
 pub(super) async fn create_type(
     change: &mut SchemaChange<'_>,
     name: &ast::ObjectName,
     kind: Kind,
     definition: Definition,
-    collation: Option<u32>,
+    collate: impl FnOnce(&mut UserType),
 ) -> Result<()> {
     let (schema, name) = object_name(name)?;
     let schema = super::temporary::schema_for(change, false, schema.as_deref(), &name).await?;
@@ -69,19 +71,19 @@ pub(super) async fn create_type(
     let oid = kind
         .oid(number)
         .ok_or_else(|| SqlError::new(SqlState::PROGRAM_LIMIT_EXCEEDED, "out of object identifiers for types"))?;
-    put_type(
-        change,
-        UserType {
-            oid,
-            schema_oid: schema.oid,
-            schema: schema.name.clone(),
-            name,
-            owner: change.environment.eval.session.user.clone(),
-            acl: initial_acl(change, Object::Type, schema.oid),
-            definition,
-            collation,
-        },
-    )
+    let mut ty = UserType {
+        oid,
+        schema_oid: schema.oid,
+        schema: schema.name.clone(),
+        name,
+        owner: change.environment.eval.session.user.clone(),
+        acl: initial_acl(change, Object::Type, schema.oid),
+        definition,
+        collation: None,
+        attribute_collations: Default::default(),
+    };
+    collate(&mut ty);
+    put_type(change, ty)
 }
 
 /// Stores a type, or its next version.
@@ -157,7 +159,7 @@ async fn alter_type(change: &mut SchemaChange<'_>, name: &ast::ObjectName, alter
             labels[position].name.clone_from(to);
             return put_renamed_label(change, ty, from, to);
         }
-        TypeChange::Attributes(changes) => return alter_attributes(change, ty, changes),
+        TypeChange::Attributes(changes) => return alter_attributes(change, ty, changes).await,
         TypeChange::Rename(to) => {
             if !is_type_name_free(&change.catalog, &ty.schema, to) {
                 return Err(exists(to));

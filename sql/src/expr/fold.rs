@@ -135,12 +135,15 @@ impl Expr {
     /// an index; but a plan outlives the settings.
     fn writes_by_settings(&self) -> bool {
         let plain = |ty: DataType| ty.element().unwrap_or(ty);
-        let is_affected = |value: &Expr| matches!(plain(value.ty()), DataType::FLOAT4 | DataType::FLOAT8 | DataType::BYTEA);
+        let is_affected =
+            |value: &Expr| matches!(plain(value.ty()), DataType::FLOAT4 | DataType::FLOAT8 | DataType::BYTEA);
         match self {
             Expr::Cast { expr, to, .. } => registry::category(plain(*to)) == 'S' && is_affected(expr),
             Expr::Call { function, args, .. } => {
                 let function = function::get(*function);
-                makes_text(function) && function.args.iter().any(|ty| ty.is_polymorphic()) && args.iter().any(is_affected)
+                makes_text(function)
+                    && function.args.iter().any(|ty| ty.is_polymorphic())
+                    && args.iter().any(is_affected)
             }
             _ => false,
         }

@@ -32,7 +32,6 @@ const CLAUSES: &[&[&str]] = &[
     &["ATTACH", "PARTITION"],
     &["DETACH", "PARTITION"],
     &["BETWEEN", "SYMMETRIC"],
-    &["GROUP", "BY", "DISTINCT"],
     &["SEARCH", "BREADTH", "FIRST"],
     &["SEARCH", "DEPTH", "FIRST"],
     &["SECURITY", "LABEL"],

@@ -44,6 +44,8 @@ const CLAUSES: &[Rewrite] = &[
     spellings::signature_length,
     spellings::trim_spaces,
     spellings::rows_from,
+    spellings::column_list,
+    spellings::group_quantifier,
     spellings::variadic,
     spellings::beginning,
     spellings::named_argument,

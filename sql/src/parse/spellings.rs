@@ -5,6 +5,8 @@
 //! | `a ISNULL`, `a NOTNULL` | `a IS NULL`, `a IS NOT NULL` |
 //! | `TRIM(BOTH FROM a)` | `TRIM(BOTH ' ' FROM a)` |
 //! | `ROWS FROM (f(), g())` | `"ROWS FROM"(f(), g())` |
+//! | `ROWS FROM (f() AS (a int))` | `"ROWS FROM"(f(), "COLUMN LIST"(a => "COLUMN TYPE"::int))` |
+//! | `GROUP BY ALL a`, `GROUP BY DISTINCT a` | `GROUP BY a`, `GROUP BY "DISTINCT SETS"(), a` |
 //! | `f(VARIADIC a)` | `f("VARIADIC" => a)` |
 //! | `f(a := 1)` | `f(a => 1)` |
 //! | `WHERE CURRENT OF c` | `WHERE "CURRENT OF"(c)` |
@@ -14,7 +16,7 @@
 //! | `= ANY (VALUES …)` | `= ANY (SELECT * FROM (VALUES …) AS "*VALUES*")` |
 //! | `SET LOCAL SESSION AUTHORIZATION r` | `SET LOCAL session_authorization TO r` |
 //! | `CREATE VIEW v AS … WITH CHECK OPTION` | `CREATE VIEW v WITH (check_option = cascaded) AS …` |
-//! | `'1 day'::interval PRECEDING` | `('1 day')::interval PRECEDING` |
+//! | `'1 day'::interval PRECEDING`, `'1' PRECEDING` | `('1 day')::interval PRECEDING`, `('1') PRECEDING` |
 //! | `GROUPING SETS (a, GROUPING SETS (b, c))` | `GROUPING SETS (a, b, c)` |
 //! | `a OPERATOR(public.=) ANY (b)` | `a = ANY (b)` |
 //! | `CREATE EXTENSION e SCHEMA s` | `CREATE EXTENSION e WITH SCHEMA s` |
@@ -82,10 +84,60 @@ pub(crate) const ROWS_FROM: &str = "ROWS FROM";
 pub(crate) const VARIADIC: &str = "VARIADIC";
 /// The name of the function that stands for `CURRENT OF`.
 pub(crate) const CURRENT_OF: &str = "CURRENT OF";
+/// The names of the functions that stand for a list of columns within `ROWS FROM`, and for the `DISTINCT` of `GROUP BY`.
+pub(crate) const COLUMN_LIST: &str = "COLUMN LIST";
+pub(crate) const DISTINCT_SETS: &str = "DISTINCT SETS";
 
-/// Returns the text of a parsed query with those two as PostgreSQL spells them.
+/// Returns the text of a parsed query with these as PostgreSQL spells them.
 pub(crate) fn respelled(text: &str) -> String {
-    text.replace("\"ROWS FROM\"(", "ROWS FROM(").replace("\"VARIADIC\" => ", "VARIADIC ")
+    text.replace("\"ROWS FROM\"(", "ROWS FROM(")
+        .replace("\"VARIADIC\" => ", "VARIADIC ")
+        .replace(", \"COLUMN LIST\"(", " AS (")
+        .replace(" => \"COLUMN TYPE\"::", " ")
+        .replace("\"DISTINCT SETS\"(), ", "DISTINCT ")
+}
+
+pub(super) fn column_list(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let [word, open, list @ ..] = rest else { return None };
+    if !is_word(word, "AS") || open.token != Token::LParen || output.last()?.token != Token::RParen {
+        return None;
+    }
+    let function = &output[open_bracket(output)?.checked_sub(1)?].token;
+    if !matches!(function, Token::Word(function) if function.value == ROWS_FROM) {
+        return None;
+    }
+    let mut read = Vec::from(placed([Token::Comma, Token::make_word(COLUMN_LIST, Some('"')), Token::LParen], word));
+    let (mut depth, mut begins_column) = (0, true);
+    for (position, token) in list.iter().enumerate() {
+        read.push(token.clone());
+        if std::mem::take(&mut begins_column) {
+            read.extend(placed([Token::RArrow, Token::make_word("COLUMN TYPE", Some('"')), Token::DoubleColon], token));
+        }
+        match token.token {
+            Token::RParen if depth == 0 => {
+                output.append(&mut read);
+                return Some(position + 3);
+            }
+            Token::RParen => depth -= 1,
+            Token::LParen => depth += 1,
+            Token::Comma => begins_column = depth == 0,
+            _ => {}
+        }
+    }
+    None
+}
+
+pub(super) fn group_quantifier(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let quantifier =
+        rest.get(2).filter(|word| starts(rest, &["GROUP", "BY"]) && is_one_of(word, &["ALL", "DISTINCT"]))?;
+    output.extend_from_slice(&rest[..2]);
+    if is_word(quantifier, "DISTINCT") {
+        output.extend(placed(
+            [Token::make_word(DISTINCT_SETS, Some('"')), Token::LParen, Token::RParen, Token::Comma],
+            quantifier,
+        ));
+    }
+    Some(3)
 }
 
 pub(super) fn rows_from(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
@@ -226,9 +278,9 @@ pub(super) fn frame_offset(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpa
     let [literal @ TokenWithSpan { token: Token::SingleQuotedString(_), .. }, cast, after @ ..] = rest else {
         return None;
     };
-    (cast.token == Token::DoubleColon
-        && after.iter().take(3).any(|token| is_one_of(token, &["PRECEDING", "FOLLOWING"])))
-    .then(|| {
+    let ends = |token: &TokenWithSpan| is_one_of(token, &["PRECEDING", "FOLLOWING"]);
+    let is_alone = ends(cast) && is_one_of(output.last()?, &["BETWEEN", "AND", "RANGE", "ROWS", "GROUPS"]);
+    (is_alone || cast.token == Token::DoubleColon && after.iter().take(3).any(ends)).then(|| {
         output.extend(placed([Token::LParen, literal.token.clone(), Token::RParen], literal));
         1
     })

@@ -46,8 +46,12 @@ pub enum TypeStatement {
     },
 }
 
-/// Name and type.
-pub type NewAttribute = (String, ast::DataType);
+#[derive(Clone, Debug)]
+pub struct NewAttribute {
+    pub name: String,
+    pub ty: ast::DataType,
+    pub collation: Option<ast::ObjectName>,
+}
 
 #[derive(Clone, Debug)]
 pub enum AttributeChange {
@@ -139,7 +143,11 @@ pub(super) fn read(parser: &mut Parser<'_>, verb: &str, domain: bool) -> Parse<R
                 TypeStatement::CreateEnum { name, labels: labels.into_iter().map(|label| label.value).collect() }
             }
             ast::Statement::CreateType { name, representation: Some(Representation::Composite { attributes }) } => {
-                let attribute = |new: ast::UserDefinedTypeCompositeAttributeDef| (fold(&new.name), new.data_type);
+                let attribute = |new: ast::UserDefinedTypeCompositeAttributeDef| NewAttribute {
+                    name: fold(&new.name),
+                    ty: new.data_type,
+                    collation: new.collation,
+                };
                 TypeStatement::CreateComposite { name, attributes: attributes.into_iter().map(attribute).collect() }
             }
             other => return Ok(Read::Sql(other)),
@@ -206,17 +214,23 @@ fn attribute_change(parser: &mut Parser<'_>) -> Parse<AttributeChange> {
         let if_exists = words(parser, &["IF", "EXISTS"]);
         AttributeChange::Drop { name: identifier(parser)?, if_exists }
     } else if words(parser, &["ADD", "ATTRIBUTE"]) {
-        AttributeChange::Add((identifier(parser)?, parser.parse_data_type()?))
+        AttributeChange::Add(new_attribute(identifier(parser)?, parser)?)
     } else {
         expect(parser, "ALTER")?;
         expect(parser, "ATTRIBUTE")?;
         let name = identifier(parser)?;
         words(parser, &["SET", "DATA"]);
         expect(parser, "TYPE")?;
-        AttributeChange::Type((name, parser.parse_data_type()?))
+        AttributeChange::Type(new_attribute(name, parser)?)
     };
     skip_behaviour(parser);
     Ok(change)
+}
+
+fn new_attribute(name: String, parser: &mut Parser<'_>) -> Parse<NewAttribute> {
+    let ty = parser.parse_data_type()?;
+    let collation = word(parser, "COLLATE").then(|| parser.parse_object_name(false)).transpose()?;
+    Ok(NewAttribute { name, ty, collation })
 }
 
 /// There are no tables made of a type (`OF`) that a change could cascade to.

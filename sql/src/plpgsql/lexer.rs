@@ -121,24 +121,6 @@ pub fn stars(text: &str) -> Vec<Star> {
     stars
 }
 
-/// The arguments of a trigger are counted from 0, arrays from 1: `tg_argv[0]` becomes `tg_argv[1+0]`.
-pub(super) fn counted_from_zero(text: String) -> String {
-    if !text.to_ascii_lowercase().contains("tg_argv") {
-        return text;
-    }
-    let Ok(tokens) = tokens(&text) else { return text };
-    let mut counted = String::new();
-    let mut from = 0;
-    for pair in tokens.windows(2) {
-        if matches!((&pair[0].kind, &pair[1].kind), (Kind::Word(word), Kind::Sign("[")) if word == "tg_argv") {
-            counted.push_str(&text[from..pair[1].end]);
-            counted.push_str("1+");
-            from = pair[1].end;
-        }
-    }
-    counted + &text[from..]
-}
-
 struct Lexer<'t> {
     text: &'t str,
     at: usize,

@@ -168,7 +168,6 @@ impl Parser<'_> {
 
     pub fn sql(&mut self, text: String) -> Sql {
         self.places += 1;
-        let text = lexer::counted_from_zero(text);
         Sql { text, scope: self.scope, place: self.places - 1 }
     }
 
@@ -379,8 +378,8 @@ impl Parser<'_> {
             self.scopes[scope].names.push((name, found.0));
             return self.expect_sign(";");
         }
-        let scrolls = !self.word("no") & self.word("scroll");
-        if scrolls || self.is_word("cursor") {
+        let scrolls = self.scroll_option();
+        if scrolls.is_some() || self.is_word("cursor") {
             self.expect_word("cursor")?;
             return self.cursor(&name, scrolls);
         }
@@ -436,8 +435,14 @@ impl Parser<'_> {
         }
     }
 
+    /// Reads `SCROLL` or `NO SCROLL`, if that comes next.
+    pub(super) fn scroll_option(&mut self) -> Option<bool> {
+        let is_denied = self.word("no");
+        self.word("scroll").then_some(!is_denied)
+    }
+
     /// `CURSOR [(a int, …)] FOR query`
-    fn cursor(&mut self, name: &str, scrolls: bool) -> Result<()> {
+    fn cursor(&mut self, name: &str, scrolls: Option<bool>) -> Result<()> {
         let cursor = self.declare(name, Type::Cursor(None));
         let outer = self.enter(None);
         let mut parameters = Vec::new();

@@ -363,7 +363,7 @@ impl Parser<'_> {
         if let Type::Cursor(Some(bound)) = &self.variable(cursor).ty {
             return Ok(Action::Open { cursor, scrolls: bound.scrolls, source: Source::Bound(self.arguments()?) });
         }
-        let scrolls = !self.word("no") & self.word("scroll");
+        let scrolls = self.scroll_option();
         self.expect_word("for")?;
         Ok(Action::Open { cursor, scrolls, source: Source::Query(self.query(&[";"])?) })
     }

@@ -38,7 +38,7 @@ pub enum Type {
 #[derive(Clone, Debug)]
 pub struct Bound {
     pub parameters: Vec<usize>,
-    pub scrolls: bool,
+    pub scrolls: Option<bool>,
     pub query: Sql,
 }
 
@@ -137,7 +137,7 @@ pub enum Action {
     Open {
         cursor: usize,
         source: Source,
-        scrolls: bool,
+        scrolls: Option<bool>,
     },
     Fetch {
         cursor: usize,

@@ -1,5 +1,7 @@
 //! `ts_headline`: the piece of a text that shows best what a query has found there, with the words in question marked.
 
+use std::ops::Range;
+
 use super::{
     Config, WORD_MAX,
     matching::{Outcome, holds},
@@ -11,6 +13,8 @@ use crate::{
     types::described::{Item, TsQuery},
 };
 
+mod fragments;
+
 /// The options of `ts_headline`.
 pub struct Style {
     pub start: String,
@@ -21,12 +25,24 @@ pub struct Style {
     pub short_word: usize,
     /// The whole text.
     pub all: bool,
+    /// How many pieces of the text are shown, with what between them; 0: the one best.
+    pub fragments_max: usize,
+    pub delimiter: String,
 }
 
 impl Default for Style {
     fn default() -> Style {
         let (start, stop) = ("<b>".to_owned(), "</b>".to_owned());
-        Style { start, stop, words_max: 35, words_min: 15, short_word: 3, all: false }
+        Style {
+            start,
+            stop,
+            words_max: 35,
+            words_min: 15,
+            short_word: 3,
+            all: false,
+            fragments_max: 0,
+            delimiter: " ... ".to_owned(),
+        }
     }
 }
 
@@ -85,7 +101,8 @@ fn pieces<'t>(config: Config, text: &'t str, query: &TsQuery) -> Result<Vec<Piec
 }
 
 /// From a word that is asked for to another, as few as satisfy the query.
-fn next_cover(pieces: &[Piece<'_>], query: &TsQuery, from: usize, length_max: usize) -> Result<Option<(usize, usize)>> {
+fn next_cover(pieces: &[Piece<'_>], query: &TsQuery, from: usize, style: &Style) -> Result<Option<(usize, usize)>> {
+    let length_max = style.words_max.saturating_mul(10).max(100).saturating_mul(style.fragments_max.max(1));
     let next = |from: usize| (from..pieces.len()).find(|at| pieces[*at].is_asked_for());
     let mut first = next(from);
     while let Some(start) = first {
@@ -157,11 +174,10 @@ fn fitted(pieces: &[Piece<'_>], (start, end): (usize, usize), style: &Style) -> 
     Candidate { first, last, asked_for, is_whole, ends_well: pieces[last].is_good_end(style) }
 }
 
-fn best(pieces: &[Piece<'_>], query: &TsQuery, style: &Style) -> Result<(usize, usize)> {
-    let length_max = (style.words_max * 10).max(100);
+fn best(pieces: &[Piece<'_>], query: &TsQuery, style: &Style) -> Result<Option<Range<usize>>> {
     let mut best: Option<Candidate> = None;
     let mut from = 0;
-    while let Some(cover) = next_cover(pieces, query, from, length_max)? {
+    while let Some(cover) = next_cover(pieces, query, from, style)? {
         from = cover.0 + 1;
         let found = fitted(pieces, cover, style);
         let worth = |candidate: &Candidate| (candidate.is_whole, candidate.asked_for, candidate.ends_well);
@@ -169,23 +185,36 @@ fn best(pieces: &[Piece<'_>], query: &TsQuery, style: &Style) -> Result<(usize, 
             best = Some(found);
         }
     }
-    if let Some(best) = best {
-        return Ok((best.first, best.last + 1));
-    }
-    // Nothing was found: the beginning.
+    Ok(best.map(|best| best.first..best.last + 1))
+}
+
+/// What is shown where nothing was found.
+fn beginning(pieces: &[Piece<'_>], style: &Style) -> Range<usize> {
     let mut words = 0;
     let enough = pieces.iter().position(|piece| {
         words += usize::from(piece.is_word());
         words >= style.words_min
     });
-    Ok((0, enough.map_or(pieces.len(), |at| at + 1)))
+    0..enough.map_or(pieces.len(), |at| at + 1)
 }
 
 pub fn headline(config: Config, text: &str, query: &TsQuery, style: &Style) -> Result<String> {
     let pieces = pieces(config, text, query)?;
-    let (first, end) = if style.all { (0, pieces.len()) } else { best(&pieces, query, style)? };
-    let mut out = String::new();
-    for piece in &pieces[first..end] {
+    let mut shown = match style.fragments_max {
+        0 if style.all => Vec::from_iter(Some(0..pieces.len())),
+        0 => Vec::from_iter(best(&pieces, query, style)?),
+        _ => fragments::best(&pieces, query, style)?,
+    };
+    if shown.is_empty() {
+        shown.push(beginning(&pieces, style));
+    }
+    let (mut out, mut next) = (String::new(), None);
+    for at in shown.into_iter().flatten() {
+        if next.replace(at + 1).is_some_and(|next| next != at) {
+            out.push_str(&style.delimiter);
+        }
+        crate::types::limit::check_bytes(out.len())?;
+        let piece = &pieces[at];
         match piece.token.kind {
             _ if piece.is_compound() => {}
             Kind::Tag if !style.all => out.push(' '),

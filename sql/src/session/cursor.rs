@@ -1,17 +1,19 @@
-//! Cursors: DECLARE, FETCH, MOVE, CLOSE. A plain cursor runs as far as it is asked and goes forward only. The rows of one with SCROLL or
-//! WITH HOLD are computed at once and kept, in a temporary file beyond `work_mem`.
+//! Cursors: DECLARE, FETCH, MOVE, CLOSE. A plain cursor runs as far as it is asked. The rows of one with SCROLL or WITH HOLD are computed
+//! at once and kept, in a temporary file beyond `work_mem`; so are those of a plain one, anew, when it first goes backward.
 
 use std::{pin::pin, sync::Arc};
 
 use sqlparser::ast::{self, FetchDirection, Statement as Ast};
+use txn::Stamp;
 
 use super::{
     Portal, Session, Statement, Step,
     named::synthetic,
-    portal::Run,
+    portal::{Planned, Run},
     prepare::prepare_statement,
-    run::{Advance, advance_plan, start_plan},
+    run::{Advance, advance_plan, begin_running, start_plan},
     state::{State, failed_block},
+    suspended::finish_portals_on,
     transcript::Request,
 };
 use crate::{
@@ -34,7 +36,9 @@ pub(super) struct NamedCursor {
     /// The number of savepoints at that time.
     pub depth: usize,
     pub holds: bool,
-    pub scrolls: bool,
+    scrolls: bool,
+    /// How to begin again, where the declaration leaves open whether it scrolls and the rows would be the same.
+    origin: Option<Origin>,
     kept: Option<Kept>,
     /// The current row, from 1; 0 is before the first.
     position: i64,
@@ -43,6 +47,10 @@ pub(super) struct NamedCursor {
 }
 
 impl NamedCursor {
+    pub fn may_scroll(&self) -> bool {
+        self.scrolls || self.origin.is_some()
+    }
+
     /// OIDs of the relations that the cursor is still reading.
     pub fn relations(&self) -> &[u32] {
         match &self.portal.run {
@@ -52,12 +60,26 @@ impl NamedCursor {
     }
 }
 
+/// What a cursor has begun with.
+struct Origin {
+    planned: Arc<Planned>,
+    /// The transaction, and when the cursor reads in it.
+    serial: u64,
+    stamp: Stamp,
+}
+
 /// Rows that were computed before they were fetched.
 struct Kept {
     rows: IndexedRows,
     /// The number of rows before them, and that of all rows.
     skipped: i64,
     len: i64,
+}
+
+impl Kept {
+    fn behind(skipped: i64, (rows, count): (IndexedRows, usize)) -> Kept {
+        Kept { rows, skipped, len: skipped + count as i64 }
+    }
 }
 
 /// The rows that a cursor has passed.
@@ -112,7 +134,7 @@ pub(super) async fn declare(
     let mut running = Portal::new(Arc::clone(&prepared), Arc::clone(&portal.parameters));
     start_plan(session, &mut running, &prepared, Arc::clone(&portal.parameters)).await?;
     let text = Arc::clone(&portal.prepared.statement.text);
-    open_cursor(session, name, running, text, (holds, declare.scroll.unwrap_or(holds))).await?;
+    open_cursor(session, name, running, text, (holds, declare.scroll)).await?;
     Ok(Advance::Finished(Vec::new(), "DECLARE CURSOR".to_owned()))
 }
 
@@ -122,15 +144,22 @@ pub(super) async fn open_cursor(
     name: String,
     mut portal: Portal,
     text: Arc<str>,
-    (holds, scrolls): (bool, bool),
+    (holds, scroll): (bool, Option<bool>),
 ) -> Result<()> {
-    let kept = if holds || scrolls { Some(remaining_rows(session, &mut portal, 0).await?) } else { None };
+    let scrolls = scroll.unwrap_or(holds);
+    let kept = if holds || scrolls { Some(Kept::behind(0, remaining_rows(session, &mut portal).await?)) } else { None };
+    let origin = match &portal.run {
+        Run::Rows(running) if scroll.is_none() && running.planned.statement.writes().is_none() => {
+            Some(Origin { planned: Arc::clone(&running.planned), serial: running.serial, stamp: running.stamp })
+        }
+        _ => None,
+    };
     let declared_at = session.now_micros();
     let transaction = session.transaction().ok_or_else(failed_block)?;
     let depth = transaction.savepoints.len();
     transaction.cursors.insert(
         name,
-        NamedCursor { portal, text, declared_at, depth, holds, scrolls, kept, position: 0, current: None },
+        NamedCursor { portal, text, declared_at, depth, holds, scrolls, origin, kept, position: 0, current: None },
     );
     Ok(())
 }
@@ -138,6 +167,10 @@ pub(super) async fn open_cursor(
 /// Computes the remaining rows of the cursors that read one of `relations`, before a statement writes there. A cursor must not see
 /// what its transaction writes after it was opened.
 pub(super) async fn finish_cursors_on(session: &mut Session, relations: &[u32]) -> Result<()> {
+    finish_portals_on(session, relations).await?;
+    for cursor in session.transaction().ok_or_else(failed_block)?.cursors.values_mut() {
+        cursor.origin.take_if(|origin| origin.planned.relations.iter().any(|oid| relations.contains(oid)));
+    }
     loop {
         let transaction = session.transaction().ok_or_else(failed_block)?;
         let reads = |cursor: &NamedCursor| cursor.relations().iter().any(|oid| relations.contains(oid));
@@ -145,25 +178,49 @@ pub(super) async fn finish_cursors_on(session: &mut Session, relations: &[u32]) 
         let Some((name, mut cursor)) = name.and_then(|name| transaction.cursors.remove_entry(&name)) else {
             return Ok(());
         };
-        session.indelible += 1;
-        session.ask(|| Request::Once("a change under an open cursor"));
-        // The time of the statement that writes is drawn first, so that the cursor keeps its own.
-        session.transaction().ok_or_else(failed_block)?.txn.stamp().await?;
-        cursor.kept = Some(remaining_rows(session, &mut cursor.portal, cursor.position).await?);
+        cursor.kept = Some(Kept::behind(cursor.position, rows_before_change(session, &mut cursor.portal).await?));
         session.transaction().ok_or_else(failed_block)?.cursors.insert(name, cursor);
     }
 }
 
-async fn remaining_rows(session: &mut Session, portal: &mut Portal, skipped: i64) -> Result<Kept> {
+/// Returns the remaining rows of a portal and their number, for the sake of the statement that is about to write.
+pub(super) async fn rows_before_change(session: &mut Session, portal: &mut Portal) -> Result<(IndexedRows, usize)> {
+    session.indelible += 1;
+    session.ask(|| Request::Once("a change under an open cursor"));
+    // The time of the statement that writes is drawn first, so that the cursor keeps its own.
+    session.transaction().ok_or_else(failed_block)?.txn.stamp().await?;
+    remaining_rows(session, portal).await
+}
+
+async fn remaining_rows(session: &mut Session, portal: &mut Portal) -> Result<(IndexedRows, usize)> {
     let mut rows = Spool::new(Reservation::in_workspace(&session.database.memory, 0, session.workspace()));
-    let mut len = skipped;
+    let mut count = 0;
     while !matches!(portal.run, Run::Done) {
         for row in some_rows(session, portal, ROWS_AT_ONCE).await? {
             rows.push(row).await?;
-            len += 1;
+            count += 1;
         }
     }
-    Ok(Kept { rows: IndexedRows::of(rows).await?, skipped, len })
+    Ok((IndexedRows::of(rows).await?, count))
+}
+
+/// Makes a plain cursor one that scrolls: its query is run again, at the same time as before. Fails with 55000 where it cannot be.
+async fn make_scrollable(session: &mut Session, cursor: &mut NamedCursor) -> Result<()> {
+    let origin = cursor.origin.take().ok_or_else(|| {
+        SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, "cursor can only scan forward")
+            .hint("Declare it with SCROLL option to enable backward scan.")
+    })?;
+    session.indelible += 1;
+    session.ask(|| Request::Once("a cursor that goes backward"));
+    let portal = &mut cursor.portal;
+    let parameters = Arc::clone(&portal.parameters);
+    let mut running = begin_running(session, origin.planned, parameters, &portal.prepared.parameters, None).await?;
+    if running.serial == origin.serial {
+        running.stamp = origin.stamp;
+    }
+    portal.run = Run::Rows(Box::new(running));
+    (cursor.kept, cursor.scrolls) = (Some(Kept::behind(0, remaining_rows(session, portal).await?)), true);
+    Ok(())
 }
 
 async fn some_rows(session: &mut Session, portal: &mut Portal, count: usize) -> Result<Vec<Row>> {
@@ -196,14 +253,17 @@ async fn move_cursor(
     motion: Motion,
     fetched: &mut Fetched,
 ) -> Result<()> {
-    let (first, last) = motion.positions(cursor.position, cursor.kept.as_ref().map_or(0, |kept| kept.len));
+    let positions =
+        |cursor: &NamedCursor| motion.positions(cursor.position, cursor.kept.as_ref().map_or(0, |kept| kept.len));
+    let (first, last) = positions(cursor);
     let stays_at_start = (last, cursor.position) == (0, 0);
     let goes_back = matches!(motion, Motion::Absolute(..0)) || first <= cursor.position && !stays_at_start;
     if goes_back && !cursor.scrolls {
-        return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, "cursor can only scan forward")
-            .hint("Declare it with SCROLL option to enable backward scan."));
+        Box::pin(make_scrollable(session, cursor)).await?;
     }
+    let (first, last) = positions(cursor);
     let Some(Kept { rows, skipped, len }) = &mut cursor.kept else {
+        let had_ended = matches!(cursor.portal.run, Run::Done);
         while cursor.position < last && !matches!(cursor.portal.run, Run::Done) {
             for row in
                 some_rows(session, &mut cursor.portal, ROWS_AT_ONCE.min((last - cursor.position) as usize)).await?
@@ -215,6 +275,8 @@ async fn move_cursor(
             }
         }
         cursor.current = fetched.hidden.take().filter(|_| cursor.position == last);
+        // The place behind the last row.
+        cursor.position += i64::from(!had_ended && matches!(cursor.portal.run, Run::Done));
         return Ok(());
     };
     let limits = session.limits();

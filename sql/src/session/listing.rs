@@ -27,7 +27,7 @@ fn listed((name, cursor): (&String, &super::NamedCursor)) -> ListedCursor {
         text: Arc::clone(&cursor.text),
         declared_at: cursor.declared_at,
         holds: cursor.holds,
-        scrolls: cursor.scrolls,
+        scrolls: cursor.may_scroll(),
     }
 }
 

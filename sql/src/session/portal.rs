@@ -6,7 +6,10 @@ use parking_lot::Mutex;
 use sqlparser::ast;
 use txn::Stamp;
 
-use super::transcript::Pins;
+use super::{
+    suspended::{Rest, Suspended},
+    transcript::Pins,
+};
 use crate::{
     bind::Mention,
     catalog::{CatalogView, SessionCatalog, Snapshot},
@@ -100,6 +103,10 @@ pub struct Portal {
 pub(super) enum Run {
     Ready,
     Rows(Box<Running>),
+    /// Between two calls of the client.
+    Suspended(Arc<Suspended>),
+    /// Its transaction has written meanwhile to what it reads.
+    Computed(Box<Rest>),
     CopyIn(Box<CopyIn>),
     CopyOut(Box<CopyOut>),
     Done,
@@ -150,6 +157,7 @@ impl Portal {
     pub(super) fn brought(&self) -> usize {
         match &self.run {
             Run::Rows(running) => running.portion.rows,
+            Run::Computed(rest) => rest.portion.rows,
             _ => 0,
         }
     }

@@ -1,10 +1,13 @@
 //! The resources that a session holds across transactions.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Weak},
+};
 
 use parking_lot::Mutex;
 
-use super::{cursor::NamedCursor, temporary::Temporary};
+use super::{cursor::NamedCursor, suspended::Suspended, temporary::Temporary};
 use crate::{
     exec::DiskQuota,
     shared::{Database, activity::Activity, advisory::AdvisoryLocks, sequence::SequenceMemory},
@@ -18,6 +21,8 @@ pub(super) struct Resources {
     pub temporary: Option<Temporary>,
     /// Cursors WITH HOLD whose transaction has committed.
     pub held: BTreeMap<String, NamedCursor>,
+    /// Portals that the client may go on with.
+    pub suspended: Vec<Weak<Suspended>>,
     /// Temporary files.
     pub disk: DiskQuota,
 }
@@ -29,6 +34,7 @@ impl Resources {
             locks: Arc::new(AdvisoryLocks::new(database.client.clone(), Arc::clone(activity))),
             temporary: None,
             held: BTreeMap::new(),
+            suspended: Vec::new(),
             disk: DiskQuota::default(),
         }
     }

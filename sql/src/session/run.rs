@@ -33,8 +33,8 @@ use crate::{
 };
 
 /// Rows gathered before a step is handed out. A statement that ends within these bounds can be repeated unnoticed.
-const STEP_ROWS: usize = 5000;
-const STEP_BYTES: usize = 2 << 20;
+pub(super) const STEP_ROWS: usize = 5000;
+pub(super) const STEP_BYTES: usize = 2 << 20;
 
 /// How far a statement has come.
 pub(super) enum Advance {
@@ -55,12 +55,17 @@ pub(super) async fn execute_portal(
             let left = running.portion.left(max_rows);
             return run_transactional(session, portal, left, ending).await;
         }
+        Run::Computed(_) if matches!(session.state, State::Failed(_)) => return Err(failed_block()),
+        Run::Computed(rest) => {
+            let advance = Box::pin(rest.advance(session, max_rows)).await?;
+            return conclude(session, advance, ending).await;
+        }
         Run::CopyOut(_) => {
             let advance = Box::pin(advance_copy_out(session, portal)).await?;
             return conclude(session, advance, ending).await;
         }
         Run::CopyIn(_) => return Err(SqlError::internal("COPY FROM STDIN waits for data")),
-        Run::Done => {
+        Run::Suspended(_) | Run::Done => {
             let message = "portal cannot be run";
             return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message));
         }
@@ -201,7 +206,8 @@ pub(super) async fn start_plan(
     prepared: &Prepared,
     parameters: Arc<[Value]>,
 ) -> Result<()> {
-    if session.transaction().is_some_and(|transaction| !transaction.cursors.is_empty()) {
+    let has_portals = session.resources.suspended.iter().any(|portal| portal.strong_count() > 0);
+    if session.transaction().is_some_and(|transaction| has_portals || !transaction.cursors.is_empty()) {
         let planned = Box::pin(current_plan(session, prepared)).await?;
         if planned.statement.writes().is_some() {
             Box::pin(finish_cursors_on(session, &planned.relations)).await?;
@@ -343,8 +349,13 @@ fn revive(session: &mut Session, portal: &mut Portal) -> Result<()> {
     }
     let number = running.pins.as_ref().map(|pins| pins.portal);
     let revived = transaction.zip(number).and_then(|(transaction, number)| transaction.revived.remove(&number));
-    *running = revived.ok_or_else(|| SqlError::new(SqlState::INVALID_CURSOR_NAME, "portal does not exist"))?;
+    *running = revived.ok_or_else(portal_gone)?;
     Ok(())
+}
+
+/// The error for a portal whose transaction has ended.
+pub(super) fn portal_gone() -> SqlError {
+    SqlError::new(SqlState::INVALID_CURSOR_NAME, "portal does not exist")
 }
 
 /// Gathers rows up to `limit` or a full step; true when the plan has ended.

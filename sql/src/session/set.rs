@@ -10,7 +10,7 @@ use crate::{
     error::{Result, SqlError, SqlState},
     names::{fold, quote_identifier},
     settings,
-    types::{Row, Value},
+    types::{DataType, FormatOptions, Interval, Row, Value, decode_text, timezone},
 };
 
 pub(super) fn set_variable(session: &mut Session, set: &Set) -> Result<()> {
@@ -153,10 +153,27 @@ fn value_text(value: &ast::Expr) -> Result<String> {
         }),
         ast::Expr::UnaryOp { op: ast::UnaryOperator::Minus, expr } => Ok(format!("-{}", value_text(expr)?)),
         ast::Expr::UnaryOp { op: ast::UnaryOperator::Plus, expr } => value_text(expr),
-        ast::Expr::Interval(interval) => value_text(&interval.value),
+        ast::Expr::Interval(interval) => zone_of_interval(interval),
         other => {
             let message = format!("syntax error at or near \"{other}\"");
             Err(SqlError::new(SqlState::SYNTAX_ERROR, message))
         }
     }
+}
+
+/// `SET TIME ZONE INTERVAL '-08:00'`, which counts to the east, unlike the same text by itself.
+fn zone_of_interval(interval: &ast::Interval) -> Result<String> {
+    let text = value_text(&interval.value)?;
+    // A number by itself is hours for the setting too.
+    if interval.leading_field.is_some() && text.trim().parse::<f64>().is_ok() {
+        return Ok(text);
+    }
+    let seconds = match decode_text(&text, DataType::INTERVAL, -1, &FormatOptions::default())? {
+        Value::Interval(Interval { months: 0, days: 0, micros }) => i32::try_from(micros / 1_000_000).ok(),
+        _ => None,
+    };
+    seconds.filter(|seconds| timezone::fixed(*seconds).is_some()).map(timezone::posix_name).ok_or_else(|| {
+        let message = format!("invalid value for parameter \"TimeZone\": \"INTERVAL '{text}'\"");
+        SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message)
+    })
 }

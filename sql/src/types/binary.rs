@@ -4,8 +4,13 @@ use bigdecimal::num_bigint::BigInt;
 use bytes::{Buf, BufMut, BytesMut};
 
 use super::{
-    Array, DataType, Described, FormatOptions, Interval, Numeric, Record, Value, array::{Bounds, DIMENSIONS_MAX}, decode_text,
-    numeric::power_of_ten, registry, text::check_utf8, to_text,
+    Array, DataType, Described, FormatOptions, Interval, Numeric, Record, Value,
+    array::{Bounds, DIMENSIONS_MAX},
+    decode_text,
+    numeric::power_of_ten,
+    registry,
+    text::check_utf8,
+    to_text,
 };
 use crate::error::{Result, SqlError, SqlState};
 
@@ -211,7 +216,9 @@ fn decode(input: &mut &[u8], ty: DataType) -> Result<Value> {
         ty => match (Described::receive(input, ty)?, ty.element()) {
             (Some(value), _) => Value::Described(value),
             (None, Some(element)) => match decode_array(input, element)? {
-                array if ty.is_vector() && (array.is_nested() || array.items().any(Value::is_null)) => return Err(malformed()),
+                array if ty.is_vector() && (array.is_nested() || array.items().any(Value::is_null)) => {
+                    return Err(malformed());
+                }
                 array if ty.is_vector() => Value::Array(Box::new(Array::vector(element, array.values))),
                 array => Value::Array(Box::new(array)),
             },

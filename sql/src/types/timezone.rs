@@ -37,8 +37,8 @@ fn full_name(name: &str) -> Option<TimeZone> {
     if let Ok(zone) = TimeZone::get(name) {
         return Some(zone);
     }
-    // With rules for summer time, as in `CET-1CEST,M3.5.0,M10.5.0/3`.
-    posix(name).or_else(|| TimeZone::posix(name).ok())
+    // With rules for summer time, as in `CET-1CEST,M3.5.0,M10.5.0/3`; those of the United States where none are given.
+    posix(name).or_else(|| TimeZone::posix(name).or_else(|_| TimeZone::posix(&format!("{name},M3.2.0,M11.1.0"))).ok())
 }
 
 /// Letters (or any name in `<>`) and an offset to the west, such as `UTC+3` or `+3`.

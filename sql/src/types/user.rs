@@ -15,7 +15,7 @@
 //! in texts that are kept (defaults, checks, views), so that they outlive a rename. Type names are read in this form too.
 //! [`with_names`] puts the names in.
 
-use std::borrow::Cow;
+use std::{borrow::Cow, collections::BTreeMap};
 
 use auth::privilege::Acl;
 use base::TableId;
@@ -106,6 +106,9 @@ pub struct UserType {
     /// OID of the collation that was named for a domain. A descriptor of an earlier version ends before it.
     #[serde(deserialize_with = "or_default")]
     pub collation: Option<u32>,
+    /// The same for the attributes of a composite type, by their names.
+    #[serde(deserialize_with = "or_default")]
+    pub attribute_collations: BTreeMap<String, u32>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -11,7 +11,8 @@ use super::{
     index_text::{column_list, deferral_text, index_definition, key_definition, timing_text},
     privileges::{self, Privileged},
     routine_text,
-    types::{INPUT_FUNCTIONS, function_oid},
+    type_functions::FUNCTIONS,
+    types::function_oid,
 };
 use crate::{
     bind::Subject,
@@ -408,12 +409,12 @@ impl CatalogFunctions for SessionFunctions {
                 self.catalog.schemas().iter().find(|schema| schema.name == *name).map(|schema| schema.oid)
             }
             DataType::REGPROCEDURE => {
-                let input = INPUT_FUNCTIONS.iter().find(|(known, _)| name.split('(').next() == Some(known));
-                routine_text::by_signature(&self.catalog, name).or(input.map(|(_, oid)| *oid))
+                let input = name.split('(').next().and_then(|name| FUNCTIONS.get(name));
+                routine_text::by_signature(&self.catalog, name).or(input.map(|function| function.oid))
             }
             DataType::REGPROC => {
                 let name = parts.last()?;
-                let input = INPUT_FUNCTIONS.iter().find(|(known, _)| *known == *name).map(|(_, oid)| *oid);
+                let input = FUNCTIONS.get(name).map(|function| function.oid);
                 let built_in = match &parts[..] {
                     [schema, _] if schema != "pg_catalog" => None,
                     _ => crate::expr::function::candidates(name, false).first(),
@@ -448,8 +449,8 @@ impl CatalogFunctions for SessionFunctions {
                 schemas.iter().find(|schema| schema.oid == oid).map(|schema| quote_identifier(&schema.name))
             }
             REGROLE => self.snapshot().roles.get(oid).map(|role| quote_identifier(&role.name)),
-            DataType::REGPROC => match INPUT_FUNCTIONS.iter().find(|(_, known)| *known == oid) {
-                Some((name, _)) => Some((*name).to_owned()),
+            DataType::REGPROC => match FUNCTIONS.iter().find(|(_, function)| function.oid == oid) {
+                Some((name, _)) => Some(name.clone()),
                 None => {
                     self.snapshot().routines.get(oid).map(|routine| routine_text::shown_name(&self.catalog, routine))
                 }

@@ -24,6 +24,7 @@ mod routines;
 mod security;
 pub(crate) mod session_objects;
 
+mod type_functions;
 mod types;
 mod usage;
 mod zones;

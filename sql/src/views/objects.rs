@@ -157,7 +157,9 @@ impl SystemViews {
         for ty in self.catalog.snapshot.types() {
             for (position, field) in ty.attributes().into_iter().flatten().enumerate() {
                 let id = ColumnId(position as u16 + 1);
-                output.row(attribute(ty.oid.0, &Column::plain(id, field.name.clone(), field.ty, field.typmod), id.0));
+                let mut row = attribute(ty.oid.0, &Column::plain(id, field.name.clone(), field.ty, field.typmod), id.0);
+                row.extend(ty.attribute_collations.get(&field.name).map(|named| ("attcollation", oid(*named))));
+                output.row(row);
             }
         }
         for relation in self.catalog.relations() {

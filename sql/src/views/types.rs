@@ -1,6 +1,6 @@
 //! Types; and functions, access methods, collations, which are the same in every cluster.
 
-use super::{Output, SystemViews, flag, int2, int4, letter, objects::collation, oid, text};
+use super::{Output, SystemViews, flag, int2, int4, letter, objects::collation, oid, text, type_functions};
 use crate::{
     catalog::{details::Method, remarks::COLLATIONS, role::BOOTSTRAP_OID, system::PG_CATALOG_OID, types::row_type},
     expr::function::{self, Volatility},
@@ -13,28 +13,38 @@ use crate::{
     },
 };
 
-/// Input functions that clients ask for to tell types apart (the driver for JDBC does): name and OID as in PostgreSQL. Nobody can call
-/// them.
-pub(crate) const INPUT_FUNCTIONS: [(&str, u32); 4] =
-    [("array_in", 750), ("record_in", 2290), ("domain_in", 2597), ("enum_in", 3504)];
+/// `typalign`, which tells nothing here: values are not laid out as in PostgreSQL.
+fn alignment(ty: DataType) -> char {
+    let part = ty.element().or(ty.range_values());
+    match (part, registry::get(ty).map_or(-1, |info| info.len)) {
+        (Some(part), _) if alignment(part) == 'd' => 'd',
+        (None, _) if ty.is_record() || matches!(ty, DataType::ANYARRAY | DataType::ANYCOMPATIBLEARRAY) => 'd',
+        (None, _) if matches!(ty, DataType::UUID | DataType::NAME | DataType::UNKNOWN) => 'c',
+        (None, 1) => 'c',
+        (None, 2) => 's',
+        (None, 8..) if ty != DataType::MACADDR8 => 'd',
+        _ => 'i',
+    }
+}
 
-fn input_function(ty: DataType) -> u32 {
-    let name = match registry::get(ty).map(|info| info.kind) {
-        Some('e') => "enum_in",
-        Some('d') => "domain_in",
-        Some('c') => "record_in",
-        _ if ty.is_array() && !ty.is_vector() => "array_in",
-        _ => return 0,
-    };
-    INPUT_FUNCTIONS.iter().find(|(known, _)| *known == name).map_or(0, |(_, oid)| *oid)
+fn is_by_value(ty: DataType) -> bool {
+    registry::get(ty).is_some_and(|info| matches!(info.len, 1 | 2 | 4 | 8)) && ty != DataType::MACADDR8
+}
+
+fn function_column(ty: DataType, column: &'static str) -> (&'static str, Value) {
+    (column, oid(type_functions::oid_of(ty, column)))
 }
 
 /// What a domain has from its base type, and what it has of its own.
-fn domain_columns(domain: &Domain) -> [(&'static str, Value); 8] {
+fn domain_columns(domain: &Domain) -> [(&'static str, Value); 12] {
     let len = registry::get(domain.base).map_or(-1, |info| i64::from(info.len));
     [
         ("typlen", int2(len)),
-        ("typbyval", flag((1..=8).contains(&len))),
+        ("typbyval", flag(is_by_value(domain.base))),
+        ("typalign", letter(alignment(domain.base))),
+        function_column(domain.base, "typoutput"),
+        function_column(domain.base, "typsend"),
+        function_column(domain.base, "typanalyze"),
         ("typcategory", letter(registry::category(domain.base))),
         ("typcollation", oid(collation(domain.base))),
         ("typnotnull", flag(domain.not_null)),
@@ -54,24 +64,24 @@ fn type_row(ty: DataType, name: &str, schema: u32, owner: u32) -> Vec<(&'static 
         ("typnamespace", oid(schema)),
         ("typowner", oid(owner)),
         ("typlen", int2(len)),
-        ("typbyval", flag((1..=8).contains(&len))),
+        ("typbyval", flag(is_by_value(ty))),
         ("typtype", letter(info.map_or('b', |info| info.kind))),
         ("typcategory", letter(registry::category(ty))),
         ("typispreferred", flag(registry::is_preferred(ty))),
         ("typisdefined", flag(true)),
         ("typdelim", letter(info.map_or(',', |info| info.delimiter))),
         ("typrelid", oid(0)),
-        ("typsubscript", oid(0)),
+        function_column(ty, "typsubscript"),
         ("typelem", oid(ty.element().map_or(0, |element| element.0))),
         ("typarray", oid(ty.array().map_or(0, |array| array.0))),
-        ("typinput", oid(input_function(ty))),
-        ("typoutput", oid(0)),
-        ("typreceive", oid(0)),
-        ("typsend", oid(0)),
-        ("typmodin", oid(0)),
-        ("typmodout", oid(0)),
-        ("typanalyze", oid(0)),
-        ("typalign", letter('i')),
+        function_column(ty, "typinput"),
+        function_column(ty, "typoutput"),
+        function_column(ty, "typreceive"),
+        function_column(ty, "typsend"),
+        function_column(ty, "typmodin"),
+        function_column(ty, "typmodout"),
+        function_column(ty, "typanalyze"),
+        ("typalign", letter(alignment(ty))),
         ("typstorage", letter(super::objects::storage_letter(ty))),
         ("typnotnull", flag(false)),
         ("typbasetype", oid(0)),
@@ -86,6 +96,34 @@ const FIRST_FUNCTION_OID: u32 = 20_000_000;
 
 pub(crate) fn function_oid(id: crate::expr::FunctionId) -> u32 {
     FIRST_FUNCTION_OID + id.0
+}
+
+/// The row of `pg_proc` for a function that is built in, strict and immutable, and gives one value.
+fn function_row(id: u32, name: &str, args: &[DataType], result: DataType) -> Vec<(&'static str, Value)> {
+    let types = args.iter().map(|ty| oid(ty.0)).collect();
+    vec![
+        ("oid", oid(id)),
+        ("proname", text(name)),
+        ("pronamespace", oid(PG_CATALOG_OID)),
+        ("proowner", oid(BOOTSTRAP_OID)),
+        ("prolang", oid(12)),
+        ("procost", Value::Float4(1.0)),
+        ("prorows", Value::Float4(0.0)),
+        ("provariadic", oid(0)),
+        ("prosupport", oid(0)),
+        ("prokind", letter('f')),
+        ("prosecdef", flag(false)),
+        ("proleakproof", flag(false)),
+        ("proisstrict", flag(true)),
+        ("proretset", flag(false)),
+        ("provolatile", letter('i')),
+        ("proparallel", letter('s')),
+        ("pronargs", int2(args.len() as i64)),
+        ("pronargdefaults", int2(0)),
+        ("prorettype", oid(result.0)),
+        ("proargtypes", Value::Array(Box::new(Array::vector(DataType::OID, types)))),
+        ("prosrc", text(name)),
+    ]
 }
 
 impl SystemViews {
@@ -151,8 +189,8 @@ impl SystemViews {
                 ("rngmultitypid", oid(multirange.0)),
                 ("rngcollation", oid(0)),
                 ("rngsubopc", oid(0)),
-                ("rngcanonical", oid(0)),
-                ("rngsubdiff", oid(0)),
+                function_column(*range, "rngcanonical"),
+                function_column(*range, "rngsubdiff"),
             ]);
         }
     }
@@ -171,35 +209,23 @@ impl SystemViews {
 
     pub(super) fn pg_proc(&self, output: &mut Output<'_>) {
         for (id, function) in function::all().filter(|(_, function)| !function.operator) {
-            let args = function.args.iter().map(|ty| oid(ty.0)).collect();
             let volatility = match function.volatility {
                 Volatility::Immutable => 'i',
                 Volatility::Stable => 's',
                 Volatility::Volatile => 'v',
             };
-            output.row([
-                ("oid", oid(function_oid(id))),
-                ("proname", text(function.name)),
-                ("pronamespace", oid(PG_CATALOG_OID)),
-                ("proowner", oid(BOOTSTRAP_OID)),
-                ("prolang", oid(12)),
-                ("procost", Value::Float4(1.0)),
+            let mut row = function_row(function_oid(id), function.name, &function.args, function.returns);
+            row.extend([
                 ("prorows", Value::Float4(if function.returns_set { 1000.0 } else { 0.0 })),
-                ("provariadic", oid(0)),
-                ("prosupport", oid(0)),
                 ("prokind", letter(if matches!(function.body, function::Body::Aggregate(_)) { 'a' } else { 'f' })),
-                ("prosecdef", flag(false)),
-                ("proleakproof", flag(false)),
                 ("proisstrict", flag(function.strict)),
                 ("proretset", flag(function.returns_set)),
                 ("provolatile", letter(volatility)),
-                ("proparallel", letter('s')),
-                ("pronargs", int2(function.args.len() as i64)),
-                ("pronargdefaults", int2(0)),
-                ("prorettype", oid(function.returns.0)),
-                ("proargtypes", Value::Array(Box::new(Array::vector(DataType::OID, args)))),
-                ("prosrc", text(function.name)),
             ]);
+            output.row(row);
+        }
+        for (name, function) in type_functions::FUNCTIONS.iter() {
+            output.row(function_row(function.oid, name, &[function.argument], function.result));
         }
     }
 

@@ -33,7 +33,8 @@ pub(super) fn register(registry: &mut Registry) {
 
 fn subscripts(_: &Call<'_>, args: &[Value]) -> Result<Vec<Value>> {
     let [Value::Array(array), Value::Int4(dimension), reverse @ ..] = args else { return Ok(Vec::new()) };
-    let all = bounds_of(array, *dimension).into_iter().flat_map(|bounds| bounds.lower..=bounds.upper()).map(Value::Int4);
+    let all =
+        bounds_of(array, *dimension).into_iter().flat_map(|bounds| bounds.lower..=bounds.upper()).map(Value::Int4);
     Ok(if matches!(reverse, [Value::Bool(true)]) { all.rev().collect() } else { all.collect() })
 }
 
@@ -233,7 +234,9 @@ fn building(registry: &mut Registry) {
                 Value::Array(array) if array.is_nested() => {
                     Err(SqlError::unsupported("removing elements from multidimensional arrays"))
                 }
-                Value::Array(_) => result(call, array, items(array).iter().filter(|value| *value != item).cloned().collect()),
+                Value::Array(_) => {
+                    result(call, array, items(array).iter().filter(|value| *value != item).cloned().collect())
+                }
                 _ => Ok(Value::Null),
             }),
         )
@@ -277,10 +280,13 @@ fn numbers_by_dimension(numbers: &Value) -> Result<Vec<i32>> {
     let null = |what: &str| SqlError::new(SqlState("22004"), format!("{what} cannot be null"));
     let Value::Array(numbers) = numbers else { return Err(null("dimension array or low bound array")) };
     if numbers.is_nested() {
-        return Err(bad_subscript("wrong number of array subscripts").detail("Dimension array must be one dimensional."));
+        return Err(
+            bad_subscript("wrong number of array subscripts").detail("Dimension array must be one dimensional.")
+        );
     }
     check_dimensions(numbers.values.len())?;
-    let number = |value: &Value| if let Value::Int4(number) = value { Ok(*number) } else { Err(null("dimension values")) };
+    let number =
+        |value: &Value| if let Value::Int4(number) = value { Ok(*number) } else { Err(null("dimension values")) };
     numbers.values.iter().map(number).collect()
 }
 
@@ -429,7 +435,8 @@ fn with_slice(call: &Call<'_>, args: &[Value]) -> Result<Value> {
     let (mut array, bounds) = (or_empty(call, array), assigned_subscripts(bounds)?);
     if let Value::Array(source) = source {
         let given = |bound: i32, left_out: i32| (bound != left_out).then_some(bound);
-        let slice: Vec<_> = bounds.chunks_exact(2).map(|pair| (given(pair[0], i32::MIN), given(pair[1], i32::MAX))).collect();
+        let slice: Vec<_> =
+            bounds.chunks_exact(2).map(|pair| (given(pair[0], i32::MIN), given(pair[1], i32::MAX))).collect();
         array.set_slice(&slice, source)?;
     }
     Ok(array.into_value())

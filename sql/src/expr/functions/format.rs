@@ -213,8 +213,15 @@ impl Parts {
             // An interval of whole years has no month, but twelve of them.
             "RM" | "Q" if self.month == 0 && (self.year == 0 || field.name == "Q") => Shown::Text(String::new()),
             // Negative months are counted from the end of a year.
+            "RM" if (self.year, self.month) == (0, 0) => Shown::Text(String::new()),
             "RM" => {
-                let month = if self.month > 0 { self.month } else { self.month + if self.month < 0 { 13 } else { 12 } };
+                // An interval of whole years has the last month, and negative ones count from the end.
+                let month = match self.month {
+                    0 if self.year < 0 => 1,
+                    0 => 12,
+                    ..0 => self.month + 13,
+                    month => month,
+                };
                 Shown::Text(padded(ROMAN[month as usize - 1], 4))
             }
             "Q" => Shown::Number((self.month - 1) / 3 + 1, 1),

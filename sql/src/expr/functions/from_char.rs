@@ -26,8 +26,10 @@ pub(super) fn register(registry: &mut Registry) {
             .ok_or_else(|| SqlError::new(SqlState::DATETIME_FIELD_OVERFLOW, format!("date out of range: \"{text}\"")))
     });
     define!(registry, "to_timestamp(text, text) timestamptz", |call, text: &str, template: &str| {
-        let (days, micros, offset) = take_template(text, template, false)?.moment(text)?;
-        let local = datetime::timestamp(days, micros)?;
+        let found = take_template(text, template, false)?;
+        let (days, micros, offset) = found.moment(text)?;
+        let local =
+            datetime::timestamp(days, found.precision.map_or(micros, |digits| datetime::round_micros(micros, digits)))?;
         match offset {
             // What the text says about its zone leaves nothing to the session's.
             Some(seconds) => datetime::timestamp(0, local - seconds * MICROS_PER_SECOND),
@@ -98,6 +100,8 @@ struct Found {
     of_day: i64,
     millis: i64,
     micros: i64,
+    /// The digits of the fraction that `FF1` and its kin keep.
+    precision: Option<i32>,
     twelve_hours: bool,
     afternoon: i64,
     offset_sign: i64,
@@ -436,7 +440,10 @@ impl Found {
             "SS" => (&mut self.second, value),
             "SSSS" | "SSSSS" => (&mut self.of_day, value),
             "MS" => (&mut self.millis, fraction(3)),
-            "US" | "FF1" | "FF2" | "FF3" | "FF4" | "FF5" | "FF6" => (&mut self.micros, fraction(6)),
+            "US" | "FF1" | "FF2" | "FF3" | "FF4" | "FF5" | "FF6" => {
+                self.precision = field.name.strip_prefix("FF").and_then(|digits| digits.parse().ok());
+                (&mut self.micros, fraction(6))
+            }
             // The quarter is read and says nothing: which day of it would it be?
             _ => return Ok(()),
         };

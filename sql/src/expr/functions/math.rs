@@ -27,10 +27,8 @@ fn rounding(registry: &mut Registry) {
     define!(registry, "trunc(float8) float8", |_, x: f64| x.trunc());
     define!(registry, "round(numeric) numeric", |_, x: &Numeric| x.round(0));
     define!(registry, "trunc(numeric) numeric", |_, x: &Numeric| x.trunc(0));
-    define!(registry, "round(numeric, int4) numeric", |_, x: &Numeric, scale: i32| x
-        .round(scale.clamp(-2000, 2000).into()));
-    define!(registry, "trunc(numeric, int4) numeric", |_, x: &Numeric, scale: i32| x
-        .trunc(scale.clamp(-2000, 2000).into()));
+    define!(registry, "round(numeric, int4) numeric", |_, x: &Numeric, scale: i32| x.round(scale.into()));
+    define!(registry, "trunc(numeric, int4) numeric", |_, x: &Numeric, scale: i32| x.trunc(scale.into()));
     define!(registry, "scale(numeric) int4", |_, x: &Numeric| (!x.is_special()).then(|| x.scale() as i32));
     define!(registry, "min_scale(numeric) int4", |_, x: &Numeric| (!x.is_special()).then(|| x.min_scale() as i32));
     define!(registry, "trim_scale(numeric) numeric", |_, x: &Numeric| x.trim_scale());
@@ -91,7 +89,7 @@ fn power(x: f64, y: f64) -> Result<f64> {
     if x == 0.0 && y < 0.0 {
         return Err(domain(POWER, "zero raised to a negative power is undefined"));
     }
-    if x < 0.0 && x.is_finite() && y.is_finite() && y.fract() != 0.0 {
+    if x < 0.0 && y.is_finite() && y.fract() != 0.0 {
         return Err(domain(POWER, "a negative number raised to a non-integer power yields a complex result"));
     }
     let result = x.powf(y);

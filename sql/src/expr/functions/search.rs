@@ -24,7 +24,7 @@ pub(super) fn register(registry: &mut Registry) {
     headlines(registry);
 }
 
-pub(super) fn config(oid: Oid) -> Result<Config> {
+fn config(oid: Oid) -> Result<Config> {
     Config::by_oid(oid.0).ok_or_else(|| {
         let message = format!("cache lookup failed for text search configuration {}", oid.0);
         SqlError::new(SqlState::UNDEFINED_OBJECT, message)
@@ -32,7 +32,7 @@ pub(super) fn config(oid: Oid) -> Result<Config> {
 }
 
 /// `default_text_search_config`.
-pub(super) fn default_oid(call: &Call<'_>) -> Oid {
+fn default_oid(call: &Call<'_>) -> Oid {
     let set = call.context.session.settings.get("default_text_search_config").map_or("english", String::as_str);
     Oid(Config::oid_of(set).unwrap_or(0))
 }
@@ -296,8 +296,8 @@ fn style(options: &str) -> Result<Style> {
             "highlightall" => {
                 style.all = ["1", "on", "true", "t", "y", "yes"].iter().any(|yes| value.eq_ignore_ascii_case(yes));
             }
-            "maxfragments" if value != "0" => return Err(SqlError::unsupported("MaxFragments of ts_headline")),
-            "maxfragments" | "fragmentdelimiter" => {}
+            "maxfragments" => style.fragments_max = number()?,
+            "fragmentdelimiter" => style.delimiter = value.to_owned(),
             _ => return Err(invalid(format!("unrecognized headline parameter: \"{}\"", name.trim()))),
         }
         rest = after.trim_start_matches(|c: char| c.is_whitespace() || c == ',');
@@ -314,28 +314,32 @@ fn style(options: &str) -> Result<Style> {
 }
 
 fn headlines(registry: &mut Registry) {
-    define!(registry, "ts_headline(text, tsquery) text", |call, text: &str, query: &TsQuery| {
-        config(default_oid(call)).and_then(|config| headline(config, text, query, &Style::default()))
-    })
-    .stable();
-    define!(registry, "ts_headline(text, tsquery, text) text", |call, text: &str, query: &TsQuery, options: &str| {
-        config(default_oid(call)).and_then(|config| headline(config, text, query, &style(options)?))
-    })
-    .stable();
-    define!(registry, "ts_headline(regconfig, text, tsquery) text", |_, oid: Oid, text: &str, query: &TsQuery| {
-        config(oid).and_then(|config| headline(config, text, query, &Style::default()))
-    });
-    registry.add(
-        "ts_headline(regconfig, text, tsquery, text) text",
-        Body::Many(|_, args| {
-            let [oid, text, query, options] = args else {
-                return Err(SqlError::internal("ts_headline has four arguments"));
-            };
-            let style = style(FromValue::from_value(options)?)?;
-            let (text, query) = (FromValue::from_value(text)?, FromValue::from_value(query)?);
-            headline(config(FromValue::from_value(oid)?)?, text, query, &style).map(IntoValue::into_value)
-        }),
-    );
+    for (ty, options) in ["text", "json", "jsonb"].into_iter().flat_map(|ty| [(ty, ""), (ty, ", text")]) {
+        registry.add(leak(format!("ts_headline(regconfig, {ty}, tsquery{options}) {ty}")), Body::Many(headline_of));
+        registry.add(leak(format!("ts_headline({ty}, tsquery{options}) {ty}")), Body::Many(headline_of)).stable();
+    }
+}
+
+/// The headline of a text, or a document with the headline of each of its strings.
+fn headline_of(call: &Call<'_>, args: &[Value]) -> Result<Value> {
+    let (config, args) = chosen_config(call, args)?;
+    let [subject, query, options @ ..] = args else { return Err(SqlError::internal("ts_headline without a query")) };
+    let style =
+        options.first().map_or_else(|| Ok(Style::default()), |options| style(FromValue::from_value(options)?))?;
+    let query = <&TsQuery>::from_value(query)?;
+    let of_text = |text: &str| headline(config, text, query, &style);
+    match call.ty {
+        DataType::TEXT => of_text(FromValue::from_value(subject)?).map(IntoValue::into_value),
+        _ => super::search_json::with_strings(subject, &of_text),
+    }
+}
+
+/// Returns the configuration that the first argument names, or else the session's, and the other arguments.
+pub(super) fn chosen_config<'a>(call: &Call<'_>, args: &'a [Value]) -> Result<(Config, &'a [Value])> {
+    match args {
+        [Value::Oid(oid), rest @ ..] => Ok((config(Oid(*oid))?, rest)),
+        _ => Ok((config(default_oid(call))?, args)),
+    }
 }
 
 fn lexemes(_: &Call<'_>, args: &[Value]) -> Result<Vec<Value>> {

@@ -1,9 +1,6 @@
 //! Text search over the keys and values of documents.
 
-use super::{
-    leak,
-    search::{config, default_oid},
-};
+use super::{leak, search::chosen_config};
 use crate::{
     error::{Result, SqlError, SqlState},
     expr::function::{Body, Call, Registry},
@@ -11,9 +8,9 @@ use crate::{
     search::Config,
     types::{
         Value,
-        convert::{IntoValue, Oid},
+        convert::IntoValue,
         described::{Place, TsVector},
-        json::{Document, Kind},
+        json::{Container, Document, Kind, Sink, TextWriter, Writer},
     },
 };
 
@@ -27,14 +24,46 @@ pub(super) fn register(registry: &mut Registry) {
 }
 
 fn to_tsvector(call: &Call<'_>, args: &[Value]) -> Result<Value> {
-    let (oid, args) = match args {
-        [Value::Oid(oid), rest @ ..] => (Oid(*oid), rest),
-        _ => (default_oid(call), args),
-    };
+    let (config, args) = chosen_config(call, args)?;
     let kinds = args.get(1).map_or(Ok(vec!["string"]), |filter| kinds(Document::of(filter)))?;
-    let mut words = Words { config: config(oid)?, kinds, found: Vec::new(), before: 0 };
+    let mut words = Words { config, kinds, found: Vec::new(), before: 0 };
     words.document(Document::of(&args[0]))?;
     TsVector::new(words.found).map(IntoValue::into_value)
+}
+
+/// Returns a `json` or `jsonb` in which each string, keys apart, is changed.
+pub(super) fn with_strings(document: &Value, change: &dyn Fn(&str) -> Result<String>) -> Result<Value> {
+    if let Value::Jsonb(_) = document {
+        let mut writer = Writer::default();
+        tell_changed(Document::of(document), change, &mut writer)?;
+        return writer.finish().map(Value::Jsonb);
+    }
+    let mut writer = TextWriter::default();
+    tell_changed(Document::of(document), change, &mut writer)?;
+    Ok(Value::text(writer.out))
+}
+
+fn tell_changed(document: Document<'_>, change: &dyn Fn(&str) -> Result<String>, sink: &mut dyn Sink) -> Result<()> {
+    interrupt::check()?;
+    crate::stack::level(|| match (document.kind(), document) {
+        (Kind::Array, _) => {
+            sink.begin(Container::Array)?;
+            document.items().try_for_each(|item| tell_changed(item, change, sink))?;
+            sink.end()
+        }
+        (Kind::Object, _) => {
+            sink.begin(Container::Object)?;
+            for member in document.members() {
+                let (key, value) = member?;
+                sink.key(&key)?;
+                tell_changed(value, change, sink)?;
+            }
+            sink.end()
+        }
+        (Kind::String, _) => sink.string(&change(&document.to_text()?.unwrap_or_default())?),
+        (_, Document::Text(text)) => sink.json(text),
+        (_, Document::Binary(node)) => sink.jsonb(node),
+    })
 }
 
 /// Reads a filter: one name of a kind, or an array of them.

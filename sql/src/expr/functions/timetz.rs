@@ -25,6 +25,7 @@ pub(super) fn register(registry: &mut Registry) {
     })
     .stable();
     define!(registry, "+(date, timetz) timestamptz", |_, date: Date, time: &TimeTz| instant(date, time));
+    define!(registry, "timestamptz(date, timetz) timestamptz", |_, date: Date, time: &TimeTz| instant(date, time));
     define!(registry, "+(timetz, date) timestamptz", |_, time: &TimeTz, date: Date| instant(date, time));
     define!(registry, "+(timetz, interval) timetz", |_, time: &TimeTz, by: Interval| later(time, by.micros));
     define!(registry, "+(interval, timetz) timetz", |_, by: Interval, time: &TimeTz| later(time, by.micros));

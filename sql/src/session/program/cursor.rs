@@ -19,7 +19,7 @@ use crate::{
 };
 
 impl Frame<'_> {
-    pub async fn open(&mut self, cursor: usize, source: &Source, scrolls: bool) -> Result<()> {
+    pub async fn open(&mut self, cursor: usize, source: &Source, scrolls: Option<bool>) -> Result<()> {
         match source {
             Source::Bound(arguments) => self.open_bound(cursor, arguments).await,
             Source::Query(Query::Static(query)) => {
@@ -81,7 +81,7 @@ impl Frame<'_> {
     }
 
     /// Makes a portal one of the session's cursors, under the name that the variable has, or a new one.
-    async fn keep(&mut self, cursor: usize, mut portal: Portal, inner: &Inner, scrolls: bool) -> Result<()> {
+    async fn keep(&mut self, cursor: usize, mut portal: Portal, inner: &Inner, scrolls: Option<bool>) -> Result<()> {
         if call_of(&inner.prepared.statement).is_some() {
             return Err(SqlError::new(SqlState("42P11"), "cannot open CALL query as cursor"));
         }

@@ -62,7 +62,7 @@ async fn run_trigger(session: &mut Session, routine: &Arc<Routine>, firing: Firi
         }
     }
     let trigger = firing.trigger;
-    let arguments = trigger.arguments.iter().map(|argument| Value::text(argument.as_str())).collect();
+    let arguments: Vec<Value> = trigger.arguments.iter().map(|argument| Value::text(argument.as_str())).collect();
     let table = firing.table;
     let told = [
         Value::text(trigger.name.as_str()),
@@ -74,7 +74,10 @@ async fn run_trigger(session: &mut Session, routine: &Arc<Routine>, firing: Firi
         Value::text(table.name.as_str()),
         Value::text(table.schema.as_str()),
         Value::Int4(trigger.arguments.len() as i32),
-        Value::Array(Box::new(Array::new(DataType::TEXT, arguments))),
+        match arguments.is_empty() {
+            true => Value::Null,
+            false => Value::Array(Box::new(Array { element: DataType::TEXT, lower: 0, values: arguments })),
+        },
     ];
     for (slot, value) in frame.slots[2..].iter_mut().zip(told) {
         slot.value = value;

@@ -130,7 +130,7 @@ impl Reader<'_> {
             skip_spaces(chars);
             match chars.peek() {
                 None => return Err(malformed("Unexpected end of input.")),
-                Some('}') if values.is_empty() && parts.is_empty() => {
+                Some('}') if values.is_empty() && parts.is_empty() && depth == 1 => {
                     chars.next();
                     break;
                 }
@@ -152,7 +152,7 @@ impl Reader<'_> {
                 None => return Err(malformed("Unexpected end of input.")),
             }
         }
-        if parts.iter().all(|part| part.values.is_empty()) {
+        if parts.is_empty() {
             return Ok(Array::new(self.element, values));
         }
         Array::nested(self.element, parts)
@@ -186,19 +186,21 @@ fn take_item(chars: &mut Chars<'_>) -> Option<(String, bool)> {
             }
         }
     }
-    let mut escaped = false;
+    // Spaces at the end are dropped, but not one that is escaped.
+    let mut escaped_bytes = 0;
     loop {
         match chars.peek()? {
             ',' | '}' | '{' | '"' => break,
             '\\' => {
                 chars.next();
                 item.push(chars.next()?);
-                escaped = true;
+                escaped_bytes = item.len();
             }
             _ => item.extend(chars.next()),
         }
     }
-    Some((item.trim_end().to_owned(), escaped))
+    item.truncate(item.trim_end().len().max(escaped_bytes));
+    Some((item, escaped_bytes > 0))
 }
 
 /// `int2vector` and `oidvector`: numbers between spaces.

@@ -180,6 +180,9 @@ fn parse_fields(text: &str, mask: i32, style: IntervalStyle) -> Read<Interval> {
     let mut unit: Option<Unit> = None;
     let mut seen = 0;
     let mut ago = false;
+    // SQL's leading sign is for all fields where no other has one; PostgreSQL's is for its own field.
+    let signs = fields.iter().filter(|field| field.kind == Kind::Signed).count();
+    let is_all_negative = style == IntervalStyle::SqlStandard && signs == 1 && fields[0].text.starts_with('-');
     for field in fields.iter().rev() {
         let text = field.text.as_str();
         let bits = match field.kind {
@@ -193,6 +196,7 @@ fn parse_fields(text: &str, mask: i32, style: IntervalStyle) -> Read<Interval> {
             }
             Kind::Time | Kind::Signed if text.contains(':') => {
                 let (sign, clock) = split_sign(text);
+                let sign = if is_all_negative { -1 } else { sign };
                 let micros = clock_micros(clock, mask);
                 // A signed field that is no clock is no number either.
                 let micros = if field.kind == Kind::Signed { micros.map_err(|_| Failure::Syntax) } else { micros }?;
@@ -203,7 +207,10 @@ fn parse_fields(text: &str, mask: i32, style: IntervalStyle) -> Read<Interval> {
             }
             _ => {
                 let (whole, fraction, counted) = number(text, unit.unwrap_or(Unit::of_fields(mask)))?;
-                sum.add(whole, fraction, counted)?;
+                match is_all_negative && field.kind != Kind::Signed {
+                    true => sum.add(whole.saturating_neg(), -fraction, counted)?,
+                    false => sum.add(whole, fraction, counted)?,
+                }
                 unit = Some(if counted == Unit::Hour { Unit::Day } else { counted });
                 if counted == Unit::Second && fraction != 0.0 { SECONDS } else { counted.bit() }
             }
@@ -215,13 +222,6 @@ fn parse_fields(text: &str, mask: i32, style: IntervalStyle) -> Read<Interval> {
     }
     if seen == 0 {
         return Err(Failure::Syntax);
-    }
-    // SQL's leading sign is for all fields where no other has one; PostgreSQL's is for its own field.
-    let signs = fields.iter().filter(|field| field.kind == Kind::Signed).count();
-    if style == IntervalStyle::SqlStandard && signs == 1 && fields[0].text.starts_with('-') {
-        let negative = |part: i32| -part.saturating_abs();
-        (sum.years, sum.months, sum.days) = (negative(sum.years), negative(sum.months), negative(sum.days));
-        sum.micros = -sum.micros.saturating_abs();
     }
     let interval = sum.interval()?;
     if ago { super::negate(interval).map_err(|_| Failure::TooLong) } else { Ok(interval) }
