@@ -41,3 +41,7 @@ DECLARE forward_only NO SCROLL CURSOR FOR SELECT n FROM readings ORDER BY n;
 FETCH 2 forward_only;
 FETCH PRIOR forward_only;
 ROLLBACK;
+
+-- Views of these forms are dumped as they were written, which is not PostgreSQL's text for them.
+SELECT pg_get_viewdef('zipped') ~* 'pairs"?\(\) AS \(value numeric\(4,1\), "How" mood\)', pg_get_viewdef('totals') ~ 'GROUP BY DISTINCT ROLLUP';
+DROP VIEW zipped, totals;

@@ -11,8 +11,7 @@ use super::{
     SchemaChange,
     backfill::{Rebuild, rebuild_table},
     comment::move_up_comments,
-    create::check_defaults,
-    fields::{check_mentions, check_other_mentions, rename_field},
+    fields::{check_mentions, check_other_mentions, depended_on, rename_field},
     foreign::stored,
     parameters::collation_for,
     table_mut,
@@ -103,7 +102,7 @@ pub(super) async fn alter_attributes(
         check_other_mentions(change, &types_holding(change, ty.oid), field)?;
         let position = before.attributes(ty.oid).into_iter().flatten().position(|known| known.name == *field);
         if let (AttributeChange::Drop { .. }, Some(position)) = (alteration, position) {
-            drop_stored_field(change, DroppedField { ty: ty.oid, position, before }).await?;
+            drop_stored_field(change, field, DroppedField { ty: ty.oid, position, before }).await?;
         }
     }
     Ok(())
@@ -142,13 +141,16 @@ impl DroppedField {
 }
 
 /// Rewrites the tables that hold values of the type.
-async fn drop_stored_field(change: &mut SchemaChange<'_>, field: DroppedField) -> Result<()> {
+async fn drop_stored_field(change: &mut SchemaChange<'_>, name: &str, field: DroppedField) -> Result<()> {
     let holders = types_holding(change, field.ty);
     let holds = |column: &Column| is_among(column.ty, &holders);
     let relations = field.before.snapshot.relations();
     for relation in relations.filter(|relation| relation.table().is_some() && relation.columns().iter().any(holds)) {
         let old = stored(change, relation.id)?;
-        check_defaults(change, &old)?;
+        // Defaults are kept as text, which would still have a value for the field.
+        if let Some(column) = old.columns().iter().find(|column| holds(column) && column.default.is_some()) {
+            return Err(depended_on(name, &format!("{}.{} DEFAULT", old.name, column.name)));
+        }
         let mut new = old.clone();
         table_mut(&mut new)?.columns.iter_mut().for_each(|column| column.missing = None);
         rebuild_table(change, &old, new, Rebuild { dropped_field: Some(field.clone()), ..Rebuild::default() }).await?;

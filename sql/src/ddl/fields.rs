@@ -88,7 +88,8 @@ pub(super) fn check_other_mentions(change: &SchemaChange<'_>, holders: &[DataTyp
     texts.find(|(_, text)| !places_of(text, field).is_empty()).map_or(Ok(()), |(name, _)| Err(depended_on(field, name)))
 }
 
-fn depended_on(field: &str, user: &str) -> SqlError {
+/// The refusal to change a field that a text of `user` needs.
+pub(super) fn depended_on(field: &str, user: &str) -> SqlError {
     let message = format!("cannot change column \"{field}\" because \"{user}\" depends on it");
     SqlError::new(SqlState::DEPENDENT_OBJECTS_STILL_EXIST, message)
         .hint("Drop that first, and make it again afterwards.")
