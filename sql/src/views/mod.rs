@@ -24,6 +24,7 @@ mod routines;
 mod security;
 pub(crate) mod session_objects;
 
+mod type_functions;
 mod types;
 mod usage;
 mod zones;
@@ -248,7 +249,7 @@ fn letter(value: char) -> Value {
 }
 
 fn array(element: DataType, values: Vec<Value>) -> Value {
-    Value::Array(Box::new(Array { element, values }))
+    Value::Array(Box::new(Array::new(element, values)))
 }
 
 fn yes_no(value: bool) -> Value {

@@ -41,11 +41,11 @@ fn index_columns(index: &Index) -> Vec<u16> {
 }
 
 fn int2vector(values: impl Iterator<Item = i64>) -> Value {
-    Value::Array(Box::new(Array { element: DataType::INT2, values: values.map(int2).collect() }))
+    Value::Array(Box::new(Array::vector(DataType::INT2, values.map(int2).collect())))
 }
 
 fn oidvector(values: impl Iterator<Item = u32>) -> Value {
-    Value::Array(Box::new(Array { element: DataType::OID, values: values.map(oid).collect() }))
+    Value::Array(Box::new(Array::vector(DataType::OID, values.map(oid).collect())))
 }
 
 /// The default collation for types that have one.
@@ -157,7 +157,9 @@ impl SystemViews {
         for ty in self.catalog.snapshot.types() {
             for (position, field) in ty.attributes().into_iter().flatten().enumerate() {
                 let id = ColumnId(position as u16 + 1);
-                output.row(attribute(ty.oid.0, &Column::plain(id, field.name.clone(), field.ty, field.typmod), id.0));
+                let mut row = attribute(ty.oid.0, &Column::plain(id, field.name.clone(), field.ty, field.typmod), id.0);
+                row.extend(ty.attribute_collations.get(&field.name).map(|named| ("attcollation", oid(*named))));
+                output.row(row);
             }
         }
         for relation in self.catalog.relations() {
