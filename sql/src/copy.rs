@@ -36,6 +36,8 @@ const SHOWN_BYTES: usize = 100;
 pub struct CopyIn {
     /// The transaction that it belongs to.
     pub(crate) serial: u64,
+    /// What functions that are not VOLATILE see of the writes of the transaction.
+    pub view: Option<txn::View>,
     pub(crate) relation: Arc<Relation>,
     columns: Vec<Column>,
     reader: Reader,
@@ -63,6 +65,7 @@ impl CopyIn {
         let names: Vec<String> = columns.iter().map(|column| column.name.clone()).collect();
         CopyIn {
             serial,
+            view: None,
             relation,
             binary: options.binary.then(BinaryReader::default),
             reader: Reader::new(options, &names),
@@ -203,6 +206,8 @@ impl CopyIn {
 /// COPY TO STDOUT.
 pub struct CopyOut {
     pub(crate) serial: u64,
+    /// What functions that are not VOLATILE see of the writes of the transaction.
+    pub view: Option<txn::View>,
     /// OIDs of the relations that it reads.
     pub(crate) relations: Vec<u32>,
     cursor: exec::Cursor,
@@ -228,7 +233,19 @@ impl CopyOut {
         let binary = options.binary;
         let writer = Writer::new(options, &names);
         let (header_due, has_ended) = (true, false);
-        CopyOut { serial, relations, cursor, columns, writer, binary, header_due, has_ended, environment, rows: 0 }
+        CopyOut {
+            serial,
+            view: None,
+            relations,
+            cursor,
+            columns,
+            writer,
+            binary,
+            header_due,
+            has_ended,
+            environment,
+            rows: 0,
+        }
     }
 
     /// The next lines; `None` at the end.

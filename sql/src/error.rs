@@ -239,6 +239,12 @@ impl SqlError {
         SqlError::unsupported(format!("the function {name} in this place")).routine(CALLS_ROUTINE)
     }
 
+    /// The refusal of a read-only transaction.
+    pub(crate) fn read_only(command: &str) -> SqlError {
+        let message = format!("cannot execute {command} in a read-only transaction");
+        SqlError::new(SqlState::READ_ONLY_SQL_TRANSACTION, message)
+    }
+
     pub(crate) fn is_routine_call(&self) -> bool {
         self.0.routine == Some(CALLS_ROUTINE)
     }

@@ -26,7 +26,7 @@ pub mod testing;
 
 pub use client::{
     CommitInfo, Faults, Isolation, Lane, LockedRow, Options, RangeWork, Savepoint, ScanPage, ScanRequest, Settled,
-    Stream, Txn, TxnClient, TxnStats, WaitView,
+    Stream, Txn, TxnClient, TxnStats, View, WaitView,
 };
 pub use command::{Command, Expected, LockMode, Pushdown, RowSink, SpanMode, Verdict, WaitEdge, WaitPolicy};
 pub use error::{Error, Result, RetryReason};

@@ -54,7 +54,7 @@ fn equality(ty: DataType) -> Result<()> {
 }
 
 fn has_operator(name: &str, ty: DataType, what: &str) -> Result<()> {
-    let lacks = matches!(ty.element().unwrap_or(ty), DataType::JSON | DataType::JSONPATH);
+    let lacks = matches!(ty.element().unwrap_or(ty), DataType::JSON | DataType::JSONPATH | DataType::REFCURSOR);
     if lacks && (ty.is_array() || resolve_operator(name, Some(ty), ty).is_err()) {
         let message = format!("could not identify {what} operator for type {ty}");
         return Err(SqlError::new(SqlState::UNDEFINED_FUNCTION, message));

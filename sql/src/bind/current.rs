@@ -7,12 +7,12 @@ use super::{build::text, call::plain_args, expr::ExprBinder, scope::Scope};
 use crate::{
     error::{Result, SqlError},
     expr::{
-        Expr, function,
+        Expr, cast, function,
         functions::{internal, record},
     },
     names::fold,
     parse::CURRENT_OF,
-    types::{DataType, Value},
+    types::{DataType, Value, convert::CastContext},
 };
 
 /// Asks for the hidden columns. The mark is a clause of another dialect, which no client can write.
@@ -58,6 +58,7 @@ fn is_current(expressions: &ExprBinder<'_>, cursor: String) -> Result<Expr> {
     let (oid, values) = identity(scope, 0).ok_or_else(|| SqlError::unsupported("WHERE CURRENT OF on a view"))?;
     let literal = text(&cursor);
     let name = expressions.variable(&[cursor], false)?.unwrap_or(literal);
+    let name = cast::coerce(name, DataType::TEXT, -1, CastContext::Assignment)?;
     let current = internal::current_row(name, oid, text(&scope.tables[0].alias))?;
     let is_same = |(at, value): (usize, Expr)| {
         let wanted = record::field(current.clone(), at, value.ty())?;

@@ -191,10 +191,7 @@ pub fn bind_expression(
 pub fn bind_domain_check(text: &str, (ty, typmod): (DataType, i32), catalog: &dyn CatalogView) -> Result<()> {
     let binder = Binder::new(catalog, text, Vec::new());
     let value = OutputColumn { name: "value".to_owned(), ty, typmod, origin: None, domain: None };
-    if binder.check(text, &Scope::of_columns("", &[value]))?.calls_routine() {
-        return Err(SqlError::unsupported("a function that is more than one SQL expression in the check of a domain"));
-    }
-    Ok(())
+    binder.check(text, &Scope::of_columns("", &[value])).map(drop)
 }
 
 /// Binds the condition of a trigger, over rows of (old row, new row).

@@ -192,6 +192,9 @@ pub struct Sequence {
     pub cycle: bool,
     pub cache: i64,
     pub owned_by: Option<(TableId, ColumnId)>,
+    /// `UNLOGGED`, which is only shown. `None`: as the table of its column.
+    #[serde(deserialize_with = "or_default")]
+    pub is_unlogged: Option<bool>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

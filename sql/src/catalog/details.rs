@@ -69,6 +69,9 @@ pub struct TableDetails {
     pub materialized: Option<Materialized>,
     #[serde(deserialize_with = "or_default")]
     pub remarks: Remarks,
+    /// While there is a [`Rekeying`]: the columns of the new key's `INCLUDE`.
+    #[serde(deserialize_with = "or_default")]
+    pub coming_include: Vec<ColumnId>,
 }
 
 /// What makes a table a materialized view: nothing but `REFRESH` writes its rows.

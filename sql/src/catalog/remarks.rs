@@ -47,6 +47,16 @@ impl Options {
         self.0.extend(value.map(|value| (name.to_owned(), value)));
     }
 
+    /// Returns those of a table itself, and those that begin with `toast.`, without that.
+    pub fn apart_from_toast(&self) -> (Options, Options) {
+        let (mut own, mut of_toast) = (Options::default(), Options::default());
+        for (name, value) in self.iter() {
+            let (options, name) = name.strip_prefix("toast.").map_or((&mut own, name), |name| (&mut of_toast, name));
+            options.set(name, Some(value.to_owned()));
+        }
+        (own, of_toast)
+    }
+
     pub fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
         self.0.iter().map(|(name, value)| (&**name, &**value))
     }

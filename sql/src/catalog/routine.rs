@@ -110,8 +110,6 @@ pub fn declared_type(text: &str, catalog: &dyn CatalogView) -> Result<(DataType,
     if what.trim().eq_ignore_ascii_case("type") {
         return type_of_column(name, catalog);
     }
-    // The name of a cursor is a text like others.
-    let name = if name.eq_ignore_ascii_case("refcursor") { "text" } else { name };
     data_type(name, catalog)
 }
 

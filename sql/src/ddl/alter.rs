@@ -7,8 +7,8 @@ use sqlparser::ast::{self, AlterColumnOperation, AlterTableOperation as Op};
 
 use super::{
     SchemaChange,
-    backfill::{Rebuild, fill_index, rebuild_table},
-    callers::must_be_callable,
+    backfill::{Rebuild, default_text, fill_index, rebuild_table},
+    callers::{must_be_callable, value_of},
     column::column_spec,
     constraint::{
         Constraint, add_plain_constraint, install_key, key_index, verify_check, verify_not_null, verify_unique,
@@ -35,6 +35,7 @@ use crate::{
     bind,
     catalog::{CatalogView, Column, ColumnId, IndexKind, Relation, deparse},
     error::{Result, SqlError, SqlState},
+    expr::function::Volatility,
     names::{fold, object_name},
     parse::{TableOperation, roles::RoleName},
     types::Value,
@@ -77,8 +78,9 @@ pub(super) async fn apply_operation(change: &mut SchemaChange<'_>, id: TableId, 
         Op::RenameTable { table_name } => return rename_relation(change, relation, &new_table_name(table_name)?),
         Op::OwnerTo { .. } => return change_owner(change, relation, operation),
         _ if relation.view().is_some() => return alter_view(change, relation, operation),
-        // Sequences are as durable as their tables.
-        Op::SetLogged if relation.table().is_none() => return Ok(()),
+        Op::SetLogged | Op::SetUnlogged if relation.table().is_none() => {
+            return note_unlogged(change, relation, matches!(operation, Op::SetUnlogged));
+        }
         _ => {}
     }
     let is_for_tables = !matches!(operation, Op::RenameColumn { .. });
@@ -155,7 +157,7 @@ async fn add_column(
     }
     let filler = match spec.generated {
         Some(_) => Some(Filler::EachRow),
-        None => filler(change, &new, column_id)?,
+        None => filler(change, &new, column_id).await?,
     };
     match filler {
         Some(Filler::Constant(value)) => {
@@ -217,23 +219,19 @@ async fn add_column(
 }
 
 /// How the rows that are there get a value for a new column; `None`: they have NULL.
-fn filler(change: &SchemaChange<'_>, relation: &Relation, id: ColumnId) -> Result<Option<Filler>> {
+async fn filler(change: &mut SchemaChange<'_>, relation: &Relation, id: ColumnId) -> Result<Option<Filler>> {
     let Some(column) = relation.columns().iter().find(|column| column.id == id) else { return Ok(None) };
     let Column { ty, typmod, owned_sequence, .. } = column;
-    let of_domain = || {
-        let domain = relation.table()?.domains.get(&id)?;
-        change.catalog.snapshot.user_type(*domain)?.domain()?.default.as_ref()
-    };
-    let Some(default) = column.default.as_ref().or_else(of_domain) else { return Ok(None) };
+    let Some(default) = &default_text(change, relation, column).cloned() else { return Ok(None) };
     if owned_sequence.is_some() {
         return Ok(Some(Filler::EachRow));
     }
     must_be_callable(change, default, None)?;
     let bound = bind::bind_expression(default, None, Some((*ty, *typmod)), &change.catalog)?;
-    if bound.is_volatile() {
+    if bound.declared_volatility() == Volatility::Volatile {
         return Ok(Some(Filler::EachRow));
     }
-    Ok(Some(Filler::Constant(bound.eval(&[], &change.environment.eval)?)))
+    Ok(Some(Filler::Constant(value_of(change, &bound, &[]).await?)))
 }
 
 pub(super) async fn drop_column(
@@ -443,12 +441,15 @@ async fn set_not_null(change: &mut SchemaChange<'_>, mut relation: Relation, nam
 
 fn change_owner(change: &mut SchemaChange<'_>, relation: Relation, operation: &Op) -> Result<()> {
     let Op::OwnerTo { new_owner } = operation else { return Ok(()) };
-    let name = match new_owner {
+    give_relation(change, relation, &role_name(new_owner))
+}
+
+pub(super) fn role_name(owner: &ast::Owner) -> RoleName {
+    match owner {
         ast::Owner::Ident(owner) => RoleName::Named(fold(owner)),
         ast::Owner::CurrentRole | ast::Owner::CurrentUser => RoleName::CurrentRole,
         ast::Owner::SessionUser => RoleName::SessionUser,
-    };
-    give_relation(change, relation, &name)
+    }
 }
 
 enum Filler {

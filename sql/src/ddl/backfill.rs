@@ -8,11 +8,11 @@ use std::sync::Arc;
 
 use base::{IndexId, Span, TableId};
 use bytes::Bytes;
-use txn::{LockMode, ScanRequest, Txn, WaitPolicy};
+use txn::{LockMode, ScanRequest, Txn, View, WaitPolicy};
 
 use super::{
     ChangeState, SchemaChange,
-    callers::must_be_callable,
+    callers::{must_be_callable, value_of},
     constraint::{verify_check, verify_unique},
     drop::discard,
     pass::Pass,
@@ -21,17 +21,17 @@ use super::{
 use crate::{
     bind,
     catalog::{
-        ColumnId, Index, Relation, Table,
+        Column, ColumnId, Index, Relation, Table,
         store::{self, Counter, Garbage},
     },
     encode::IndexLayout,
     error::{Result, SqlError, SqlState},
     exec::{
-        Sequences,
         bulk::{LoadError, Loader},
         pace::Pace,
     },
     expr::Expr,
+    plan::Target,
     shared::{Database, sequence::SequenceCache},
     types::{FormatOptions, Row, Value},
 };
@@ -75,9 +75,34 @@ pub async fn prepare_bulk(
 pub(super) async fn fill_index(change: &mut SchemaChange<'_>, relation: &Relation, index: &Index) -> Result<()> {
     change.settle().await?;
     prepare_bulk(change.database, change.txn, change.state, relation.id, [index.id]).await?;
-    let target = bind::bind_target(&Arc::new(relation.clone()), &change.catalog)?;
-    let mut pass = Pass::new(&target, &[index.oid], &change.environment.eval)?;
-    pass.run_to_end(change.txn, &*change.database.client.runtime).await
+    run_pass(change, &Arc::new(relation.clone()), index.oid).await
+}
+
+/// Fills the index, or verifies the foreign key, with this OID. The functions of an index get the privileges of the table's owner.
+pub(super) async fn run_pass(change: &mut SchemaChange<'_>, relation: &Arc<Relation>, oid: u32) -> Result<()> {
+    let target = bind::bind_target(relation, &change.catalog)?;
+    let view = watch(change, target.layouts[0].span());
+    let mut pass = Pass::new(&target, &[oid], &change.environment.eval)?;
+    let routines = &mut **change.routines.get_mut();
+    routines.act_for(Some(&relation.owner));
+    let done = pass.run_to_end(change.txn, &mut *routines, &*change.database.client.runtime).await;
+    routines.act_for(None);
+    done.and_then(|()| must_be_unwritten(&view, relation, &target.layouts[0].span()))
+}
+
+fn watch(change: &mut SchemaChange<'_>, rows: Span) -> View {
+    let view = change.txn.open_view();
+    view.watch(rows);
+    view
+}
+
+/// Fails with 55006 if a function has written rows of a table while they were read: the new key spaces would lack them.
+fn must_be_unwritten(view: &View, relation: &Relation, rows: &Span) -> Result<()> {
+    if !view.hides_writes_in(rows) {
+        return Ok(());
+    }
+    let message = format!("cannot change rows of \"{}\" while its definition is being changed", relation.name);
+    Err(SqlError::new(SqlState("55006"), message))
 }
 
 /// Rewrites a table into new key spaces, and stores the new descriptor.
@@ -111,25 +136,31 @@ pub(super) async fn rebuild_table(
     let computing = bind::bind_target(&new, &change.catalog)?;
     let (mut loader, eval) = (Loader::unseen(change.txn, &targets).await?, change.environment.eval.clone());
     let worded = |error: LoadError| error.worded(|at, row| duplicated(table, &table.indexes[at], row, eval.format()));
+    let view = watch(change, source.span());
     let (mut rest, mut pace) = (Some(source.span()), Pace::default());
     while let Some(span) = rest {
         let (old_rows, resume) = read_page(change.txn, &source, span).await?;
         let mut rows = Vec::with_capacity(old_rows.len());
+        let mut numbers = match filler {
+            Some(Default::Sequence(id)) => draw(change, id, old_rows.len()).await?,
+            _ => Vec::new(),
+        }
+        .into_iter();
         for row in &old_rows {
             pace.step(&*change.database.client.runtime).await;
-            rows.push(convert_row(change, old_table, &new, row, &how, filler.as_ref()).await?);
+            rows.push(convert_row(change, old_table, &new, row, &how, (filler.as_ref(), numbers.next())).await?);
         }
         add_row_ids(change, &source, &targets[0], &old_rows, &mut rows).await?;
         for row in &mut rows {
             pace.step(&*change.database.client.runtime).await;
-            computing.generate(row, &change.environment.eval)?;
-            computing.complete(row, &change.environment.eval)?;
+            compute(change, &computing, row).await?;
             loader.insert(row)?;
         }
         loader.make_room(change.txn).await.map_err(worded)?;
         rest = resume;
     }
     loader.finish(change.txn).await.map_err(worded)?;
+    must_be_unwritten(&view, old, &source.span())?;
     for space in kept {
         discard(change, old.id, space).await?;
     }
@@ -144,6 +175,29 @@ pub(super) async fn rebuild_table(
     Ok(())
 }
 
+/// Fills in the generated columns of a storage row, and what its indexes need besides. Both run as the table's owner.
+async fn compute(change: &mut SchemaChange<'_>, target: &Target, row: &mut Row) -> Result<()> {
+    if target.generated.is_empty() && target.computed.is_empty() {
+        return Ok(());
+    }
+    change.routines.get_mut().act_for(Some(&target.relation.owner));
+    for (slot, expr) in &target.generated {
+        row[*slot] = value_of(change, expr, row).await?;
+    }
+    for expr in &*target.computed {
+        let value = value_of(change, expr, row).await?;
+        row.push(value);
+    }
+    change.routines.get_mut().act_for(None);
+    Ok(())
+}
+
+/// Draws so many numbers from the sequence of a new column.
+async fn draw(change: &mut SchemaChange<'_>, sequence: TableId, count: usize) -> Result<Vec<i64>> {
+    change.environment.sequences.catalog = change.catalog.clone();
+    change.environment.sequences.next_within(sequence, count, change.txn).await
+}
+
 /// The default of the column to be filled: an expression, or the sequence that it draws from.
 fn default_of(change: &SchemaChange<'_>, relation: &Relation, id: Option<ColumnId>) -> Result<Option<Default>> {
     let Some(column) = id.and_then(|id| relation.columns().iter().find(|column| column.id == id)) else {
@@ -152,10 +206,22 @@ fn default_of(change: &SchemaChange<'_>, relation: &Relation, id: Option<ColumnI
     if let Some(sequence) = column.owned_sequence {
         return Ok(Some(Default::Sequence(sequence)));
     }
-    let Some(text) = &column.default else { return Ok(None) };
+    let Some(text) = default_text(change, relation, column) else { return Ok(None) };
     let target = Some((column.ty, column.typmod));
     must_be_callable(change, text, None)?;
     Ok(Some(Default::Expr(bind::bind_expression(text, None, target, &change.catalog)?)))
+}
+
+/// Returns the default of a column: its own, or that of its domain.
+pub(super) fn default_text<'c>(
+    change: &'c SchemaChange<'_>,
+    relation: &Relation,
+    column: &'c Column,
+) -> Option<&'c String> {
+    column.default.as_ref().or_else(|| {
+        let domain = relation.table()?.domains.get(&column.id)?;
+        change.catalog.snapshot.user_type(*domain)?.domain()?.default.as_ref()
+    })
 }
 
 /// A row of the new table, without its hidden row id.
@@ -165,21 +231,16 @@ async fn convert_row(
     new: &Relation,
     row: &Row,
     how: &Rebuild,
-    filler: Option<&Default>,
+    (filler, number): (Option<&Default>, Option<i64>),
 ) -> Result<Row> {
     let mut result = Vec::with_capacity(row.len() + 1);
     for column in new.columns() {
         let value = match (old.slot(column.id), &how.convert) {
-            (Some(slot), Some((converted, expr))) if slot == *converted => expr.eval(row, &change.environment.eval)?,
+            (Some(slot), Some((converted, expr))) if slot == *converted => value_of(change, expr, row).await?,
             (Some(slot), _) => row[slot].clone(),
             (None, _) => match filler {
-                Some(Default::Sequence(sequence)) => {
-                    change.environment.sequences.catalog = change.catalog.clone();
-                    change.environment.sequences.own = change.state.own_sequences.clone();
-                    let number = change.environment.sequences.next_value(*sequence, change.txn).await?;
-                    integer(column.ty, number)?
-                }
-                Some(Default::Expr(expr)) => expr.eval(&[], &change.environment.eval)?,
+                Some(Default::Sequence(_)) => number.map_or(Ok(Value::Null), |number| integer(column.ty, number))?,
+                Some(Default::Expr(expr)) => value_of(change, expr, &[]).await?,
                 None => Value::Null,
             },
         };

@@ -12,21 +12,39 @@ use crate::{
     bind,
     catalog::{CatalogView, Relation, RelationKind, Routine, SessionCatalog, routine::Trigger},
     error::Result,
-    expr::function,
+    exec::routine::Through,
+    expr::{Expr, function},
     names::{always_quoted, object_name},
     parse::{
         self,
         walk::{WalkerMut, walk_mut},
     },
-    types::user::{Definition, UserType},
+    types::{
+        Value,
+        user::{Definition, UserType},
+    },
 };
 
-/// Defaults, constraints, indexes, views and routines that call a routine.
+/// Defaults, constraints, indexes, views, domains and routines that call a routine.
 pub(super) fn users_of(change: &SchemaChange<'_>, routine: &Routine) -> Vec<Dependent> {
     let is_it =
         |schema: Option<&str>, name: &str| name == routine.name && schema.is_none_or(|schema| schema == routine.schema);
     let on = format!("{} {}", routine.kind(), routine.signature());
-    let mut users = with_text(change, &on, &|text| text.contains(&routine.name) && calls(text, &is_it));
+    let uses = |text: &str| text.contains(&routine.name) && calls(text, &is_it);
+    let mut users = with_text(change, &on, &uses);
+    for ty in change.catalog.snapshot.types() {
+        let Some(domain) = ty.domain() else { continue };
+        if domain.default.as_deref().is_some_and(uses) {
+            users.push(Dependent::Type { ty: Arc::clone(ty), on: on.clone() });
+            continue;
+        }
+        let checks = domain.checks.iter().filter(|check| uses(&check.expression));
+        users.extend(checks.map(|check| Dependent::DomainCheck {
+            ty: ty.oid,
+            name: check.name.clone(),
+            on: on.clone(),
+        }));
+    }
     users.extend(standard_body::users(change, routine.oid, &on));
     users
 }
@@ -114,6 +132,11 @@ pub(super) fn rename_calls(change: &mut SchemaChange<'_>, old: &Routine, new: &R
 /// Fails with 42501 unless this session may execute the functions of an expression that the change is about to evaluate.
 pub(super) fn must_be_callable(change: &SchemaChange<'_>, text: &str, relation: Option<&Relation>) -> Result<()> {
     bind::routines_needed(text, relation, &change.catalog).check(&change.catalog.snapshot, acting(change))
+}
+
+/// The value of an expression, whatever it calls.
+pub(super) async fn value_of(change: &mut SchemaChange<'_>, expr: &Expr, row: &[Value]) -> Result<Value> {
+    Through::new(Some(&mut **change.routines.get_mut()), change.txn).value(expr, row, &change.environment.eval).await
 }
 
 /// Functions in a text that is kept are named with their schemas, so that they mean the same whatever the search path.

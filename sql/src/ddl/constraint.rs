@@ -300,10 +300,6 @@ pub(super) async fn verify_check(
 ) -> Result<()> {
     change.hold(relation.id, SpanMode::Redefinition).await?;
     let text = format!("SELECT 1 FROM {} WHERE NOT ({}) LIMIT 1", qualified(relation), check.expression);
-    if calls_routine(change, relation, check)? {
-        change.state.sequels.push(super::Sequel::Forbid(text, violated(relation, &check.name, &[])));
-        return Ok(());
-    }
     let rows = change.query_for_good(&text).await?;
     if rows.is_empty() { Ok(()) } else { Err(violated(relation, &check.name, &[])) }
 }

@@ -29,7 +29,7 @@ use crate::{
     plan::OutputColumn,
     types::{
         DataType,
-        user::{Definition, Domain, DomainCheck, Kind},
+        user::{Definition, Domain, DomainCheck, Kind, UserType},
     },
 };
 
@@ -222,6 +222,15 @@ pub(super) async fn verify_domain_column(change: &mut SchemaChange<'_>, id: Tabl
     // The cast checks.
     change.hold(relation.id, SpanMode::Redefinition).await?;
     change.query_for_good(&format!("SELECT count({name}::{domain}) FROM {}", qualified(&relation))).await.map(|_| ())
+}
+
+/// Removes a check from a domain, if both are still there.
+pub(super) fn remove_domain_check(change: &mut SchemaChange<'_>, ty: DataType, name: &str) -> Result<()> {
+    let Some(mut ty) = change.catalog.snapshot.user_type(ty).map(|ty| UserType::clone(ty)) else { return Ok(()) };
+    if let Definition::Domain(domain) = &mut ty.definition {
+        domain.checks.retain(|check| check.name != name);
+    }
+    put_type(change, ty)
 }
 
 fn find_check(domain: &Domain, domain_name: &str, name: &str) -> Result<usize> {

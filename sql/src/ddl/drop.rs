@@ -34,7 +34,7 @@ use crate::{
     },
     error::{Result, SqlError, SqlState},
     names::object_name,
-    types::UserType,
+    types::{DataType, UserType},
 };
 
 /// What stands in the way of dropping something.
@@ -44,6 +44,7 @@ pub(super) enum Dependent {
     Default { table: Arc<Relation>, column: String, on: String },
     Column { table: Arc<Relation>, column: String, on: String },
     Check { table: Arc<Relation>, name: String, on: String },
+    DomainCheck { ty: DataType, name: String, on: String },
     Index { table: TableId, index: Index, on: String },
     Trigger { trigger: Arc<Trigger>, table: String, on: String },
     Type { ty: Arc<UserType>, on: String },
@@ -59,6 +60,7 @@ impl Dependent {
                 (format!("default value for column {column} of table {}", table.name), on)
             }
             Dependent::Column { table, column, on } => (format!("column {column} of table {}", table.name), on),
+            Dependent::DomainCheck { name, on, .. } => (format!("constraint {name}"), on),
             Dependent::Index { index, on, .. } => (format!("index {}", index.name), on),
             Dependent::Trigger { trigger, table, on } => (format!("trigger {} on table {table}", trigger.name), on),
             Dependent::Type { ty, on } => (format!("type {}", ty.name), on),
@@ -170,7 +172,7 @@ pub(super) async fn drop_all(
                         targets.push(view);
                     }
                 }
-                Dependent::Routine { routine, .. } => remove_routine(change, &routine, true).await?,
+                    Dependent::Routine { routine, .. } => remove_routine(change, &routine, true).await?,
                 other => remove_dependent(change, other)?,
             }
         }
@@ -186,6 +188,7 @@ fn remove_dependent(change: &mut SchemaChange<'_>, dependent: Dependent) -> Resu
     match dependent {
         Dependent::ForeignKey { table, name, .. } => remove_foreign_key(change, table.id, &name),
         Dependent::Default { table, column, .. } => remove_default(change, table.id, &column),
+        Dependent::DomainCheck { ty, name, .. } => super::domain::remove_domain_check(change, ty, &name),
         Dependent::Check { table, name, .. } => {
             let mut relation = stored(change, table.id)?;
             table_mut(&mut relation)?.checks.retain(|check| check.name != name);

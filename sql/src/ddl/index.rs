@@ -19,7 +19,7 @@ use super::{
 };
 use crate::{
     catalog::{Index, IndexKind, snapshot::Named},
-    error::{Result, SqlError, SqlState},
+    error::{Notice, Result, SqlError, SqlState},
     names::{fold, object_name},
     parse::{TableChange, TableOperation, storage},
 };
@@ -30,12 +30,12 @@ pub(super) async fn create_index(change: &mut SchemaChange<'_>, create: &ast::Cr
         _ => change.find_table(&create.table_name)?,
     };
     must_own_relation(change, &relation)?;
-    match create.concurrently || is_for_job(change, &relation).await? {
-        true => change.hold_between_writers(relation.id).await?,
-        false => change.hold(relation.id, SpanMode::Share).await?,
-    }
     let table = table_of(&relation)?;
     let key = index_key(change, &relation, create)?;
+    // A job cannot call functions of users.
+    let later = !key.calls_routine && is_for_job(change, &relation).await?;
+    change.is_online |= create.concurrently;
+    change.hold(relation.id, SpanMode::Share).await?;
     let include: Vec<String> = create.include.iter().map(fold).collect();
     let names = [&key.names[..], &include].concat();
     let include = constraint::include_columns(table, &include)?;
@@ -56,7 +56,6 @@ pub(super) async fn create_index(change: &mut SchemaChange<'_>, create: &ast::Cr
         None => free_name(change, &relation.schema, &relation.name, Some(&numbered(&names).join("_")), "idx", &[]),
     };
     let id = change.key_space().await?;
-    let later = is_for_job(change, &relation).await?;
     let index = Index {
         id,
         oid: id.0,
@@ -114,7 +113,16 @@ pub(super) fn alter_index(
                 rename_index(change, table, oid, &new_table_name(table_name)?)
             }
             // An index belongs to whom its table belongs.
-            ast::AlterTableOperation::OwnerTo { .. } => Ok(()),
+            ast::AlterTableOperation::OwnerTo { new_owner } => {
+                let owner = super::owner::new_owner(change, &super::alter::role_name(new_owner))?;
+                if owner != relation.owner {
+                    let error =
+                        SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("cannot change owner of index \"{name}\""));
+                    let error = error.hint("Change the ownership of the index's table, instead.");
+                    change.notices.push(Notice { severity: "WARNING", error });
+                }
+                Ok(())
+            }
             _ => Err(refused()),
         },
         _ => Err(refused()),

@@ -21,7 +21,7 @@ use crate::{
         remarks::IndexRemarks,
     },
     error::{Result, SqlError, SqlState},
-    expr::{Expr, function::Volatility},
+    expr::Expr,
     names::fold,
     parse::storage,
     types::DataType,
@@ -35,6 +35,8 @@ pub(super) struct IndexKey {
     pub names: Vec<String>,
     expressions: Vec<IndexExpression>,
     predicate: Option<String>,
+    /// An expression or the predicate calls a function of a user.
+    pub calls_routine: bool,
     options: IndexOptions,
     remarks: IndexRemarks,
 }
@@ -82,7 +84,8 @@ pub(super) fn key_of(
                 (found.id, found.ty)
             }
             expr => {
-                let expression = index_expression(change, relation, expr)?;
+                let (expression, calls_routine) = index_expression(change, relation, expr)?;
+                key.calls_routine |= calls_routine;
                 key.names.push(expression.name.clone());
                 let ty = expression.ty;
                 key.expressions.push(expression);
@@ -103,12 +106,18 @@ pub(super) fn key_of(
         let bound = bind::bind_expression(&text, Some(relation), None, &change.catalog)?;
         must_be_immutable(&bound, "predicate")?;
         must_be_callable(change, &text, Some(relation))?;
+        key.calls_routine |= bound.calls_routine();
         key.predicate = Some(text);
     }
     Ok(key)
 }
 
-fn index_expression(change: &SchemaChange<'_>, relation: &Arc<Relation>, expr: &ast::Expr) -> Result<IndexExpression> {
+/// Returns the expression, and whether it calls a function of a user.
+fn index_expression(
+    change: &SchemaChange<'_>,
+    relation: &Arc<Relation>,
+    expr: &ast::Expr,
+) -> Result<(IndexExpression, bool)> {
     let text = kept_text(change, relation, expr)?;
     let bound = bind::bind_index_expression(&text, relation, &change.catalog)?;
     must_be_immutable(&bound, "expression")?;
@@ -121,7 +130,10 @@ fn index_expression(change: &SchemaChange<'_>, relation: &Arc<Relation>, expr: &
         },
         _ => None,
     };
-    Ok(IndexExpression { name: name.unwrap_or_else(|| "expr".to_owned()), text, ty: bound.ty() })
+    Ok((
+        IndexExpression { name: name.unwrap_or_else(|| "expr".to_owned()), text, ty: bound.ty() },
+        bound.calls_routine(),
+    ))
 }
 
 /// The text of an expression, with its dates and times as this session reads them.
@@ -207,17 +219,8 @@ fn column_named<'t>(table: &'t Table, name: &str) -> Result<&'t crate::catalog::
 
 /// An entry must be found under the key that it was written under.
 fn must_be_immutable(bound: &Expr, what: &str) -> Result<()> {
-    if bound.volatility() == Volatility::Immutable {
+    if bound.is_declared_immutable() {
         return Ok(());
-    }
-    let mut is_marked = bound.calls_routine();
-    bound.walk(&mut |part| {
-        is_marked &= !matches!(part, Expr::Routine { call, .. } if call.volatility != Volatility::Immutable);
-    });
-    if is_marked {
-        return Err(SqlError::unsupported(format!(
-            "a function that is more than one SQL expression in an index {what}"
-        )));
     }
     let message = format!("functions in index {what} must be marked IMMUTABLE");
     Err(SqlError::new(SqlState("42P17"), message))

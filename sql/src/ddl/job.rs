@@ -50,7 +50,10 @@ use crate::{
     },
     encode::{IndexLayout, index_span},
     error::{Result, SqlError, SqlState},
-    exec::bulk::{LoadError, Loader},
+    exec::{
+        bulk::{LoadError, Loader},
+        routine::Through,
+    },
     expr::EvalContext,
     plan::Target,
     shared::{Database, database::may_succeed_later},
@@ -207,7 +210,7 @@ async fn fill(database: &Database, pass: &mut Pass<'_>, reader: &mut Txn, txn: &
     let until = runtime.now() + STEP_TIME;
     let (mut loader, mut rows) = (Loader::unseen(txn, &pass.layouts).await?, 0);
     loop {
-        rows += pass.page(reader, page_rows, runtime, &mut |row| loader.insert(row)).await?;
+        rows += pass.page((reader, None), page_rows, runtime, &mut |row| loader.insert(row)).await?;
         if pass.rest.is_none() || page_rows > 0 || runtime.now() >= until {
             return loader.finish(txn).await.map(|()| rows);
         }
@@ -220,7 +223,7 @@ async fn fill_carefully(database: &Database, pass: &mut Pass<'_>, reader: &mut T
     let mut loader =
         Loader::open(txn, &pass.layouts, vec![Lane::Versions { unique: false }; pass.layouts.len()]).await?;
     let mut rows = Vec::new();
-    pass.page(reader, page_rows, &*database.client.runtime, &mut |row| {
+    pass.page((reader, None), page_rows, &*database.client.runtime, &mut |row| {
         loader.insert(row).map(|()| rows.push(row.clone()))
     })
     .await?;
@@ -267,7 +270,7 @@ async fn find_duplicate(
         let Some(value) = value else { continue };
         let mut changed = source.empty_row();
         source.decode(place, &value, &mut changed, None)?;
-        pass.target.complete(&mut changed, pass.eval)?;
+        pass.complete(&mut changed, &mut Through::new(None, &mut database.client.begin())).await?;
         if !target.has_entry(&changed)? {
             continue;
         }
@@ -356,7 +359,7 @@ fn accept(table: &mut Table, oids: &[u32], rekeying: Option<Rekeying>) -> Vec<In
         match table.indexes.iter_mut().find(|old| shadows.get(&new.oid) == Some(&old.oid)) {
             Some(old) => std::mem::swap(&mut old.id, &mut new.id),
             None => {
-                (new.kind, new.include) = (IndexKind::Primary, Vec::new());
+                (new.kind, new.include) = (IndexKind::Primary, std::mem::take(&mut table.details.coming_include));
                 std::mem::swap(&mut table.indexes[0], new);
             }
         }

@@ -30,29 +30,26 @@ const MEANINGLESS: &str =
 pub(super) fn put_renamed_label(change: &mut SchemaChange<'_>, ty: UserType, from: &str, to: &str) -> Result<()> {
     let old = format!("'{}'", from.replace('\'', "''"));
     let new = format!("'{}'", to.replace('\'', "''"));
-    let mut changed = Vec::new();
+    let (oid, mut changed) = (ty.oid, Vec::new());
     for relation in change.catalog.snapshot.relations() {
         let mut next = Relation::clone(relation);
-        for at in 0..texts(&mut next).len() {
-            let text = texts(&mut next)[at].clone();
-            let places = places_of(&text, &old);
-            // From the end, so that the others stay where they are.
-            for place in places.into_iter().rev() {
+        for (at, text) in texts(&mut next).into_iter().enumerate() {
+            *text = relabelled(text, oid, (&old, &new), |text| {
                 let mut tried = Relation::clone(relation);
-                *texts(&mut tried)[at] = replaced(&text, place, &old, &format!("'{MEANINGLESS}'"));
-                if is_label(change, tried, ty.oid) {
-                    let text = texts(&mut next)[at].clone();
-                    *texts(&mut next)[at] = replaced(&text, place, &old, &new);
-                }
-            }
+                *texts(&mut tried)[at] = text;
+                failure_with(&change.catalog, tried)
+            });
         }
         if texts(&mut next) != texts(&mut Relation::clone(relation)) {
             changed.push(next);
         }
     }
-    let oid = ty.oid;
     let users = change.catalog.snapshot.routines.all().filter(|routine| routine.rests_on.contains(&oid.0));
-    let routines: Vec<Routine> = users.map(|routine| relabelled(change, routine, oid, (&old, &new))).collect();
+    let mut routines: Vec<Routine> = users.map(|routine| Routine::clone(routine)).collect();
+    for routine in &mut routines {
+        let failure = |body| check_body(change, &Routine { body, ..routine.clone() }).err();
+        routine.body = relabelled(&routine.body, oid, (&old, &new), failure);
+    }
     put_type(change, ty)?;
     routines.into_iter().try_for_each(|routine| put_routine(change, routine))?;
     for relation in changed {
@@ -61,23 +58,23 @@ pub(super) fn put_renamed_label(change: &mut SchemaChange<'_>, ty: UserType, fro
     check_mentions(change, oid, from)
 }
 
-/// Returns a routine in SQL's own form with the literal `new` wherever `old` is a label of the type.
-fn relabelled(change: &SchemaChange<'_>, routine: &Routine, ty: DataType, (old, new): (&str, &str)) -> Routine {
-    let (mut next, wanted) = (routine.clone(), format!("enum {ty}: \"{MEANINGLESS}\""));
-    for place in places_of(&routine.body, old).into_iter().rev() {
-        let tried =
-            Routine { body: replaced(&routine.body, place, old, &format!("'{MEANINGLESS}'")), ..routine.clone() };
-        if check_body(change, &tried).is_err_and(|error| error.fields().message.contains(&wanted)) {
-            next.body = replaced(&next.body, place, old, new);
+/// Returns a text with the literal `new` wherever `old` is a label of the type: where a meaningless one in its place makes for a
+/// `failure` that says so.
+fn relabelled(
+    text: &str,
+    ty: DataType,
+    (old, new): (&str, &str),
+    failure: impl Fn(String) -> Option<SqlError>,
+) -> String {
+    let (mut next, wanted) = (text.to_owned(), format!("enum {ty}: \"{MEANINGLESS}\""));
+    // From the end, so that the others stay where they are.
+    for place in places_of(text, old).into_iter().rev() {
+        let tried = replaced(text, place, old, &format!("'{MEANINGLESS}'"));
+        if failure(tried).is_some_and(|error| error.fields().message.contains(&wanted)) {
+            next = replaced(&next, place, old, new);
         }
     }
     next
-}
-
-/// Whether the relation cannot be used because a meaningless text is no label of this type.
-fn is_label(change: &SchemaChange<'_>, relation: Relation, ty: DataType) -> bool {
-    let wanted = format!("enum {ty}: \"{MEANINGLESS}\"");
-    failure_with(&change.catalog, relation).is_some_and(|error| error.fields().message.contains(&wanted))
 }
 
 /// Returns why a relation could not be used if it were so.

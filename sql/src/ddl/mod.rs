@@ -68,6 +68,7 @@ use auth::{
     privilege::{Object, RoleId},
 };
 use base::{IndexId, TableId};
+use parking_lot::Mutex;
 use sqlparser::ast::{self, Statement as Ast};
 use txn::{Savepoint, Stamp, Txn};
 
@@ -80,7 +81,7 @@ use crate::{
     },
     environment::Environment,
     error::{Notice, Result, SqlError, SqlState},
-    exec,
+    exec::{self, routine::Routines},
     names::always_quoted,
     optimize,
     parse::{Body, Maintained, OwnStatement},
@@ -119,15 +120,13 @@ pub struct ChangeState {
     dropped_roles: BTreeSet<RoleId>,
 }
 
-/// A part of a schema change that calls functions of users, which only a session can do.
+/// A part of a schema change whose functions must see the catalog as changed.
 #[derive(Clone)]
 pub enum Sequel {
     /// The INSERT of CREATE TABLE AS.
     Fill(String),
     /// The INSERT into a materialized view. It runs as the view's owner, who has chosen the functions that it calls.
     Refresh { text: String, owner: String, is_new: bool },
-    /// A query, and the error if it finds a row.
-    Forbid(String, SqlError),
 }
 
 impl ChangeState {
@@ -208,6 +207,10 @@ pub struct SchemaChange<'a> {
     unsettled: settle::Unsettled,
     is_overtaken: bool,
     pub(crate) environment: &'a mut Environment,
+    /// In a mutex only so that the change can be shared while it waits.
+    routines: Mutex<&'a mut dyn Routines>,
+    /// Writers are to go on while it waits for a table.
+    is_online: bool,
     pub notices: &'a mut Vec<Notice>,
     pub canceller: &'a Canceller,
     /// The text that positions count in.
@@ -233,6 +236,7 @@ pub fn changes_catalog(body: &Body) -> bool {
                 || matches!(
                     **own,
                     OwnStatement::AlterSequence(_)
+                        | OwnStatement::UnloggedSequence(_)
                         | OwnStatement::AlterIdentity(_)
                         | OwnStatement::Materialized(_)
                         | OwnStatement::AlterExtension { .. }
@@ -289,7 +293,7 @@ impl<'a> SchemaChange<'a> {
         database: &'a Arc<Database>,
         (txn, state): (&'a mut Txn, &'a mut ChangeState),
         (as_of, start): (Stamp, Savepoint),
-        environment: &'a mut Environment,
+        (environment, routines): (&'a mut Environment, &'a mut dyn Routines),
         (notices, canceller): (&'a mut Vec<Notice>, &'a Canceller),
         source: &'a str,
     ) -> SchemaChange<'a> {
@@ -303,6 +307,8 @@ impl<'a> SchemaChange<'a> {
             unsettled: settle::Unsettled::default(),
             is_overtaken: false,
             environment,
+            routines: Mutex::new(routines),
+            is_online: false,
             notices,
             canceller,
             source,
@@ -356,6 +362,7 @@ impl SchemaChange<'_> {
                         Box::pin(materialized::materialized_statement(self, statement)).await?
                     }
                     OwnStatement::AlterSequence(alter) => sequences::alter_sequence(self, alter).await?,
+                    OwnStatement::UnloggedSequence(create) => sequences::create_sequence(self, create, true).await?,
                     OwnStatement::AlterIdentity(alter) => identity::alter_identity(self, alter).await?,
                     OwnStatement::TransferLeader { range, node } => split::transfer_leader(self, *range, *node).await?,
                     OwnStatement::Schema(statements) => schema::create_filled_schema(self, statements).await?,
@@ -385,7 +392,7 @@ impl SchemaChange<'_> {
             Ast::CreateSchema { schema_name, if_not_exists, .. } => {
                 schema::create_schema(self, schema_name, *if_not_exists).await?;
             }
-            Ast::CreateSequence { .. } => sequences::create_sequence(self, syntax).await?,
+            Ast::CreateSequence { .. } => sequences::create_sequence(self, syntax, false).await?,
             Ast::AlterTable(alter) => alter::alter_table(self, alter).await?,
 
             Ast::Truncate(truncate) => truncate::truncate(self, truncate).await?,
@@ -555,6 +562,7 @@ impl SchemaChange<'_> {
         let mut rows = Vec::new();
         loop {
             let mut context = self.environment.context(self.txn, self.canceller.flag());
+            context.routines = Some(&mut **self.routines.get_mut());
             match cursor.next_batch(&mut context).await? {
                 Some(batch) => rows.extend(batch),
                 None => return Ok((rows, cursor.affected())),

@@ -9,7 +9,7 @@ use txn::{ScanRequest, SpanMode};
 
 use super::{
     SchemaChange, always_quoted,
-    backfill::{Rebuild, fill_index, rebuild_table},
+    backfill::{Rebuild, fill_index, rebuild_table, run_pass},
     constraint::{
         Constraint, KeySpec, add_check, calls_routine, include_columns, install_key, key_index, verify_check,
         verify_not_null, verify_unique,
@@ -18,7 +18,6 @@ use super::{
     foreign::{add_foreign_key, stored},
     index::rename_index,
     job::Job,
-    pass::Pass,
     table_mut, table_of,
 };
 use crate::{
@@ -30,10 +29,11 @@ use crate::{
     },
     encode::index_span,
     error::{Result, SqlError, SqlState},
+    expr::Expr,
     names::fold,
 };
 
-/// Returns true if the rows of a table are to be left to a job.
+/// Returns true if the rows of a table are to be left to a job. The statement lets writers go on from then on, as the job will.
 pub(super) async fn is_for_job(change: &mut SchemaChange<'_>, relation: &Relation) -> Result<bool> {
     if !change.state.fills_later {
         return Ok(false);
@@ -45,7 +45,9 @@ pub(super) async fn is_for_job(change: &mut SchemaChange<'_>, relation: &Relatio
     let page = change.txn.scan(&ScanRequest { span, limit_rows: few + 1, ..ScanRequest::default() }).await;
     change.txn.read_in_passing(false);
     let page = page?;
-    Ok(page.rows.len() as u64 > few || page.resume.is_some())
+    let is_for_job = page.rows.len() as u64 > few || page.resume.is_some();
+    change.is_online |= is_for_job;
+    Ok(is_for_job)
 }
 
 /// As [`is_for_job`], for a check or foreign key. A job cannot call functions of users.
@@ -75,7 +77,7 @@ pub(super) async fn add_constraint(
         return adopt_index(change, relation, using, matches!(syntax, TableConstraint::PrimaryKeyUsingIndex(_))).await;
     }
     let id = relation.id;
-    let oid = match Constraint::of_table(syntax)? {
+    let (oid, is_later) = match Constraint::of_table(syntax)? {
         Constraint::Key(spec) if not_valid => {
             let kind = if spec.primary { "PRIMARY KEY" } else { "UNIQUE" };
             let message = format!("{kind} constraints cannot be marked NOT VALID");
@@ -92,13 +94,17 @@ pub(super) async fn add_constraint(
         Constraint::Check { name, text, no_inherit } => {
             let oid = add_check(change, &mut relation, name, text).await?;
             table_mut(&mut relation)?.details.remarks.uninherited.extend(no_inherit.then_some(oid));
-            change.put(relation)?;
-            oid
+            let relation = change.put(relation)?;
+            (oid, !not_valid && is_verified_by_job(change, &relation, oid).await?)
         }
-        foreign => add_foreign_key(change, id, foreign).await?,
+        foreign => {
+            // It decides how the referenced table is waited for, too.
+            let is_later = is_for_job(change, &relation).await?;
+            (add_foreign_key(change, id, foreign).await?, is_later)
+        }
     };
     let mut relation = stored(change, id)?;
-    if !not_valid && !is_verified_by_job(change, &relation, oid).await? {
+    if !not_valid && !is_later {
         return verify_now(change, id, oid).await;
     }
     let why = if not_valid { Unvalidated::Declared } else { Unvalidated::New };
@@ -138,8 +144,7 @@ pub(super) async fn verify_now(change: &mut SchemaChange<'_>, id: TableId, oid: 
     }
     change.hold(id, SpanMode::Redefinition).await?;
     change.settle().await?;
-    let target = bind::bind_target(&relation, &change.catalog)?;
-    Pass::new(&target, &[oid], &change.environment.eval)?.run_to_end(change.txn, &*change.database.client.runtime).await
+    run_pass(change, &relation, oid).await
 }
 
 pub(super) async fn set_not_null_by_job(
@@ -173,13 +178,17 @@ async fn add_key(change: &mut SchemaChange<'_>, old: Relation, spec: KeySpec) ->
     let mut new = old.clone();
     let mut index = key_index(change, &mut new, &spec).await?;
     let is_alone = !spec.primary || table_of(&old)?.indexes.iter().all(Index::is_whole);
-    if spec.deferrable.is_none() && is_alone && is_for_job(change, &old).await? {
+    // A job cannot call functions of users, and a primary key has all indexes built anew.
+    let calls = spec.primary
+        && bind::bind_target(&Arc::new(old.clone()), &change.catalog)?.computed.iter().any(Expr::calls_routine);
+    if spec.deferrable.is_none() && is_alone && !calls && is_for_job(change, &old).await? {
         index.kind = IndexKind::Building;
         if spec.primary {
             let remarks = table_of(&new)?.details.remarks.clone();
             new = with_shadows(change, old, &spec, index.oid).await?;
             table_mut(&mut new)?.details.remarks = remarks;
-            index.include = new.columns().iter().map(|column| column.id).collect();
+            let all = new.columns().iter().map(|column| column.id).collect();
+            table_mut(&mut new)?.details.coming_include = std::mem::replace(&mut index.include, all);
         }
         let (id, oid) = (new.id, index.oid);
         table_mut(&mut new)?.indexes.push(index);

@@ -49,10 +49,7 @@ pub(super) fn set_parameters(options: &mut Options, known: &[&str], given: &[Par
             }
             _ => {}
         }
-        // PostgreSQL shows these with the table of long values, and there is none.
-        if of_toast.is_none() {
-            options.set(name, value.clone());
-        }
+        options.set(name, value.clone());
     }
     Ok(())
 }

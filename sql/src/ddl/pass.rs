@@ -12,6 +12,7 @@ use crate::{
     exec::{
         bulk::{LoadError, Loader},
         pace::Pace,
+        routine::{Routines, Through},
         verify_references,
     },
     expr::{EvalContext, Expr},
@@ -29,6 +30,8 @@ pub(super) struct Pass<'p> {
     pub layouts: Vec<IndexLayout>,
     checks: Vec<&'p (String, Expr)>,
     references: Vec<&'p OutgoingKey>,
+    /// What `indexes` need of [`Target::computed`], by position.
+    computed: Vec<Option<&'p Expr>>,
     /// Slots that any of them looks at.
     needed: Vec<bool>,
     /// The rows that are still to be read; `None` at the end.
@@ -44,21 +47,39 @@ impl<'p> Pass<'p> {
         let is_meant = |name: &str| table.constraint_oid(name).is_some_and(|oid| oids.contains(&oid));
         let checks: Vec<_> = target.checks.iter().filter(|(name, _)| is_meant(name)).collect();
         let references: Vec<_> = target.outgoing.iter().filter(|key| oids.contains(&key.key.oid)).collect();
-        let expressions = checks.iter().map(|(_, check)| check).chain(&*target.computed);
+        let computed = table.computed().into_iter().zip(&*target.computed);
+        let computed: Vec<_> = computed.map(|(part, expr)| oids.contains(&part.index).then_some(expr)).collect();
+        let expressions = checks.iter().map(|(_, check)| check).chain(computed.iter().flatten().copied());
         let mut slots: Vec<usize> = expressions.flat_map(Expr::columns).collect();
         slots.extend(references.iter().flat_map(|key| &key.slots));
         slots.extend(layouts.iter().flat_map(IndexLayout::inverted_parts).map(|part| part.slot));
         let is_needed = |slot| slots.contains(&slot) || layouts.iter().any(|layout| layout.provides(slot));
         let needed = (0..source.width()).map(is_needed).collect();
-        Ok(Pass { target, eval, table, indexes, layouts, checks, references, needed, rest: Some(source.span()) })
+        Ok(Pass {
+            target,
+            eval,
+            table,
+            indexes,
+            layouts,
+            checks,
+            references,
+            computed,
+            needed,
+            rest: Some(source.span()),
+        })
     }
 
     /// Does all of it within a transaction, which then depends on every row.
-    pub async fn run_to_end(&mut self, txn: &mut Txn, runtime: &dyn Runtime) -> Result<()> {
+    pub async fn run_to_end(
+        &mut self,
+        txn: &mut Txn,
+        routines: &mut dyn Routines,
+        runtime: &dyn Runtime,
+    ) -> Result<()> {
         let mut loader = Loader::unseen(txn, &self.layouts).await?;
         while self.rest.is_some() {
             txn.read_for_good(true);
-            let read = self.page(txn, 0, runtime, &mut |row| loader.insert(row)).await;
+            let read = self.page((txn, Some(&mut *routines)), 0, runtime, &mut |row| loader.insert(row)).await;
             txn.read_for_good(false);
             read?;
             loader.make_room(txn).await.map_err(|error| self.worded(error))?;
@@ -69,7 +90,7 @@ impl<'p> Pass<'p> {
     /// Reads and verifies the next rows, at most `limit_rows` unless that is 0, and hands each on. Returns how many they were.
     pub async fn page(
         &mut self,
-        reader: &mut Txn,
+        (reader, mut routines): (&mut Txn, Option<&mut dyn Routines>),
         limit_rows: u64,
         runtime: &dyn Runtime,
         take: &mut (dyn FnMut(&Row) -> Result<()> + Send),
@@ -84,7 +105,9 @@ impl<'p> Pass<'p> {
             for (key, value) in entries {
                 pace.step(runtime).await;
                 source.decode(key, value, &mut row, Some(&self.needed))?;
-                self.target.complete(&mut row, self.eval)?;
+                if !self.computed.is_empty() {
+                    self.complete(&mut row, &mut Through::new(routines.as_deref_mut(), reader)).await?;
+                }
                 for (name, check) in &self.checks {
                     if let Value::Bool(false) = check.eval(&row, self.eval)? {
                         return Err(violated(&self.target.relation, name, &row));
@@ -101,6 +124,19 @@ impl<'p> Pass<'p> {
         Ok(page.rows.len() as u64)
     }
 
+    /// Puts behind a storage row what the indexes of the pass need besides.
+    pub async fn complete(&self, row: &mut Row, calls: &mut Through<'_>) -> Result<()> {
+        row.truncate(self.target.layouts[0].width());
+        for expr in &self.computed {
+            let value = match expr {
+                Some(expr) => calls.value(expr, row, self.eval).await?,
+                None => Value::Null,
+            };
+            row.push(value);
+        }
+        Ok(())
+    }
+
     /// Returns true if each index has as many entries as the rows call for.
     pub async fn has_all_entries(&mut self, reader: &mut Txn, runtime: &dyn Runtime) -> Result<bool> {
         let layouts = self.layouts.clone();
@@ -112,7 +148,7 @@ impl<'p> Pass<'p> {
                 .try_for_each(|(layout, count)| layout.entry_keys(row).map(|keys| *count += keys.len() as i64))
         };
         while self.rest.is_some() {
-            self.page(reader, 0, runtime, &mut count).await?;
+            self.page((reader, None), 0, runtime, &mut count).await?;
         }
         for (layout, count) in layouts.iter().zip(&mut missing) {
             let mut rest = Some(layout.span());

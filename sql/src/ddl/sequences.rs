@@ -26,7 +26,7 @@ use crate::{
     types::{DataType, parse_type_name},
 };
 
-pub(super) async fn create_sequence(change: &mut SchemaChange<'_>, syntax: &Ast) -> Result<()> {
+pub(super) async fn create_sequence(change: &mut SchemaChange<'_>, syntax: &Ast, is_unlogged: bool) -> Result<()> {
     let Ast::CreateSequence { temporary, if_not_exists, name, data_type, sequence_options, owned_by } = syntax else {
         return Err(SqlError::internal("not CREATE SEQUENCE"));
     };
@@ -43,7 +43,7 @@ pub(super) async fn create_sequence(change: &mut SchemaChange<'_>, syntax: &Ast)
         Some(column) if !column.to_string().eq_ignore_ascii_case("none") => Some(owner_column(change, column)?),
         _ => None,
     };
-    let sequence = sequence_of(&name, ty, sequence_options, owner)?;
+    let sequence = Sequence { is_unlogged: Some(is_unlogged), ..sequence_of(&name, ty, sequence_options, owner)? };
     let id = store_sequence(change, schema.oid, &schema.name, &name, sequence).await?;
     if let Some(column) = owned_by.as_ref().filter(|_| owner.is_some()) {
         own(change, column, id)?;
@@ -69,7 +69,7 @@ pub(super) async fn alter_sequence(change: &mut SchemaChange<'_>, alter: &AlterS
 
     let mut changed = stored(change, relation.id)?;
 
-    let mut sequence = altered(&name, old, alter)?;
+    let mut sequence = Sequence { is_unlogged: old.is_unlogged, ..altered(&name, old, alter)? };
     if let Some(owner) = &alter.owned_by {
         if let Some((table, _)) = identity_of(change, &relation) {
             return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "cannot change ownership of identity sequence")
@@ -260,7 +260,7 @@ pub(super) fn sequence_of(
     if name.is_empty() {
         return Err(invalid("a sequence needs a name"));
     }
-    Ok(Sequence { ty, start, increment, min, max, cycle, cache, owned_by })
+    Ok(Sequence { ty, start, increment, min, max, cycle, cache, owned_by, is_unlogged: None })
 }
 
 /// Stores a new sequence with its first state.

@@ -158,11 +158,7 @@ impl SchemaChange<'_> {
     /// Locks all that the statement has written or relied on so far.
     pub(super) async fn settle(&mut self) -> Result<()> {
         let Unsettled { changed, names, rests_on, rows } = std::mem::take(&mut self.unsettled);
-        match self.state.entered {
-            // The point of a job is that writers go on.
-            Some(_) => self.hold_rows_between_writers(rows, SpanMode::Redefinition).await?,
-            None => self.hold_rows(rows, SpanMode::Redefinition).await?,
-        }
+        self.hold_rows(rows, SpanMode::Redefinition).await?;
         let mut wanted: BTreeMap<LockMode, Vec<Bytes>> = BTreeMap::new();
         for (oid, mode) in &changed {
             wanted.entry(*mode).or_default().push(store::descriptor_key(*oid));
@@ -214,23 +210,18 @@ impl SchemaChange<'_> {
         self.hold_rows(rows.into_iter().collect(), mode).await
     }
 
-    /// As [`SchemaChange::hold`] in SHARE mode, without keeping writers waiting behind it.
-    pub(super) async fn hold_between_writers(&mut self, id: TableId) -> Result<()> {
-        self.hold_rows_between_writers(self.rows_of(id)?.into_iter().collect(), SpanMode::Share).await
-    }
-
-    /// New writers queue behind whoever waits for a span, so this waits for moments only, each a little longer than the last. With a
-    /// `lock_timeout` it waits once.
-    async fn hold_rows_between_writers(&mut self, rows: Vec<Span>, mode: SpanMode) -> Result<()> {
+    /// New writers queue behind whoever waits for a span. So a change that lets them go on waits for moments only, each a little longer
+    /// than the last; with a `lock_timeout` it waits once.
+    async fn hold_rows(&mut self, rows: Vec<Span>, mode: SpanMode) -> Result<()> {
         const MOMENT: Duration = Duration::from_millis(50);
         const PAUSE_MOMENTS: u32 = 5;
-        if self.environment.eval.session.settings.get("lock_timeout").is_some_and(|timeout| timeout != "0") {
-            return self.hold_rows(rows, mode).await;
+        if !self.is_online || self.txn.lock_timeout().is_some() {
+            return self.wait_for_rows(rows, mode).await;
         }
         let mut patience = MOMENT;
         loop {
             self.txn.set_lock_timeout(Some(patience));
-            let held = self.hold_rows(rows.clone(), mode).await;
+            let held = self.wait_for_rows(rows.clone(), mode).await;
             self.txn.set_lock_timeout(None);
             match held {
                 Err(error) if error.state() == SqlState::LOCK_NOT_AVAILABLE => {}
@@ -241,7 +232,7 @@ impl SchemaChange<'_> {
         }
     }
 
-    async fn hold_rows(&mut self, mut rows: Vec<Span>, mode: SpanMode) -> Result<()> {
+    async fn wait_for_rows(&mut self, mut rows: Vec<Span>, mode: SpanMode) -> Result<()> {
         rows.retain(|span| !self.txn.holds_span(span));
         if rows.is_empty() {
             return Ok(());

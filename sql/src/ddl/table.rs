@@ -22,7 +22,8 @@ use crate::{
 
 pub(super) async fn change_table(change: &mut SchemaChange<'_>, id: TableId, alteration: &TableChange) -> Result<()> {
     let relation = stored(change, id)?;
-    must_be_settled(change, &relation, "ALTER TABLE")?;
+    // The values that are kept of unique keys have the types of their columns.
+    must_not_be_pending(change, &relation, "ALTER TABLE", matches!(alteration, TableChange::Type { .. }))?;
     must_apply(&relation, alteration)?;
     match alteration {
         TableChange::Constraint { name, deferrable } => retime_constraint(change, relation, name, *deferrable),
@@ -134,6 +135,13 @@ pub(super) fn note_cluster(change: &mut SchemaChange<'_>, mut relation: Relation
 }
 
 pub(super) fn note_unlogged(change: &mut SchemaChange<'_>, mut relation: Relation, is_unlogged: bool) -> Result<()> {
+    if let RelationKind::Sequence(sequence) = &mut relation.kind {
+        sequence.is_unlogged = Some(is_unlogged);
+        return change.put(relation).map(drop);
+    }
+    for owned in super::sequences::owned_sequences(change, relation.id, None) {
+        note_unlogged(change, Relation::clone(&owned), is_unlogged)?;
+    }
     table_mut(&mut relation)?.details.is_unlogged = is_unlogged;
     change.put(relation).map(drop)
 }
@@ -196,9 +204,14 @@ fn move_to_schema(change: &mut SchemaChange<'_>, relation: Relation, name: &str)
     Ok(())
 }
 
-/// Checks that were put off are about the rows as they are stored now.
+/// Checks that were put off are about the rows as they are stored now. Those of unique keys are not in the way: PostgreSQL puts off
+/// only what looks like a duplicate.
 pub(super) fn must_be_settled(change: &SchemaChange<'_>, relation: &Relation, command: &str) -> Result<()> {
-    if !change.environment.deferral.has_written(relation.id) {
+    must_not_be_pending(change, relation, command, false)
+}
+
+fn must_not_be_pending(change: &SchemaChange<'_>, relation: &Relation, command: &str, with_keys: bool) -> Result<()> {
+    if !change.environment.deferral.has_written(relation.id, with_keys) {
         return Ok(());
     }
     let message = format!("cannot {command} \"{}\" because it has pending trigger events", relation.name);

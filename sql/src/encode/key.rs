@@ -55,7 +55,7 @@ pub fn is_indexable(ty: DataType) -> bool {
         None => {
             registry::category(ty) != 'P'
                 && ty.relation().is_none()
-                && !matches!(ty, DataType::JSON | DataType::JSONPATH | DataType::TSQUERY)
+                && !matches!(ty, DataType::JSON | DataType::JSONPATH | DataType::TSQUERY | DataType::REFCURSOR)
         }
     }
 }

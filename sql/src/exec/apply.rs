@@ -157,10 +157,11 @@ impl Apply {
         run: &mut Run<'_>,
     ) -> Result<Option<Batch>> {
         let ApplyKind::Join { left, on } = kind else { return Err(mismatch()) };
-        let mut output = run.output();
+        let (mut output, calls) = (run.output(), run.state.calls);
         loop {
             let Some(joining) = &mut self.joining else {
-                if !self.input.may_fill(&output) {
+                // As in `Project`, a function of a user is not called ahead of the rows that are asked for.
+                if !self.input.may_fill(&output) || run.state.calls != calls && !output.is_empty() {
                     return Ok(output.finish());
                 }
                 let Some(row) = self.input.row(input, run).await? else { return Ok(output.finish()) };
@@ -207,8 +208,9 @@ impl Operator for Apply {
         if let ApplyKind::Join { .. } = kind {
             return self.join((input, subplan), kind, run).await;
         }
-        let mut output = run.output();
+        let (mut output, calls) = (run.output(), run.state.calls);
         while self.input.may_fill(&output)
+            && (run.state.calls == calls || output.is_empty())
             && let Some(mut row) = self.input.row(input, run).await?
         {
             let value = self.evaluate(&row, subplan, kind, run).await?;

@@ -68,7 +68,7 @@ impl Journal {
         changed.memory.absorb(self.memory);
         for mut row in self.before {
             run.step().await?;
-            target.complete(&mut row, run.eval)?;
+            run.complete(target, &mut row).await?;
             let key = target.layouts[0].encode_key(&row)?;
             // ON CONFLICT may have found a row of an earlier change.
             if changed.written.contains(&key) {
@@ -175,7 +175,7 @@ impl Operator for AsBefore {
                 }
                 // A sort may have been left out for the order of the index.
                 if !old.is_empty() && matches!(scan.access, Access::Range { .. }) {
-                    let entry = entry_of(scan, &row, &key, run)?;
+                    let entry = entry_of(scan, &row, &key, run).await?;
                     let count = old.partition_point(|(other, _)| (*other < entry) != scan.reverse);
                     for (_, stored) in old.drain(..count) {
                         output.push(project(scan, stored.0.clone(), stored.1.clone()))?;
@@ -216,10 +216,11 @@ async fn reached(scan: &Scan, run: &mut Run<'_>) -> Result<VecDeque<(Bytes, Stor
 }
 
 /// The entry of a row in the index that is scanned.
-fn entry_of(scan: &Scan, visible: &Row, key: &Bytes, run: &Run<'_>) -> Result<Bytes> {
+async fn entry_of(scan: &Scan, visible: &Row, key: &Bytes, run: &mut Run<'_>) -> Result<Bytes> {
     let (layout, mut row) = (&scan.layouts[scan.index], rows::with_row_id(&scan.layouts, visible, key)?);
-    for expr in scan.computed.iter().filter(|_| layout.is_computed()) {
-        row.push(expr.eval(&row, run.eval)?);
+    if layout.is_computed() {
+        let computed = run.values(&scan.computed, &row).await?;
+        row.extend(computed);
     }
     layout.encode_key(&row)
 }

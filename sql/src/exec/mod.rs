@@ -39,6 +39,7 @@ mod search;
 mod seen;
 mod sequence;
 mod set;
+mod settled;
 mod shortcut;
 mod sliding;
 mod sort;

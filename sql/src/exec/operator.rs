@@ -4,7 +4,8 @@ use async_trait::async_trait;
 
 use super::{
     BATCH_BYTES, BATCH_ROWS, Run, aggregate, apply, basic, change, earlier::AsBefore, join, lock, lookup,
-    measure::Measured, memory::Reservation, project_set, recursive, scan, search, sequence, set, sort, window,
+    measure::Measured, memory::Reservation, project_set, recursive, scan, search, sequence, set, settled::SettledScan,
+    sort, window,
 };
 use crate::{
     error::Result,
@@ -136,11 +137,18 @@ impl Input {
 impl Run<'_> {
     /// An operator for a plan, at its beginning; in an envelope where the statement is measured.
     pub(crate) fn build(&self, plan: &Plan) -> Box<Input> {
-        let operator = self.operator(plan);
-        let operator: Box<dyn Operator> = match self.state.measuring {
-            Some(_) => Box::new(Measured { inner: operator, started: false }),
-            None => operator,
-        };
+        match self.state.measuring {
+            Some(_) => self.input(Box::new(Measured { inner: self.operator(plan), started: false })),
+            None => self.build_unmeasured(plan),
+        }
+    }
+
+    /// An operator for a plan that stands in for a node of the statement's.
+    pub(super) fn build_unmeasured(&self, plan: &Plan) -> Box<Input> {
+        self.input(self.operator(plan))
+    }
+
+    fn input(&self, operator: Box<dyn Operator>) -> Box<Input> {
         Box::new(Input { operator, rows: Vec::new().into_iter(), memory: self.reservation() })
     }
 
@@ -164,6 +172,7 @@ impl Run<'_> {
         let (build, memory) = (|plan: &Plan| self.build(plan), || self.reservation());
         match plan {
             Plan::Values { .. } => Box::new(basic::Values::default()),
+            Plan::Scan(scan) if scan.access.calls_routine() => Box::new(SettledScan::default()),
             Plan::Scan(scan) => {
                 let operator: Box<dyn Operator> = match scan.access {
                     Access::Points(_) | Access::PointArray(_) => Box::new(lookup::Points::default()),

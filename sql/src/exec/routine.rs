@@ -13,7 +13,8 @@ use super::Run;
 use crate::{
     catalog::{Relation, Trigger, routine::Event},
     error::{Result, SqlError},
-    expr::{EvalContext, Expr, RoutineCall},
+    expr::{DomainChecks, EvalContext, Expr, RoutineCall},
+    plan::Target,
     types::{Row, Value},
 };
 
@@ -91,6 +92,10 @@ pub(crate) fn evaluate<'a>(
                 }
                 Ok(caller.call(call, values).await?.pop().unwrap_or_default())
             }
+            Expr::Domain { expr, checks } => {
+                let value = evaluate(expr, row, eval, &mut *caller).await?;
+                check_domain(checks, &value, eval, caller).await.map(|()| value)
+            }
             Expr::And(parts) | Expr::Or(parts) => {
                 let decisive = matches!(expr, Expr::Or(_));
                 let mut unknown = false;
@@ -128,6 +133,24 @@ pub(crate) fn evaluate<'a>(
     })
 }
 
+/// As [`DomainChecks::check`], whatever the conditions call.
+pub(crate) async fn check_domain(
+    checks: &DomainChecks,
+    value: &Value,
+    eval: &EvalContext,
+    caller: &mut dyn Caller,
+) -> Result<()> {
+    let mut due = Vec::new();
+    checks.each_condition(value, &mut |checks, check, part| {
+        due.push((checks, check, part));
+        Ok(())
+    })?;
+    for (checks, (name, condition), part) in due {
+        checks.judge(name, &evaluate(condition, std::slice::from_ref(part), eval, &mut *caller).await?)?;
+    }
+    Ok(())
+}
+
 /// The expression with values in the place of its parts.
 async fn settled(expr: &Expr, row: &[Value], eval: &EvalContext, caller: &mut dyn Caller) -> Result<Expr> {
     let mut settled = expr.clone();
@@ -142,10 +165,25 @@ async fn settled(expr: &Expr, row: &[Value], eval: &EvalContext, caller: &mut dy
     Ok(settled)
 }
 
-/// The way from an operator to the session.
-struct Through<'r> {
+/// The way from an operator, or a schema change, to the session.
+pub(crate) struct Through<'r> {
     routines: Option<&'r mut dyn Routines>,
     txn: &'r mut Txn,
+}
+
+impl<'r> Through<'r> {
+    /// Without `routines` a call is 0A000.
+    pub fn new(routines: Option<&'r mut (dyn Routines + '_)>, txn: &'r mut Txn) -> Through<'r> {
+        Through { routines: routines.map(|routines| routines as &mut dyn Routines), txn }
+    }
+
+    /// The value of an expression, whatever it calls.
+    pub async fn value(&mut self, expr: &Expr, row: &[Value], eval: &EvalContext) -> Result<Value> {
+        match expr.eval(row, eval) {
+            Err(error) if error.is_routine_call() => evaluate(expr, row, eval, self).await,
+            value => value,
+        }
+    }
 }
 
 impl Caller for Through<'_> {
@@ -185,6 +223,28 @@ impl Run<'_> {
             });
         }
         Ok(values)
+    }
+
+    /// Puts behind a storage row what its indexes need besides: only then it can be encoded for them.
+    pub async fn complete(&mut self, target: &Target, row: &mut Row) -> Result<()> {
+        if target.computed.is_empty() {
+            return Ok(());
+        }
+        row.truncate(target.layouts[0].width());
+        let computed = self.values(&target.computed, row).await?;
+        row.extend(computed);
+        Ok(())
+    }
+
+    /// Fails unless a value is one of a domain.
+    pub async fn check_domain(&mut self, checks: &DomainChecks, value: &Value) -> Result<()> {
+        match checks.check(value, self.eval) {
+            Err(error) if error.is_routine_call() => {
+                let (mut caller, eval) = self.caller();
+                Box::pin(check_domain(checks, value, eval, &mut caller)).await
+            }
+            checked => checked,
+        }
     }
 
     fn value_of_calls<'r>(&'r mut self, expr: &'r Expr, row: &'r [Value]) -> BoxFuture<'r, Result<Value>> {
@@ -236,7 +296,6 @@ impl Run<'_> {
 
     fn caller(&mut self) -> (Through<'_>, &EvalContext) {
         self.state.calls += 1;
-        let routines = self.routines.as_mut().map(|routines| &mut **routines as &mut dyn Routines);
-        (Through { routines, txn: &mut *self.txn }, &*self.eval)
+        (Through::new(self.routines.as_deref_mut(), self.txn), &*self.eval)
     }
 }

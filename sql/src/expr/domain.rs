@@ -46,12 +46,23 @@ impl DomainChecks {
 
     /// 23502 or 23514 when the value is none of the domain.
     pub fn check(&self, value: &Value, context: &EvalContext) -> Result<()> {
+        self.each_condition(value, &mut |checks, (name, condition), value| {
+            checks.judge(name, &condition.eval(std::slice::from_ref(value), context)?)
+        })
+    }
+
+    /// Visits each condition with the part of the value that it is about. 23502 for a NULL that must not be.
+    pub(crate) fn each_condition<'c>(
+        &'c self,
+        value: &'c Value,
+        visit: &mut impl FnMut(&'c DomainChecks, &'c (String, Expr), &'c Value) -> Result<()>,
+    ) -> Result<()> {
         for (position, part) in &self.parts {
             match value {
                 // A row of a table may be one that was not found, whatever its domains say.
                 Value::Record(record) if self.domain.relation().is_some() && record.get(*position).is_null() => {}
-                Value::Record(record) => part.check(record.get(*position), context)?,
-                Value::Array(array) => array.items().try_for_each(|item| part.check(item, context))?,
+                Value::Record(record) => part.each_condition(record.get(*position), visit)?,
+                Value::Array(array) => array.items().try_for_each(|item| part.each_condition(item, visit))?,
                 _ => {}
             }
         }
@@ -59,15 +70,13 @@ impl DomainChecks {
             let message = format!("domain {} does not allow null values", self.domain);
             return Err(SqlError::new(SqlState::NOT_NULL_VIOLATION, message).data_type(&self.schema, &self.name));
         }
-        for (name, check) in &self.checks {
-            // NULL passes.
-            if let Value::Bool(false) = check.eval(std::slice::from_ref(value), context)? {
-                let message = format!("value for domain {} violates check constraint \"{name}\"", self.domain);
-                return Err(SqlError::new(SqlState::CHECK_VIOLATION, message)
-                    .data_type(&self.schema, &self.name)
-                    .constraint(name));
-            }
-        }
-        Ok(())
+        self.checks.iter().try_for_each(|check| visit(self, check, value))
+    }
+
+    /// 23514 where the condition of this name has come out false. NULL passes.
+    pub(crate) fn judge(&self, name: &str, outcome: &Value) -> Result<()> {
+        let Value::Bool(false) = outcome else { return Ok(()) };
+        let message = format!("value for domain {} violates check constraint \"{name}\"", self.domain);
+        Err(SqlError::new(SqlState::CHECK_VIOLATION, message).data_type(&self.schema, &self.name).constraint(name))
     }
 }

@@ -19,15 +19,25 @@ impl Expr {
 
     /// Whether it calls a function of a user that may write, and that sees what its statement has written.
     pub fn calls_volatile_routine(&self) -> bool {
-        self.any(&mut |part| matches!(part, Expr::Routine { call, .. } if call.volatility == Volatility::Volatile))
+        self.any_call(&|call| call.volatility == Volatility::Volatile)
     }
 
     /// Whether all parts are immutable, functions of users by what they declare.
     pub fn is_declared_immutable(&self) -> bool {
-        !self.any(&mut |part| match part {
-            Expr::Routine { call, .. } => call.volatility != Volatility::Immutable,
-            other => other.own_volatility() != Volatility::Immutable,
-        })
+        self.declared_volatility() == Volatility::Immutable
+    }
+
+    /// As [`Expr::volatility`], with functions of users by what they declare.
+    pub fn declared_volatility(&self) -> Volatility {
+        let mut worst = Volatility::Immutable;
+        self.walk(&mut |part| match part {
+            Expr::Routine { call, .. } => worst = worst.max(call.volatility),
+            Expr::Domain { checks, .. } => {
+                worst = checks.conditions().into_iter().map(Expr::declared_volatility).fold(worst, Ord::max);
+            }
+            other => worst = worst.max(other.own_volatility()),
+        });
+        worst
     }
 
     /// Returns the type and the text of a literal whose value depends on the session: `'s'::regclass`, `'today'::date`.

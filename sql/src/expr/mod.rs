@@ -209,7 +209,16 @@ macro_rules! visit_parts {
 impl Expr {
     /// Returns true if any part calls a function of a user.
     pub fn calls_routine(&self) -> bool {
-        self.any(&mut |part| matches!(part, Expr::Routine { .. }))
+        self.any_call(&|_| true)
+    }
+
+    /// Returns true if such a call passes the test. Those in the checks of domains count.
+    pub fn any_call(&self, test: &dyn Fn(&RoutineCall) -> bool) -> bool {
+        self.any(&mut |part| match part {
+            Expr::Routine { call, .. } => test(call),
+            Expr::Domain { checks, .. } => checks.conditions().iter().any(|condition| condition.any_call(test)),
+            _ => false,
+        })
     }
 
     pub fn null(ty: DataType) -> Expr {

@@ -61,7 +61,13 @@ pub(crate) fn comparison(expr: &Expr) -> Option<(&'static str, &Expr, &Expr)> {
 
 /// Whether an expression looks at nothing of the current row. It may look at rows of enclosing levels.
 pub(crate) fn is_fixed(expr: &Expr) -> bool {
-    !expr.is_volatile() && !expr.any(&mut |part| matches!(part, Expr::Column { .. }))
+    !expr.is_volatile() && is_fixed_for_scan(expr)
+}
+
+/// As [`is_fixed`]; it may call functions of users that are not VOLATILE, which a scan does when it begins.
+pub(crate) fn is_fixed_for_scan(expr: &Expr) -> bool {
+    expr.declared_volatility() < function::Volatility::Volatile
+        && !expr.any(&mut |part| matches!(part, Expr::Column { .. }))
 }
 
 /// All must hold; nested conjunctions are flattened, none is true.

@@ -1,6 +1,6 @@
 //! Which index a scan uses, and how: by full unique key where the conditions give one, else by the longest prefix they fix.
 
-use super::{bottom_up, estimate};
+use super::{bottom_up, estimate, push_filters::renumbered};
 use crate::{
     error::Result,
     expr::{
@@ -8,17 +8,33 @@ use crate::{
         cast::can_cast,
         function,
         implied::implied,
-        predicates::{combine, comparison, is_fixed, split},
+        predicates::{combine, comparison, is_fixed_for_scan, split},
     },
     plan::{Access, Bound, Plan, Probe, Scan},
     types::{DataType, Value, convert::CastContext, registry},
 };
 
 pub(super) fn apply(plan: Plan) -> Result<Plan> {
+    let mut plan = plan;
+    choose_below_calls(&mut plan);
     bottom_up(plan, &mut |plan| match plan {
-        Plan::Scan(scan) => Ok(Plan::Scan(Box::new(choose(*scan)))),
+        Plan::Scan(scan) => Ok(Plan::Scan(Box::new(choose(*scan, Vec::new())))),
         other => Ok(other),
     })
+}
+
+/// Conditions that call functions of users stay in a filter above their scan. They help to choose its index all the same.
+fn choose_below_calls(plan: &mut Plan) {
+    if let Plan::Filter { input, predicate } = plan
+        && let Plan::Scan(scan) = &mut **input
+        && predicate.calls_routine()
+    {
+        let is_of_table = |condition: &Expr| condition.columns().iter().all(|slot| *slot < scan.columns.len());
+        let above = split(predicate.clone()).into_iter().filter(is_of_table);
+        let above = above.map(|condition| renumbered(condition, &|slot| scan.columns[slot])).collect();
+        **scan = choose(Scan::clone(scan), above);
+    }
+    plan.for_each_child_mut(&mut |child, _| choose_below_calls(child));
 }
 
 /// What a condition says about one column.
@@ -41,12 +57,15 @@ struct Candidate {
 /// Fetching a row by key next to reading one in a scan.
 const FETCH: f64 = 5.0;
 
-fn choose(mut scan: Scan) -> Scan {
+/// `above`: conditions that are applied to the rows of the scan in any case.
+fn choose(mut scan: Scan, above: Vec<Expr>) -> Scan {
     let free = matches!(&scan.access, Access::Range { prefix, lower: None, upper: None } if prefix.is_empty());
-    if !free || scan.filter.is_none() {
+    if !free || scan.index != 0 || scan.filter.is_none() && above.is_empty() {
         return scan;
     }
     let mut conditions: Vec<Expr> = scan.filter.take().into_iter().flat_map(split).collect();
+    let own = conditions.len();
+    conditions.extend(above);
     let mut facts: Vec<Option<(usize, Fact)>> = conditions.iter().map(|condition| fact(condition, &scan)).collect();
     // These stand behind the facts of the conditions, and so use none of them up.
     facts.extend(conditions.iter().filter_map(|condition| prefix_bounds(condition, &scan)).flatten().map(Some));
@@ -57,6 +76,7 @@ fn choose(mut scan: Scan) -> Scan {
         _ => conditions.iter().find_map(|condition| terms(&scan, index, condition)).map(|probe| search(index, probe)),
     });
     let best = candidates.min_by(|a, b| a.cost.total_cmp(&b.cost));
+    conditions.truncate(own);
     if let Some(best) = best {
         scan.index = best.index;
         scan.access = best.access;
@@ -172,11 +192,11 @@ fn list(scan: &Scan, index: usize, facts: &[Option<(usize, Fact)>]) -> Option<Pr
 fn terms(scan: &Scan, index: usize, condition: &Expr) -> Option<Probe> {
     let Expr::Call { function, args, .. } = condition else { return None };
     let (column, operator, operand) = match (&args[..], function::get(*function).name) {
-        ([column, operand], name) if is_fixed(operand) => (column, name, operand),
-        ([operand, column], name @ ("=" | "&&" | "@@" | "%")) if is_fixed(operand) => (column, name, operand),
-        ([operand, column], "<@") if is_fixed(operand) => (column, "@>", operand),
-        ([operand, column], "<%") if is_fixed(operand) => (column, "%>", operand),
-        ([operand, column], "<<%") if is_fixed(operand) => (column, "%>>", operand),
+        ([column, operand], name) if is_fixed_for_scan(operand) => (column, name, operand),
+        ([operand, column], name @ ("=" | "&&" | "@@" | "%")) if is_fixed_for_scan(operand) => (column, name, operand),
+        ([operand, column], "<@") if is_fixed_for_scan(operand) => (column, "@>", operand),
+        ([operand, column], "<%") if is_fixed_for_scan(operand) => (column, "%>", operand),
+        ([operand, column], "<<%") if is_fixed_for_scan(operand) => (column, "%>>", operand),
         _ => return None,
     };
     let (slot, _) = indexed(column, scan)?;
@@ -197,12 +217,13 @@ fn fact(condition: &Expr, scan: &Scan) -> Option<(usize, Fact)> {
     match condition {
         Expr::InList { function, left, list } if is_equal(*function) => {
             let (slot, ty) = column(left)?;
-            let usable = list.iter().all(|item| is_fixed(item) && comparable(ty, item.ty()));
+            let usable = list.iter().all(|item| is_fixed_for_scan(item) && comparable(ty, item.ty()));
             usable.then(|| (slot, Fact::In(list.clone())))
         }
         Expr::ArrayCompare { function, left, array, all: false } if is_equal(*function) => {
             let (slot, ty) = column(left)?;
-            let usable = is_fixed(array) && array.ty().element().is_some_and(|element| comparable(ty, element));
+            let usable =
+                is_fixed_for_scan(array) && array.ty().element().is_some_and(|element| comparable(ty, element));
             usable.then(|| (slot, Fact::InArray((**array).clone())))
         }
         // A bare boolean column.
@@ -212,8 +233,8 @@ fn fact(condition: &Expr, scan: &Scan) -> Option<(usize, Fact)> {
         _ => {
             let (name, left, right) = comparison(condition)?;
             let (slot, ty, value, name) = match (column(left), column(right)) {
-                (Some((slot, ty)), _) if is_fixed(right) => (slot, ty, right, name),
-                (_, Some((slot, ty))) if is_fixed(left) => (slot, ty, left, flipped(name)),
+                (Some((slot, ty)), _) if is_fixed_for_scan(right) => (slot, ty, right, name),
+                (_, Some((slot, ty))) if is_fixed_for_scan(left) => (slot, ty, left, flipped(name)),
                 _ => return None,
             };
             if !comparable(ty, value.ty()) {

@@ -4,7 +4,7 @@ use super::rewrite_children;
 use crate::{
     error::Result,
     expr::{
-        Expr,
+        Expr, RoutineCall,
         predicates::{combine, rejects_null, split},
     },
     plan::{Access, ApplyKind, Join, JoinKind, Plan, SetOp},
@@ -21,16 +21,16 @@ pub(super) fn apply(plan: Plan) -> Result<Plan> {
 fn push(plan: Plan, mut conditions: Vec<Expr>) -> Result<Plan> {
     match plan {
         Plan::Filter { input, predicate } => {
-            let (fixed, movable): (Vec<Expr>, Vec<Expr>) = split(predicate).into_iter().partition(Expr::is_volatile);
+            let (fixed, movable) = split(predicate).into_iter().partition::<Vec<_>, _>(|part| stays(part, &[&input]));
             conditions.extend(movable);
             let input = push(*input, conditions)?;
             Ok(filtered(input, fixed))
         }
         Plan::Scan(mut scan) => {
             let free = scan.limit.is_none() && matches!(scan.access, Access::Range { .. });
-            let (down, above): (Vec<Expr>, Vec<Expr>) = conditions
-                .into_iter()
-                .partition(|condition| free && condition.columns().iter().all(|slot| *slot < scan.columns.len()));
+            let (down, above): (Vec<Expr>, Vec<Expr>) = conditions.into_iter().partition(|condition| {
+                free && !condition.calls_routine() && condition.columns().iter().all(|slot| *slot < scan.columns.len())
+            });
             let down = down.into_iter().map(|condition| renumbered(condition, &|slot| scan.columns[slot]));
             let all = scan.filter.take().into_iter().flat_map(split).chain(down).collect();
             scan.filter = combine(all);
@@ -103,6 +103,16 @@ fn push(plan: Plan, mut conditions: Vec<Expr>) -> Result<Plan> {
     }
 }
 
+/// Whether a condition is evaluated where it stands. One with functions of users moves only towards an index that computes one of them.
+fn stays(condition: &Expr, inputs: &[&Plan]) -> bool {
+    let is_indexed = |call: &RoutineCall| {
+        let computes = |expr: &Expr| expr.any_call(&|other| other.oid == call.oid);
+        let has_index = |node: &Plan| matches!(node, Plan::Scan(scan) if scan.computed.iter().any(computes));
+        inputs.iter().any(|input| input.any(&has_index))
+    };
+    condition.is_volatile() && !(condition.is_declared_immutable() && condition.any_call(&is_indexed))
+}
+
 fn push_join(mut join: Join, mut conditions: Vec<Expr>) -> Result<Plan> {
     let width = join.left.width();
     let on_left = |slot: usize| slot < width;
@@ -112,7 +122,8 @@ fn push_join(mut join: Join, mut conditions: Vec<Expr>) -> Result<Plan> {
     if join.kind == JoinKind::Inner {
         on.append(&mut conditions);
     }
-    let (volatile, on): (Vec<Expr>, Vec<Expr>) = on.into_iter().partition(Expr::is_volatile);
+    let (volatile, on): (Vec<Expr>, Vec<Expr>) =
+        on.into_iter().partition(|part| stays(part, &[&join.left, &join.right]));
     // From above, past the side whose rows all come out; from the join's own condition, to the side that may lose rows.
     let (mut left, above) = match join.kind {
         JoinKind::Left | JoinKind::Semi | JoinKind::Anti => partition(conditions, &on_left),
@@ -172,7 +183,7 @@ pub(super) fn filtered(plan: Plan, conditions: Vec<Expr>) -> Plan {
     }
 }
 
-fn renumbered(mut expr: Expr, slot: &dyn Fn(usize) -> usize) -> Expr {
+pub(super) fn renumbered(mut expr: Expr, slot: &dyn Fn(usize) -> usize) -> Expr {
     fn walk(expr: &mut Expr, map: &dyn Fn(usize) -> usize) {
         if let Expr::Column { slot, .. } = expr {
             *slot = map(*slot);

@@ -34,6 +34,8 @@ pub enum OwnStatement {
     },
     Materialized(MaterializedStatement),
     AlterSequence(AlterSequence),
+    /// `CREATE UNLOGGED SEQUENCE`, as the statement without that word.
+    UnloggedSequence(Box<ast::Statement>),
     AlterIdentity(AlterIdentity),
     /// `ALTER EXTENSION name SET SCHEMA schema`, or `UPDATE [TO version]`.
     AlterExtension {
@@ -67,6 +69,7 @@ impl OwnStatement {
     pub fn tag(&self) -> &'static str {
         match self {
             OwnStatement::Maintenance { tag, .. } => tag,
+            OwnStatement::UnloggedSequence(_) => "CREATE SEQUENCE",
             OwnStatement::AlterSequence(_) => "ALTER SEQUENCE",
             OwnStatement::AlterIdentity(alter) => alter.tag,
             OwnStatement::Materialized(statement) => statement.tag(),
@@ -267,14 +270,18 @@ fn create_sequence(parser: &mut Parser<'_>) -> Result<Read, ParserError> {
     let name = parser.parse_object_name(false)?;
     let mut options = Options::default();
     while options.read(parser)? {}
-    Ok(Read::Sql(ast::Statement::CreateSequence {
+    let create = ast::Statement::CreateSequence {
         temporary: kind.is_some_and(|kind| kind != Keyword::UNLOGGED),
         if_not_exists,
         name,
         data_type: options.data_type,
         sequence_options: options.options,
         owned_by: options.owned_by.flatten(),
-    }))
+    };
+    Ok(match kind {
+        Some(Keyword::UNLOGGED) => Read::Own(OwnStatement::UnloggedSequence(Box::new(create))),
+        _ => Read::Sql(create),
+    })
 }
 
 fn alter_sequence(parser: &mut Parser<'_>) -> Result<Read, ParserError> {

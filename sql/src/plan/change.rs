@@ -8,9 +8,8 @@ use base::TableId;
 use super::{Layouts, Mark, Plan};
 use crate::{
     catalog::{ForeignKey, Relation, RelationKind, Trigger, routine::Timing},
-    error::Result,
-    expr::{DomainChecks, EvalContext, Expr},
-    types::{DataType, Row},
+    expr::{DomainChecks, Expr},
+    types::DataType,
 };
 
 #[derive(Clone, Debug)]
@@ -182,24 +181,16 @@ impl Target {
         self.triggers.iter().any(|call| call.trigger.timing == Timing::InsteadOf)
     }
 
-    /// Fills in the generated columns. They do not look at each other.
-    pub fn generate(&self, row: &mut Row, eval: &EvalContext) -> Result<()> {
-        for (slot, expr) in &self.generated {
-            row[*slot] = expr.eval(row, eval)?;
-        }
-        Ok(())
+    /// Returns true if writing a row may run a trigger or a function of a user.
+    pub fn runs_user_code(&self) -> bool {
+        !self.triggers.is_empty() || self.any_expr(Expr::calls_routine)
     }
 
-    /// Puts behind a storage row what its indexes need besides: only then it can be encoded for them.
-    pub fn complete(&self, row: &mut Row, eval: &EvalContext) -> Result<()> {
-        if self.computed.is_empty() {
-            return Ok(());
-        }
-        row.truncate(self.layouts[0].width());
-        for expr in &*self.computed {
-            row.push(expr.eval(row, eval)?);
-        }
-        Ok(())
+    /// Returns true if an expression that is evaluated for each new row passes the test.
+    pub fn any_expr(&self, test: fn(&Expr) -> bool) -> bool {
+        let of_domains = self.domains.iter().flat_map(|(_, checks)| checks.conditions());
+        let own = self.checks.iter().map(|(_, check)| check).chain(self.generated.iter().map(|(_, expr)| expr));
+        own.chain(&*self.computed).chain(of_domains).any(test)
     }
 }
 

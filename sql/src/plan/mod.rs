@@ -80,11 +80,29 @@ impl Statement {
     }
 
     /// The command that a read-only transaction refuses in it: it can write or lock.
-    pub fn writes(&self) -> Option<&'static str> {
+    pub fn writes(&self, scope: Writing) -> Option<&'static str> {
         match self {
-            Statement::Query(plan) => plan.writes(),
-            Statement::Change(change) => Some(change.command()),
-            Statement::Explain { options, statement } => statement.writes().filter(|_| options.analyze),
+            Statement::Query(plan) => plan.writes(scope),
+            Statement::Change(change) if scope.covers(&change.target().relation) => Some(change.command()),
+            Statement::Change(change) => change.source().writes(scope),
+            Statement::Explain { options, statement } => statement.writes(scope).filter(|_| options.analyze),
+        }
+    }
+}
+
+/// Which writes of a statement count.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Writing {
+    Any,
+    /// Those to tables that are not temporary.
+    Permanent,
+}
+
+impl Writing {
+    pub fn covers(self, relation: &Relation) -> bool {
+        match self {
+            Writing::Any => true,
+            Writing::Permanent => !crate::names::is_temporary(&relation.schema),
         }
     }
 }

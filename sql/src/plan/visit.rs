@@ -6,7 +6,7 @@ use txn::LockMode;
 
 use super::{
     Access, AggregateCall, ApplyKind, Change, ConflictAction, Delete, FrameBound, Insert, JoinKind, Plan, Probe,
-    Returning, SequenceFunction, SortKey, Update, WindowCall, WindowFunction,
+    Returning, SequenceFunction, SortKey, Update, WindowCall, WindowFunction, Writing,
 };
 use crate::{expr::Expr, types::DataType};
 
@@ -192,9 +192,35 @@ impl Plan {
         found
     }
 
+    /// Whether any node calls a function of a user.
+    pub fn calls_routine(&self) -> bool {
+        self.any_expr(Expr::calls_routine)
+    }
+
+    /// Whether any node calls a VOLATILE one.
+    pub fn calls_volatile_routine(&self) -> bool {
+        self.any_expr(Expr::calls_volatile_routine)
+    }
+
+    fn any_expr(&self, test: fn(&Expr) -> bool) -> bool {
+        let mut found = false;
+        self.clone().for_each_expr_mut(0, &mut |expr, _| found |= test(expr));
+        found
+    }
+
     /// The command of a node that locks rows or changes something, as a read-only transaction refuses it.
-    pub fn writes(&self) -> Option<&'static str> {
+    pub fn writes(&self, scope: Writing) -> Option<&'static str> {
+        let is_exempt = |node: &Plan, mark| match node {
+            Plan::Scan(scan) => scan.mark == Some(mark) && !scope.covers(&scan.relation),
+            Plan::LookupJoin(join) => join.mark == Some(mark) && !scope.covers(&join.relation),
+            _ => false,
+        };
         let mut found = match self {
+            Plan::Change(change) if !scope.covers(&change.target().relation) => None,
+            Plan::Lock { input, rows, .. } if rows.iter().all(|row| input.any(&|node| is_exempt(node, row.mark))) => None,
+            Plan::Scan(scan) if !scope.covers(&scan.relation) => None,
+            // Which sequence it is shows when it runs.
+            Plan::Sequence { .. } if scope == Writing::Permanent => None,
             // Named by the statement around it, as PostgreSQL does.
             Plan::Change(_) => Some("SELECT"),
             Plan::Sequence { calls, .. } => calls.iter().find_map(|call| match call.function {
@@ -213,8 +239,22 @@ impl Plan {
             Plan::Scan(scan) => scan.lock.map(|(mode, _)| locking_command(mode)),
             _ => None,
         };
-        self.for_each_child(&mut |child, _| found = found.or_else(|| child.writes()));
+        self.for_each_child(&mut |child, _| found = found.or_else(|| child.writes(scope)));
         found
+    }
+}
+
+impl Access {
+    /// Whether a key or a bound calls a function of a user.
+    pub fn calls_routine(&self) -> bool {
+        match self {
+            Access::Range { prefix, lower, upper } => {
+                prefix.iter().chain(lower.iter().chain(upper).map(|bound| &bound.value)).any(Expr::calls_routine)
+            }
+            Access::Points(keys) => keys.iter().flatten().any(Expr::calls_routine),
+            Access::PointArray(operand)
+            | Access::Search(Probe::Terms { operand, .. } | Probe::List { array: operand }) => operand.calls_routine(),
+        }
     }
 }
 

@@ -342,10 +342,10 @@ impl Parser<'_> {
     pub fn cursor_variable(&mut self) -> Result<usize> {
         let start = self.peek().start;
         let name = self.name()?;
-        // A parameter of type refcursor is a text.
+        // Earlier versions have stored a parameter of type refcursor as one of text.
         let names_cursor = |ty: &Type| match ty {
             Type::Cursor(_) => true,
-            Type::Named(name) => name == "text",
+            Type::Named(name) => matches!(name.trim_start_matches("pg_catalog."), "refcursor" | "text"),
             _ => false,
         };
         match self.find(std::slice::from_ref(&name)) {

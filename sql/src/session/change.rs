@@ -8,8 +8,8 @@ use super::{
     Portal, Session,
     job::Later,
     portal::Run,
-    program::{run_text, run_text_as},
-    run::{Advance, read_only},
+    program::{Lent, Operation, run_refresh, run_text},
+    run::Advance,
     state::{State, failed_block},
     temporary::{have_temporary_schema, is_temporary, note_on_commit},
     transcript::Request,
@@ -38,8 +38,10 @@ pub(super) fn begin_for_refresh(session: &mut Session, body: &Body) {
 
 pub(super) async fn change_schema(session: &mut Session, portal: &mut Portal) -> Result<Advance> {
     portal.run = Run::Done;
-    if session.programs.is_refreshing {
-        return Err(restricted("change the schema"));
+    match session.programs.operation {
+        Some(Operation::Refresh) => return Err(restricted("change the schema")),
+        Some(Operation::SchemaChange) => return Err(SqlError::unsupported("a schema change within another one")),
+        None => {}
     }
     session.ask(|| Request::Once("a change of the schema"));
     let parsed = Arc::clone(&portal.prepared.statement.parsed);
@@ -48,7 +50,7 @@ pub(super) async fn change_schema(session: &mut Session, portal: &mut Portal) ->
     }
     let Some(transaction) = session.transaction() else { return Err(failed_block()) };
     if transaction.characteristics.read_only {
-        return Err(read_only(ddl::tag(&parsed.body)));
+        return Err(SqlError::read_only(ddl::tag(&parsed.body)));
     }
     let due = Box::pin(due_on_truncate(session, &parsed.body)).await?;
     fire_on_truncate(session, &due, Timing::Before).await?;
@@ -80,8 +82,6 @@ fn run_sequels(session: &mut Session) -> base::BoxFuture<'_, Result<Option<Strin
                     let count = refresh(session, &owner, &text).await?;
                     tag = is_new.then(|| format!("SELECT {count}"));
                 }
-                ddl::Sequel::Forbid(text, error) if run_text(session, &text).await? > 0 => return Err(error),
-                ddl::Sequel::Forbid(..) => {}
             }
         }
         Ok(tag)
@@ -95,9 +95,7 @@ async fn refresh(session: &mut Session, owner: &str, text: &str) -> Result<i64> 
     let (deferral, cursors) = (transaction.deferral.clone(), BTreeSet::from_iter(transaction.cursors.keys().cloned()));
     let modes = deferral.modes();
     deferral.take_firings(None);
-    session.programs.is_refreshing = true;
-    let count = run_text_as(session, owner, text).await;
-    session.programs.is_refreshing = false;
+    let count = run_refresh(session, owner, text).await;
     let is_deferring = !deferral.take_firings(None).is_empty();
     deferral.return_to(&modes);
     session.transaction().ok_or_else(failed_block)?.cursors.retain(|name, _| cursors.contains(name));
@@ -123,25 +121,33 @@ async fn try_change(session: &mut Session, parsed: &Parsed) -> Result<Done> {
     let mut notices = Vec::new();
     let Some(transaction) = session.transaction() else { return Err(failed_block()) };
     let as_of = transaction.txn.stamp().await?;
-    let (start, before) = (transaction.txn.savepoint(), transaction.changes.clone());
-    let change = SchemaChange::new(
-        &database,
-        (&mut transaction.txn, &mut transaction.changes),
-        (as_of, start),
-        &mut environment,
-        (&mut notices, &canceller),
-        &parsed.source,
-    );
-    let done = change.run(&parsed.body).await;
+    // Functions that it calls see the catalog as it was before.
+    let (start, mut changes) = (transaction.txn.savepoint(), transaction.changes.clone());
+    let done = {
+        let mut lent = Lent::for_schema_change(session)?;
+        let (txn, mut host) = lent.parts();
+        let change = SchemaChange::new(
+            &database,
+            (txn, &mut changes),
+            (as_of, start),
+            (&mut environment, &mut host),
+            (&mut notices, &canceller),
+            &parsed.source,
+        );
+        change.run(&parsed.body).await
+    };
+    let Some(transaction) = session.transaction() else { return Err(failed_block()) };
     transaction.forget_catalog();
     match done {
         Ok(Done::Overtaken(_)) => {
             transaction.txn.undo_writes(start);
             transaction.txn.release(start);
-            transaction.changes = before;
         }
         // What it had to say of its failure counts as well.
-        _ => session.notices.extend(notices),
+        _ => {
+            transaction.changes = changes;
+            session.notices.extend(notices);
+        }
     }
     if let Ok(Done::Yes(..)) = done {
         check_not_in_use(session, ddl::tag(&parsed.body), &catalog).await?;

@@ -74,6 +74,7 @@ impl Session {
         let now = self.now_micros();
         let Some(transaction) = self.transaction() else { return Err(failed_block()) };
         let (transaction_micros, own) = (transaction.micros, transaction.changes.own_sequences().clone());
+        let forbidden_writes = transaction.forbidden_writes();
         let cursors = transaction.cursors.iter().map(|(name, cursor)| (name.clone(), cursor.current.clone())).collect();
         let (deferral, signals) = (transaction.deferral.clone(), transaction.signals.clone());
         deferral.account(&self.database.memory);
@@ -105,6 +106,7 @@ impl Session {
                 role: view.role,
                 locks: Arc::clone(&self.resources.locks),
                 signals,
+                forbidden_writes,
                 sizes: Ranges::default(),
             },
             memory: Arc::clone(&self.database.memory),

@@ -9,7 +9,7 @@ use super::{
     cursor::finish_cursors_on,
     portal::Run,
     program::Lent,
-    run::{Advance, read_only},
+    run::Advance,
     state::{State, failed_block},
     transcript::Request,
 };
@@ -23,6 +23,7 @@ use crate::{
     exec,
     names::{always_quoted, fold, object_name},
     optimize,
+    plan::Writing,
     shared::cache,
 };
 
@@ -64,8 +65,8 @@ async fn begin_copy_in(
     let mut environment = session.environment().await?;
     let database = Arc::clone(&session.database);
     let Some(transaction) = session.transaction() else { return Err(failed_block()) };
-    if transaction.characteristics.read_only {
-        return Err(read_only("COPY FROM"));
+    if transaction.forbidden_writes().is_some_and(|scope| scope.covers(&relation)) {
+        return Err(SqlError::read_only("COPY FROM"));
     }
     let functions = insert.target.triggers.iter().map(|call| call.trigger.function);
     let relied_on = insert.targets.0.keys().map(|id| id.0).chain([relation.id.0]).chain(functions);
@@ -78,7 +79,9 @@ async fn begin_copy_in(
         backfill::prepare_bulk(&database, &mut transaction.txn, &mut transaction.changes, relation.id, spaces).await?;
     }
     let (count, binary) = (columns.len(), options.binary);
-    let copy = CopyIn::new(transaction.serial, relation, &columns, options, insert, environment);
+    let may_call = insert.source.calls_routine() || insert.targets.0.values().any(|target| target.runs_user_code());
+    let mut copy = CopyIn::new(transaction.serial, relation, &columns, options, insert, environment);
+    copy.view = may_call.then(|| transaction.txn.open_view());
     portal.run = Run::CopyIn(Box::new(copy));
     Ok(Advance::Step(Step::CopyIn { columns: count, binary }))
 }
@@ -110,10 +113,11 @@ async fn begin_copy_out(
         return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "COPY query must have a RETURNING clause"));
     };
     let relations: Vec<u32> = bound.relations.keys().map(|id| id.0).filter(|oid| *oid >= FIRST_USER_OID).collect();
-    if let Some(command) = bound.statement.writes() {
-        if session.transaction().is_some_and(|transaction| transaction.characteristics.read_only) {
-            return Err(read_only(command));
-        }
+    let forbidden = session.transaction().and_then(|transaction| transaction.forbidden_writes());
+    if let Some(command) = forbidden.and_then(|scope| bound.statement.writes(scope)) {
+        return Err(SqlError::read_only(command));
+    }
+    if bound.statement.writes(Writing::Any).is_some() {
         finish_cursors_on(session, &relations).await?;
     }
     let cursor = exec::start(Arc::new(optimize::optimize(bound.statement)?));
@@ -121,7 +125,8 @@ async fn begin_copy_out(
     let Some(transaction) = session.transaction() else { return Err(failed_block()) };
     cache::depend_on(&mut transaction.txn, relations.iter().copied());
     let (count, binary) = (columns.len(), options.binary);
-    let copy = CopyOut::new(transaction.serial, relations, cursor, columns, options, environment);
+    let mut copy = CopyOut::new(transaction.serial, relations, cursor, columns, options, environment);
+    copy.view = (!bound.routines.is_empty()).then(|| transaction.txn.open_view());
     portal.run = Run::CopyOut(Box::new(copy));
     Ok(Advance::Step(Step::CopyOut { columns: count, binary }))
 }
@@ -130,7 +135,7 @@ pub(super) async fn advance_copy_out(session: &mut Session, portal: &mut Portal)
     let Run::CopyOut(copy) = &mut portal.run else { return Err(SqlError::internal("not COPY TO")) };
     let limits = session.limits();
     session.state.must_be_in(copy.serial)?;
-    let mut lent = Lent::new(session, &copy.relations)?;
+    let mut lent = Lent::new(session, &copy.relations, copy.view.clone())?;
     let (txn, mut host) = lent.parts();
     let lines = limits.guard(pin!(copy.next(txn, &mut host, &limits.canceller))).await?;
     match lines {
@@ -149,7 +154,7 @@ pub(super) async fn take_copy_data(session: &mut Session, portal: &mut Portal, d
     let database = Arc::clone(&session.database);
     session.state.must_be_in(copy.serial)?;
     {
-        let mut lent = Lent::new(session, &[copy.relation.id.0])?;
+        let mut lent = Lent::new(session, &[copy.relation.id.0], copy.view.clone())?;
         let (txn, mut host) = lent.parts();
         limits.guard(pin!(copy.data(&data, txn, &mut host, &limits.canceller))).await?;
     }
@@ -161,7 +166,7 @@ pub(super) async fn finish_copy(session: &mut Session, portal: &mut Portal, endi
     let limits = session.limits();
     session.state.must_be_in(copy.serial)?;
     let rows = {
-        let mut lent = Lent::new(session, &[copy.relation.id.0])?;
+        let mut lent = Lent::new(session, &[copy.relation.id.0], copy.view.clone())?;
         let (txn, mut host) = lent.parts();
         limits.guard(pin!(copy.finish(txn, &mut host, &limits.canceller))).await?
     };

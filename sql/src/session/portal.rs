@@ -111,6 +111,10 @@ pub(super) struct Running {
     pub serial: u64,
     /// When its statement reads.
     pub stamp: Stamp,
+    /// What functions that are not VOLATILE see of the transaction's writes, where the plan calls any or belongs to one.
+    pub view: Option<txn::View>,
+    /// It belongs to such a function, and sees no more itself.
+    pub reads_through_view: bool,
     pub cursor: exec::Cursor,
     pub planned: Arc<Planned>,
     pub environment: Environment,

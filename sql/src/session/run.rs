@@ -17,7 +17,7 @@ use super::{
     named::{execute_named, prepare_named},
     portal::{Planned, Run, Running},
     prepare::current_plan,
-    program::{Lent, call_procedure, do_statement},
+    program::{Lent, call_procedure, do_statement, inherited_view},
     repeat::{begin_attempts, recover},
     set,
     state::{State, failed_block},
@@ -29,6 +29,7 @@ use crate::{
     error::{Result, SqlError, SqlState},
     exec::{self, routine::Routines},
     parse::Body,
+    plan::Writing,
     types::{DataType, Row, Value, row_bytes},
 };
 
@@ -203,7 +204,7 @@ pub(super) async fn start_plan(
 ) -> Result<()> {
     if session.transaction().is_some_and(|transaction| !transaction.cursors.is_empty()) {
         let planned = Box::pin(current_plan(session, prepared)).await?;
-        if planned.statement.writes().is_some() {
+        if planned.statement.writes(Writing::Any).is_some() {
             Box::pin(finish_cursors_on(session, &planned.relations)).await?;
         }
     }
@@ -253,13 +254,14 @@ pub(super) async fn begin_running(
         environment.eval.statement_micros = pins.micros;
         environment.eval.draws = Some(Arc::clone(&pins.draws));
     }
+    let inherited = inherited_view(session, &planned)?;
     let Some(transaction) = session.transaction() else { return Err(failed_block()) };
-    if transaction.characteristics.read_only
-        && let Some(command) = planned.statement.writes()
-    {
-        return Err(read_only(command));
+    if let Some(command) = transaction.forbidden_writes().and_then(|scope| planned.statement.writes(scope)) {
+        return Err(SqlError::read_only(command));
     }
     Ok(Running {
+        reads_through_view: inherited.is_some(),
+        view: inherited.or_else(|| planned.calls.then(|| transaction.txn.open_view())),
         serial: transaction.serial,
         stamp: transaction.txn.stamp().await?,
         cursor: exec::start(Arc::clone(&planned.statement)),
@@ -290,14 +292,15 @@ pub(super) async fn advance_plan(session: &mut Session, portal: &mut Portal, max
     let limit = if max_rows == 0 { usize::MAX } else { max_rows };
     // At READ COMMITTED a cursor goes on reading at the time of its own statement.
     let current = transaction.txn.resume_statement(running.stamp);
-    let gathered = match running.planned.calls {
+    let gathered = match running.view.is_some() {
         false => {
             let gather = gather(running, &mut transaction.txn, None, &limits.canceller, limit);
             limits.guard(pin!(gather)).await
         }
         true => {
-            let mut lent = Lent::new(session, &running.planned.relations)?;
+            let mut lent = Lent::new(session, &running.planned.relations, running.view.clone())?;
             let (txn, mut host) = lent.parts();
+            txn.read_through(running.view.clone().filter(|_| running.reads_through_view));
             let gather = Box::pin(gather(running, txn, Some(&mut host), &limits.canceller, limit));
             limits.guard(pin!(gather)).await
         }
@@ -396,10 +399,4 @@ async fn check_definitions(txn: &mut Txn, stamp: Stamp) -> Result<()> {
         txn.catch_up().await?;
     }
     Ok(())
-}
-
-/// The refusal of a read-only transaction.
-pub(super) fn read_only(command: &str) -> SqlError {
-    let message = format!("cannot execute {command} in a read-only transaction");
-    SqlError::new(SqlState::READ_ONLY_SQL_TRANSACTION, message)
 }

@@ -12,6 +12,7 @@ use crate::{
     encode::table_span,
     error::{Result, SqlError, SqlState},
     exec::{Deferral, Reservation, change::deferred::Modes},
+    plan::Writing,
     settings::{Characteristics, SettingsMark},
     shared::{Database, signals::Signals},
 };
@@ -190,6 +191,12 @@ impl Transaction {
         // Loading may have moved the transaction: the catalog is then true for the later stamp.
         self.catalog = Some((self.txn.stamp().await?, Arc::clone(&snapshot)));
         Ok(snapshot)
+    }
+
+    /// Returns the writes that it must not make, if it is read-only.
+    pub(super) fn forbidden_writes(&self) -> Option<Writing> {
+        let scope = if self.past.is_some() { Writing::Any } else { Writing::Permanent };
+        self.characteristics.read_only.then_some(scope)
     }
 
     /// The transaction has changed the catalog, or returned to before a change.

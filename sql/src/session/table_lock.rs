@@ -10,7 +10,7 @@ use txn::SpanMode;
 use super::{
     Session,
     control::outside_block,
-    run::{Advance, read_only},
+    run::Advance,
     state::{State, failed_block},
     transcript::Request,
 };
@@ -52,7 +52,7 @@ pub(super) async fn lock_tables(session: &mut Session, lock: &ast::Lock) -> Resu
         // The past does not change, which is all that the weakest lock promises.
         return match mode {
             SpanMode::AccessShare => Ok(Advance::Finished(Vec::new(), "LOCK TABLE".to_owned())),
-            _ => Err(read_only("LOCK TABLE")),
+            _ => Err(SqlError::read_only("LOCK TABLE")),
         };
     }
     cache::depend_on(&mut transaction.txn, tables.keys().map(|id| id.0));

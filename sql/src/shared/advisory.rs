@@ -1,6 +1,6 @@
 //! Advisory locks: numbers that applications lock by agreement, across all gateways. They are locks on keys that never have a
 //! value. Those of a transaction are its own; those of a session belong to a second transaction, which lasts as long as there are
-//! any.
+//! any. A lock that the session wants when its transaction has it already is passed on to a transaction of its own.
 //!
 //! They outlast the crash of a leader (`Txn::reclaim_after_crashes`). A session whose gateway cannot reach the cluster for longer than the
 //! leaders' patience loses its locks and is ended, as it would be with its connection to PostgreSQL.
@@ -37,6 +37,8 @@ pub struct AdvisoryLocks {
 struct Held {
     /// Holds the locks.
     txn: Option<Txn>,
+    /// Each holds one lock instead, which it has from a transaction of the session.
+    heirs: BTreeMap<Lock, Txn>,
     /// How often the session has asked for each: alone, and shared.
     counts: BTreeMap<Lock, [u32; 2]>,
     /// The modes in which the open transaction has asked for locks that the session had. It would wait for the session, so they stay here.
@@ -48,6 +50,10 @@ impl Held {
     fn mode(&self, lock: Lock) -> Option<LockMode> {
         let of_session = self.counts.get(&lock).map(|[alone, _]| mode_of(*alone == 0));
         of_session.max(self.lent.get(&lock).copied())
+    }
+
+    fn forget_idle_heirs(&mut self) {
+        self.heirs.retain(|lock, _| self.counts.contains_key(lock) || self.lent.contains_key(lock));
     }
 }
 
@@ -85,11 +91,15 @@ impl AdvisoryLocks {
         store::advisory_key(self.session.database.oid, lock)
     }
 
-    async fn lock(&self, lock: Lock, shared: bool, wait: bool, txn: &Txn) -> Result<bool> {
-        if txn.holds(&self.key(lock)) {
-            return Err(SqlError::unsupported("a session's advisory lock on what its transaction has locked already"));
+    async fn lock(&self, lock: Lock, shared: bool, wait: bool, txn: &mut Txn) -> Result<bool> {
+        let (mut held, key) = (self.held.lock().await, self.key(lock));
+        if txn.holds(&key) {
+            let lent = mode_of(!txn.holds_in(&key, LockMode::Update));
+            let mut heir = txn.pass_on(key.clone()).await?;
+            keep(&mut heir, &key, &self.session);
+            held.heirs.insert(lock, heir);
+            held.lent.insert(lock, lent);
         }
-        let mut held = self.held.lock().await;
         if !self.raise(&mut held, lock, (shared, wait), txn).await? {
             return Ok(false);
         }
@@ -119,14 +129,17 @@ impl AdvisoryLocks {
         if held.mode(lock) >= Some(mode_of(shared)) {
             return Ok(true);
         }
-        let own = held.txn.get_or_insert_with(|| self.client.begin_with(Isolation::ReadCommitted));
+        let own = match held.heirs.get_mut(&lock) {
+            Some(heir) => heir,
+            None => held.txn.get_or_insert_with(|| self.client.begin_with(Isolation::ReadCommitted)),
+        };
         own.set_lock_timeout(statement.lock_timeout());
         grant(own, &self.key(lock), shared, wait, &self.session).await
     }
 
     /// Weakens or releases a lock as far as it is not needed any more, in the background.
     fn lower(&self, held: &mut Held, lock: Lock) {
-        match (held.mode(lock), &mut held.txn) {
+        match (held.mode(lock), held.heirs.get_mut(&lock).or(held.txn.as_mut())) {
             (Some(mode), Some(own)) => own.weaken(self.key(lock), mode),
             (None, Some(own)) => own.let_go(vec![self.key(lock)]),
             (_, None) => {}
@@ -148,6 +161,8 @@ impl AdvisoryLocks {
             held.counts.remove(&lock);
         }
         self.lower(&mut held, lock);
+        OptionFuture::from(held.heirs.get(&lock).map(Txn::released)).await;
+        held.forget_idle_heirs();
         // Older transactions come first in a queue, so one that holds nothing ends.
         if held.counts.is_empty() && held.lent.is_empty() {
             OptionFuture::from(held.txn.take().map(Txn::rollback)).await;
@@ -166,6 +181,10 @@ impl AdvisoryLocks {
             OptionFuture::from(held.txn.take().map(Txn::rollback)).await;
         }
         released.into_keys().for_each(|lock| self.lower(&mut held, lock));
+        for heir in held.heirs.values() {
+            heir.released().await;
+        }
+        held.forget_idle_heirs();
     }
 
     /// Notes that the session's transaction is over. No function runs at that time.
@@ -173,6 +192,7 @@ impl AdvisoryLocks {
         self.session.locks.lock().of_transaction.clear();
         if let Some(mut held) = self.held.try_lock() {
             std::mem::take(&mut held.lent).into_keys().for_each(|lock| self.lower(&mut held, lock));
+            held.forget_idle_heirs();
         }
     }
 }
@@ -186,8 +206,6 @@ fn listed(lock: Lock, shared: bool) -> (Locked, String) {
 }
 
 async fn grant(txn: &mut Txn, key: &Bytes, shared: bool, wait: bool, session: &Arc<Activity>) -> Result<bool> {
-    // Whoever is told that the lock is free may try it at once.
-    txn.release_before_end();
     let (mode, wait) = (mode_of(shared), WaitPolicy::AfterGrace { skip_locked: !wait });
     let locked = txn.lock_latest(std::slice::from_ref(key), mode, wait).await.map_err(|error| match error {
         txn::Error::LockTimeout { .. } => SqlError::new(SqlState("55P03"), "canceling statement due to lock timeout"),
@@ -195,12 +213,19 @@ async fn grant(txn: &mut Txn, key: &Bytes, shared: bool, wait: bool, session: &A
     })?;
     let is_granted = locked.iter().all(|locked| locked.granted);
     if is_granted {
-        let session = Arc::clone(session);
-        let end_session = move || {
-            tracing::warn!(pid = session.pid, "a session is ended: its advisory locks have expired");
-            session.canceller.terminate();
-        };
-        txn.reclaim_after_crashes(key.clone(), Arc::new(end_session));
+        keep(txn, key, session);
     }
     Ok(is_granted)
+}
+
+/// Makes a lock that was granted outlast the crash of a leader.
+fn keep(txn: &mut Txn, key: &Bytes, session: &Arc<Activity>) {
+    // Whoever is told that the lock is free may try it at once.
+    txn.release_before_end();
+    let session = Arc::clone(session);
+    let end_session = move || {
+        tracing::warn!(pid = session.pid, "a session is ended: its advisory locks have expired");
+        session.canceller.terminate();
+    };
+    txn.reclaim_after_crashes(key.clone(), Arc::new(end_session));
 }

@@ -13,7 +13,7 @@ use std::{
 
 use async_trait::async_trait;
 use auth::privilege::{Privileges, RoleId};
-use base::{BoxFuture, Monotonic, TableId};
+use base::{BoxFuture, Monotonic, Span, TableId};
 use futures::lock::Mutex as AsyncMutex;
 use parking_lot::Mutex;
 use txn::{LockMode, Stamp, Txn, TxnClient, WaitPolicy};
@@ -28,7 +28,7 @@ use crate::{
     error::{Result, SqlError, SqlState},
     exec::Sequences,
     expr::advisory::Advisory,
-    plan::size::Size,
+    plan::{Writing, size::Size},
     types::Value,
 };
 
@@ -249,8 +249,13 @@ fn retry_reservation(error: &SqlError) -> bool {
 }
 
 async fn locked_state(txn: &mut Txn, id: TableId) -> Result<SequenceState> {
-    let rows = txn.lock(&[store::sequence_key(id)], LockMode::Update, WaitPolicy::Wait).await?;
-    match rows.into_iter().next().and_then(|row| row.value) {
+    let keys = [store::sequence_key(id)];
+    // What the transaction has locked and written takes no request.
+    let value = match txn.holds_in(&keys[0], LockMode::Update) && txn.has_writes_in(&Span::point(keys[0].clone())) {
+        true => txn.get_latest(&keys).await?.pop().flatten(),
+        false => txn.lock(&keys, LockMode::Update, WaitPolicy::Wait).await?.pop().and_then(|row| row.value),
+    };
+    match value {
         Some(value) => store::decode(&value),
         None => {
             let message = format!("relation with OID {} does not exist", id.0);
@@ -320,6 +325,8 @@ pub struct StatementSequences {
     pub locks: Arc<AdvisoryLocks>,
     /// Of the transaction.
     pub signals: Signals,
+    /// See `Transaction::forbidden_writes`.
+    pub forbidden_writes: Option<Writing>,
     pub sizes: Ranges,
 }
 
@@ -355,25 +362,37 @@ impl StatementSequences {
         owner.is_some_and(|column| column.identity.is_some() && column.owned_sequence == Some(id))
     }
 
-    async fn next_within(&self, id: TableId, name: &str, sequence: &Sequence, txn: &mut Txn) -> Result<i64> {
-        let state = locked_state(txn, id).await?;
-        let (value, _) = advance(name, sequence, state, 1)?;
-        let state = SequenceState { last: value, called: true, ..state };
+    /// 25006 if the transaction may not change the sequence.
+    fn must_be_writable(&self, id: TableId, function: &str) -> Result<()> {
+        match self.forbidden_writes.zip(self.catalog.relation_by_id(id)) {
+            Some((scope, relation)) if scope.covers(&relation) => Err(SqlError::read_only(function)),
+            _ => Ok(()),
+        }
+    }
+
+    /// Draws so many numbers from one of the transaction's own sequences.
+    pub async fn next_within(&self, id: TableId, count: usize, txn: &mut Txn) -> Result<Vec<i64>> {
+        let (name, sequence) = self.find(id, Privileges::USAGE | Privileges::UPDATE)?;
+        let (mut state, mut values) = (locked_state(txn, id).await?, Vec::with_capacity(count));
+        for _ in 0..count {
+            state = SequenceState { last: advance(&name, &sequence, state, 1)?.0, called: true, ..state };
+            values.push(state.last);
+            self.memory.lock().note(id, state.last);
+        }
         txn.put(store::sequence_key(id), store::encode(&state)?)?;
-        Ok(value)
+        Ok(values)
     }
 }
 
 #[async_trait]
 impl Sequences for StatementSequences {
     async fn next_value(&self, id: TableId, txn: &mut Txn) -> Result<i64> {
+        self.must_be_writable(id, "nextval()")?;
+        if self.own.contains(&id) {
+            return Ok(self.next_within(id, 1, txn).await?[0]);
+        }
         let (name, sequence) = self.find(id, Privileges::USAGE | Privileges::UPDATE)?;
-        let value = if self.own.contains(&id) {
-            self.next_within(id, &name, &sequence, txn).await?
-        } else {
-            let stamp = txn.stamp().await?;
-            self.cache.next(id, &name, &sequence, stamp).await?
-        };
+        let value = self.cache.next(id, &name, &sequence, txn.stamp().await?).await?;
         self.memory.lock().note(id, value);
         Ok(value)
     }
@@ -388,6 +407,7 @@ impl Sequences for StatementSequences {
 
     async fn set_value(&self, id: TableId, value: i64, is_called: bool, txn: &mut Txn) -> Result<i64> {
         let (name, sequence) = self.find(id, Privileges::UPDATE)?;
+        self.must_be_writable(id, "setval()")?;
         if !(sequence.min..=sequence.max).contains(&value) {
             let message = format!(
                 "setval: value {value} is out of bounds for sequence \"{name}\" ({}..{})",

@@ -60,6 +60,7 @@ const BASE: &[Line] = &[
     (1560, "bit",         "bit",                        'V', false, -1, 1561),
     (1562, "varbit",      "bit varying",                'V', true,  -1, 1563),
     (1700, "numeric",     "numeric",                     'N', false, -1, 1231),
+    (1790, "refcursor",   "refcursor",                   'U', false, -1, 2201),
     (2202, "regprocedure", "regprocedure",               'N', false, 4, 2207),
     (2205, "regclass",    "regclass",                    'N', false,  4, 2210),
     (2206, "regtype",     "regtype",                     'N', false,  4, 2211),

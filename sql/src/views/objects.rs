@@ -58,13 +58,16 @@ pub(super) fn collation(ty: DataType) -> u32 {
 }
 
 impl SystemViews {
-    /// `relpersistence` of an unlogged table, and of the sequences of its columns.
+    /// `relpersistence` of an unlogged table or sequence.
     fn persistence(&self, relation: &Relation) -> Option<(&'static str, Value)> {
-        let table = match &relation.kind {
-            RelationKind::Sequence(sequence) => self.catalog.snapshot.get(sequence.owned_by?.0)?,
-            _ => relation,
+        let of_table = |relation: &Relation| Some(relation.table()?.details.is_unlogged);
+        let is_unlogged = match &relation.kind {
+            RelationKind::Sequence(sequence) => {
+                sequence.is_unlogged.or_else(|| of_table(self.catalog.snapshot.get(sequence.owned_by?.0)?))
+            }
+            _ => of_table(relation),
         };
-        table.table()?.details.is_unlogged.then_some(("relpersistence", letter('u')))
+        is_unlogged?.then_some(("relpersistence", letter('u')))
     }
 
     pub(super) fn pg_class(&self, output: &mut Output<'_>) {
@@ -97,7 +100,9 @@ impl SystemViews {
             );
             row.extend(row_type(&relation).map(|ty| ("reltype", oid(ty.0))));
             let options = table.map(|table| &table.details.options).or(relation.view().map(|view| &view.options));
-            row.push(("reloptions", listed(options)));
+            let (own, of_toast) = options.map(Options::apart_from_toast).unwrap_or_default();
+            row.push(("reloptions", listed(Some(&own))));
+            row.extend(self.toast_class(&relation, &of_toast, output).map(|toast| ("reltoastrelid", oid(toast))));
             output.row(row);
             for index in table.into_iter().flat_map(shown_indexes) {
                 let remarks = table.and_then(|table| table.details.remarks.indexes.get(&index.oid));
@@ -120,6 +125,31 @@ impl SystemViews {
                 output.row(row);
             }
         }
+    }
+
+    /// Lists a table of long values where there are storage parameters for one: `pg_dump` and psql look for them there. Returns its OID.
+    fn toast_class(&self, relation: &Relation, options: &Options, output: &mut Output<'_>) -> Option<u32> {
+        const PG_TOAST: u32 = 99;
+        options.iter().next()?;
+        relation.columns().iter().find(|column| registry::get(column.ty).is_none_or(|info| info.len < 0))?;
+        let toast = u32::MAX - relation.id.0;
+        let mut row = class_row(ClassRow {
+            oid: toast,
+            name: &format!("pg_toast_{}", relation.id.0),
+            schema: PG_TOAST,
+            temporary: is_temporary(&relation.schema),
+            owner: self.catalog.snapshot.roles.oid(&relation.owner),
+            am: HEAP_OID,
+            kind: 't',
+            columns: 0,
+            checks: 0,
+            has_index: false,
+            has_rules: false,
+            has_triggers: false,
+        });
+        row.push(("reloptions", listed(Some(options))));
+        output.row(row);
+        Some(toast)
     }
 
     /// In PostgreSQL foreign and deferrable keys work by triggers.

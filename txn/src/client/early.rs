@@ -126,7 +126,7 @@ impl Txn {
         self.client.watch(&self.open);
         self.write_chunk(&batch, (chunk, &primary), read_ts).await?;
         self.open.written(batch.written_keys());
-        self.writes = Arc::default();
+        self.writes = Arc::new(writes.successor());
         Ok(())
     }
 

@@ -36,6 +36,30 @@ impl Txn {
         self.client.release(&self.open, Undone { released: Vec::new(), weakened: vec![(key, mode)] });
     }
 
+    /// Passes a lock under which nothing was written on to a new transaction, with no moment in which a third could have it: the heir
+    /// stands first in the queue before the lock is released. [`Error::LockNotAvailable`], and nothing has happened, where the lock is
+    /// shared and another holder waits for more: that one would come first.
+    pub fn pass_on(&mut self, key: Key) -> base::BoxFuture<'_, Result<Txn>> {
+        Box::pin(async move {
+            let mode = self.open.held_mode(&key).ok_or_else(|| Error::Internal("no lock to pass on".into()))?;
+            let (mut heir, keys) = (self.client.begin_with(Isolation::ReadCommitted), [key.clone()]);
+            heir.read_ts().await?;
+            // Queues go by age.
+            heir.times.begin = Some(Timestamp::ZERO);
+            heir.lock_timeout = Some(self.client.options.operation_timeout);
+            heir.client.watch(&heir.open);
+            heir.open.queue(&keys);
+            let waiting = heir.ask(&keys, &[0], mode, (WaitPolicy::Wait, Some(Duration::ZERO)), &mut [None]).await?;
+            let blocker = waiting.iter().flat_map(|waiting| &waiting.blockers).next();
+            if let Some(blocker) = blocker.filter(|_| mode <= LockMode::Share) {
+                return Err(Error::LockNotAvailable { key, other: blocker.txn });
+            }
+            self.let_go(vec![key]);
+            heir.lock_keys(&keys, mode, WaitPolicy::Wait, At::Latest).await?;
+            Ok(heir)
+        })
+    }
+
     pub(super) async fn lock_keys(
         &mut self,
         keys: &[Key],

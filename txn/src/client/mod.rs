@@ -3,6 +3,7 @@
 //! | module | what |
 //! |---|---|
 //! | `read`, `overlay` | `get` and `scan`, own writes laid over the pages |
+//! | `view` | own writes as they were at an earlier moment |
 //! | `times` | isolation levels and the timestamps that follow from them |
 //! | `lock`, `span_lock`, `savepoint` | locks; moving forward in time (`Txn::move_forward`); going back to a savepoint |
 //! | `commit`, `batch` | 1PC, parallel commit |
@@ -69,6 +70,7 @@ mod span_lock;
 mod stream;
 mod times;
 mod trace;
+mod view;
 mod wait;
 mod waiting;
 mod write_buffer;
@@ -80,6 +82,7 @@ pub use self::{
     stream::{Lane, Stream},
     times::Isolation,
     trace::RangeWork,
+    view::View,
     waiting::WaitView,
 };
 
@@ -126,6 +129,8 @@ pub struct Txn {
     /// Something was asked for the sake of a constraint.
     constrained: bool,
     writes: Arc<WriteBuffer>,
+    /// See [`Txn::read_through`].
+    view: Option<View>,
     early: Option<Early>,
     fates: Fates,
     savepoints: Savepoints,
@@ -209,6 +214,7 @@ impl TxnClient {
             premises: Premises::default(),
             constrained: false,
             writes: Arc::default(),
+            view: None,
             early: None,
             fates: Fates::default(),
             savepoints: Savepoints::default(),
@@ -459,10 +465,11 @@ impl Txn {
     }
 
     /// Lets writes go where too much is buffered. Every operation does so before it begins; who only writes calls this now and then.
-    /// What may still be undone stays.
+    /// What may still be undone stays, and so does what a [`View`] hides.
     pub async fn make_room(&mut self) -> Result<()> {
         self.fates.hidden = None;
-        if self.writes.size_bytes() <= self.client.options.early_write_bytes || self.has_savepoints() {
+        let few_bytes = self.client.options.early_write_bytes;
+        if self.writes.size_bytes() <= few_bytes || self.has_savepoints() || self.writes.views.need_buffer(few_bytes) {
             return Ok(());
         }
         self.write_buffered().await
@@ -491,7 +498,7 @@ impl Txn {
     /// Undoes the buffered writes since the savepoint, which stays. Locks taken since are released, and locks that were made
     /// stronger since are as strong as before. What was read since counts as read.
     pub fn rollback_to(&mut self, savepoint: Savepoint) {
-        self.in_passing = false;
+        (self.in_passing, self.view) = (false, None);
         self.go_back_to(savepoint);
     }
 

@@ -62,14 +62,16 @@ impl Txn {
     }
 
     pub(super) async fn read_keys(&mut self, keys: &[Key], at: At) -> Result<Vec<Option<Bytes>>> {
+        let view = self.view.clone().filter(|_| at == At::Snapshot);
         let at = self.at(at);
         self.make_room().await?;
         let mut values: Vec<Option<Bytes>> = vec![None; keys.len()];
         let mut missing = Vec::with_capacity(keys.len());
         let mut positions = Vec::with_capacity(keys.len());
         for (position, key) in keys.iter().enumerate() {
-            match self.writes.get(key) {
-                Some(own) => values[position] = own.value.clone(),
+            let own = self.writes.get(key);
+            match own.and_then(|own| view.as_ref().map_or_else(|| Some(own.clone()), |view| view.own(key, own))) {
+                Some(own) => values[position] = own.value,
                 None => {
                     missing.push(key.clone());
                     positions.push(position);
@@ -165,13 +167,17 @@ impl Txn {
     }
 
     pub(super) async fn read_page(&mut self, request: &ScanRequest, at: At) -> Result<ScanPage> {
+        let view = self.view.clone().filter(|_| at == At::Snapshot);
         let at = self.at(at);
         self.make_room().await?;
         let deadline = self.client.deadline();
         let read_ts = self.timestamp_for(at).await?;
         // The assembly reads the buffer while requests borrow the rest. It is shared, not taken out: who cancels the statement drops
         // this call, and the transaction may go on from a savepoint.
-        let writes = Arc::clone(&self.writes);
+        let writes = match view {
+            Some(view) => Arc::new(self.writes.seen_through(&view, &request.span)),
+            None => Arc::clone(&self.writes),
+        };
         let page = self.assemble(request, read_ts, &writes, deadline).await?;
         let covered = match &page.resume {
             Some(rest) => overlay::without(&request.span, rest, request.reverse),

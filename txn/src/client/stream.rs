@@ -55,10 +55,12 @@ struct Landed {
 
 impl Txn {
     /// Returns true if the writes for so many more rows had better be streamed: they are many, the transaction will write early
-    /// anyway, and no savepoint can ask for them back.
+    /// anyway, and no savepoint or view can ask for them back.
     pub fn should_stream(&self, rows: usize) -> bool {
         let is_large = self.early.is_some() || self.writes.len() > ONE_RANGE_KEYS;
-        is_large && rows >= self.client.options.stream_rows_min && !self.has_savepoints()
+        let options = &self.client.options;
+        let may_leave = || !self.has_savepoints() && self.writes.views.allow_stream(options.early_write_bytes);
+        is_large && rows >= options.stream_rows_min && may_leave()
     }
 
     /// Opens a stream with these lanes. If it has intents and is not finished, the transaction cannot commit.
@@ -74,6 +76,7 @@ impl Txn {
                 if !self.writes.is_empty() {
                     self.write_early().await?;
                 }
+                self.writes.views.note_stream();
                 self.early.as_mut().ok_or_else(without_primary)?.is_streaming = true;
             }
             Ok(stream)

@@ -5,7 +5,10 @@ use std::{collections::BTreeMap, ops::Bound};
 use base::{Span, Timestamp};
 use bytes::Bytes;
 
-use crate::command::Key;
+use crate::{
+    client::view::{View, Views},
+    command::Key,
+};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Buffered {
@@ -23,6 +26,7 @@ pub(crate) struct WriteBuffer {
     /// What each write since the first savepoint replaced, oldest first. `None`: there is no savepoint.
     undo: Option<Vec<(Key, Option<Buffered>)>>,
     size_bytes: usize,
+    pub(super) views: Views,
 }
 
 /// Rough cost of an entry besides its bytes.
@@ -67,6 +71,7 @@ impl WriteBuffer {
         }
         let replaced = self.writes.insert(key.clone(), write);
         self.size_bytes += cost;
+        self.views.note(&key, replaced.as_ref(), cost);
         if let Some(undo) = &mut self.undo {
             // The replaced value stays in memory, and stays counted.
             undo.push((key, replaced));
@@ -111,6 +116,18 @@ impl WriteBuffer {
         let start: Bound<&[u8]> = Bound::Included(&span.start);
         let end: Bound<&[u8]> = if span.end.is_empty() { Bound::Unbounded } else { Bound::Excluded(&span.end) };
         (!empty).then(|| self.writes.range::<[u8], _>((start, end))).into_iter().flatten()
+    }
+
+    /// Returns the writes within a span as a view has them, for reading.
+    pub(super) fn seen_through(&self, view: &View, span: &Span) -> WriteBuffer {
+        let writes = self.range(span).filter_map(|(key, now)| Some((key.clone(), view.own(key, now)?)));
+        WriteBuffer { writes: writes.collect(), ..WriteBuffer::default() }
+    }
+
+    /// Returns the buffer that follows this one when its writes have left early.
+    pub(super) fn successor(&self) -> WriteBuffer {
+        self.views.note_written_early();
+        WriteBuffer { views: self.views.clone(), ..WriteBuffer::default() }
     }
 
     pub(crate) fn take(&mut self) -> BTreeMap<Key, Buffered> {

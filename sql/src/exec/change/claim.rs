@@ -131,7 +131,7 @@ impl Claimed {
         if !looked_at.is_empty() {
             let keys: Vec<Key> = looked_at.iter().map(|(row, ..)| row.clone()).collect();
             for ((row, entry, index), found) in looked_at.into_iter().zip(run.txn.look(&keys).await?) {
-                if !has_entry(target, (&row, &found), (index, entry), run)? {
+                if !has_entry(target, (&row, &found), (index, entry), run).await? {
                     given_up.push(entry.clone());
                 } else if if_taken != IfTaken::Fail {
                     must_be_visible(&row, &found, run)?;
@@ -142,7 +142,7 @@ impl Claimed {
             let keys: Vec<Key> = locked.iter().map(|(row, ..)| row.clone()).collect();
             let found = run.txn.lock(&keys, LockMode::NoKeyUpdate, WaitPolicy::Wait).await?;
             for ((row, entry, index), found) in locked.into_iter().zip(found) {
-                if !has_entry(target, (&row, &found), (index, entry), run)? {
+                if !has_entry(target, (&row, &found), (index, entry), run).await? {
                     given_up.push(entry.clone());
                 } else if let Some(value) = found.value {
                     self.rows.insert(row, value);
@@ -208,14 +208,14 @@ fn must_be_visible(key: &Key, found: &LockedRow, run: &Run<'_>) -> Result<()> {
 }
 
 /// Whether a row has this entry in an index.
-fn has_entry(
+async fn has_entry(
     target: &Target,
     (key, found): (&Key, &LockedRow),
     (index, entry): (usize, &Key),
-    run: &Run<'_>,
+    run: &mut Run<'_>,
 ) -> Result<bool> {
     let Some(value) = &found.value else { return Ok(false) };
     let mut row = rows::storage_row(&target.layouts, key, value)?;
-    target.complete(&mut row, run.eval)?;
+    run.complete(target, &mut row).await?;
     Ok(entry_key(&target.layouts[index], &row)?.as_ref() == Some(entry))
 }

@@ -175,11 +175,12 @@ impl Deferral {
         self.0.lock().modes = modes.clone();
     }
 
-    /// Whether something that was written to this table is in doubt.
-    pub fn has_written(&self, table: TableId) -> bool {
+    /// Whether something that was written to this table is in doubt. Values of unique keys count only `with_keys`.
+    pub fn has_written(&self, table: TableId, with_keys: bool) -> bool {
         let state = self.0.lock();
-        state.doubtful.values().any(|doubtful| doubtful.written == table)
-            || state.modes.firings.iter().any(|firing| firing.table.id == table)
+        let counts =
+            |doubtful: &Doubtful| doubtful.written == table && (with_keys || doubtful.doubt != Doubt::Duplicate);
+        state.doubtful.values().any(counts) || state.modes.firings.iter().any(|firing| firing.table.id == table)
     }
 
     /// Everything that is in doubt, or what these constraints have put off.

@@ -266,7 +266,7 @@ impl Pending {
                     if kept.is_some() {
                         trigger::check_unchanged(child, (&row, &key), true, run).await?;
                         self.removed(child, &row).await?;
-                        remove(child, row, &key, run)?;
+                        remove(child, row, &key, run).await?;
                     }
                 }
             }
@@ -292,7 +292,7 @@ impl Pending {
                 let new = trigger::before_row(child, Event::Update, Some(&old), Some(new), assigned, run).await?;
                 let Some(mut new) = new else { continue };
                 validate(child, &mut new, run).await?;
-                changes.push(ChangedRow::new(child, old, key, new, run.eval)?);
+                changes.push(ChangedRow::new(child, old, key, new, run).await?);
             }
             for change in &changes {
                 trigger::check_unchanged(child, (&change.old, &change.old_key), false, run).await?;

@@ -28,7 +28,7 @@ pub(super) async fn insert(change: &Change, insert: &Insert, outcome: &mut Outco
     let mut touched = Touched::new(run);
     while let Some(portion) = source.portion(&insert.target, run).await? {
         outcome.streaming.next_portion(change, portion.rows.len(), run).await?;
-        Inserting { insert, outcome, touched: &mut touched }.insert(portion.rows, run).await?;
+        Inserting { insert, outcome, touched: &mut touched }.insert(portion.rows, 0, run).await?;
     }
     Ok(())
 }
@@ -40,7 +40,7 @@ pub(super) async fn insert_rows(
     outcome: &mut Outcome,
     run: &mut Run<'_>,
 ) -> Result<()> {
-    Inserting { insert, outcome, touched: &mut Touched::new(run) }.insert(rows, run).await
+    Inserting { insert, outcome, touched: &mut Touched::new(run) }.insert(rows, 0, run).await
 }
 
 /// The rows that an INSERT has dealt with.
@@ -71,10 +71,10 @@ struct Inserting<'i> {
 }
 
 impl Inserting<'_> {
-    /// Complete rows of the table.
-    async fn insert(mut self, rows: Vec<Row>, run: &mut Run<'_>) -> Result<()> {
+    /// Complete rows of the table, from the position `first` of their portion on.
+    async fn insert(mut self, rows: Vec<Row>, first: usize, run: &mut Run<'_>) -> Result<()> {
         if self.insert.target.decides_rows(Event::Insert) {
-            for (position, row) in rows.into_iter().enumerate() {
+            for (position, row) in (first..).zip(rows) {
                 self.touched.current = Some(position);
                 let (target, assigned) = (&self.insert.target, &self.outcome.pending.assigned);
                 if let Some(row) = trigger::before_row(target, Event::Insert, None, Some(row), assigned, run).await? {
@@ -82,7 +82,7 @@ impl Inserting<'_> {
                 }
             }
         } else {
-            self.insert_rows(rows, 0, run).await?;
+            self.insert_rows(rows, first, run).await?;
         }
         self.touched.current = None;
         Ok(())
@@ -211,7 +211,7 @@ impl Inserting<'_> {
         if run.is_changed_since(calls, target.relation.id) {
             *claimed = Claimed::default();
         }
-        let changed = ChangedRow::new(target, old, old_key, updated, run.eval)?;
+        let changed = ChangedRow::new(target, old, old_key, updated, run).await?;
         let wanted = changed.wanted(target)?;
         hold_for_removal(target, std::slice::from_ref(&changed), run).await?;
         claimed.claim(wanted, IfTaken::Fail, target, run).await?;
@@ -278,7 +278,9 @@ async fn with_row_ids(target: &Target, mut rows: Vec<Row>, run: &mut Run<'_>) ->
             row.push(Value::Int8(id));
         }
     }
-    rows.iter_mut().try_for_each(|row| target.complete(row, run.eval))?;
+    for row in &mut rows {
+        run.complete(target, row).await?;
+    }
     Ok(rows)
 }
 
@@ -302,8 +304,21 @@ impl Inserter {
         run.step().await?;
         let (outcome, touched) = progress(&self.change, &mut self.progress, &mut run).await?;
         outcome.streaming.next_portion(&self.change, rows.len(), &mut run).await?;
-        let rows = feed(&insert.source, rows, &mut run).await?;
-        Inserting { insert, outcome, touched }.insert(rows, &mut run).await
+        if !insert.source.calls_volatile_routine() {
+            let rows = feed(&insert.source, rows, &mut run).await?;
+            return Inserting { insert, outcome, touched }.insert(rows, 0, &mut run).await;
+        }
+        // A default that looks at the table is to see the rows before its own.
+        let (count, mut ready) = (rows.len(), Vec::new());
+        for (fed, row) in (1..).zip(rows) {
+            let calls = run.state.calls;
+            ready.extend(feed(&insert.source, vec![row], &mut run).await?);
+            if fed == count || run.is_read_since(calls, insert.target.relation.id) {
+                let first = fed - ready.len();
+                Inserting { insert, outcome, touched }.insert(std::mem::take(&mut ready), first, &mut run).await?;
+            }
+        }
+        Ok(())
     }
 
     /// Returns the position, in its batch, of the row that the last error was about, if that is known.

@@ -8,13 +8,14 @@ use txn::{LockMode, WaitPolicy};
 use super::{
     Outcome,
     insert::insert_rows,
-    source::{PORTION_ROWS, Source, key_of},
+    source::{PORTION_ROWS, Source, key_of, open_view},
     update::{delete_row, update_rows},
 };
 use crate::{
+    encode::table_span,
     error::{Result, SqlError, SqlState},
     exec::{Run, apply::first_row, rows, seen::Seen},
-    plan::{Change, Merge},
+    plan::{Change, Merge, MergeAction},
     types::{Row, Value},
 };
 
@@ -27,19 +28,28 @@ struct Decision<'m> {
 }
 
 pub(super) async fn merge(merge: &Merge, outcome: &mut Outcome, run: &mut Run<'_>) -> Result<()> {
-    let mut source = Source::spooled(&merge.source, run).await?;
+    let mut source = Source::spooled(&merge.source, &merge.target, None, run).await?;
     if run.state.earlier.has_replaced(merge.target.relation.id) {
         // The join has not seen those rows, and would take them for missing.
         return Err(SqlError::unsupported("MERGE into a table of which its WITH has changed rows"));
     }
     let mut changed = Seen::new(run.reservation());
-    // Triggers fire in the order of the rows, and see what the rows before have left.
-    let at_once = if merge.target.triggers.is_empty() { PORTION_ROWS } else { 1 };
+    // Triggers fire in the order of the rows. They and VOLATILE functions see what the rows before have left; subqueries do not.
+    let calls_volatile = merge.actions.iter().any(|action| action.plan.calls_volatile_routine())
+        || merge.target.any_expr(crate::expr::Expr::calls_volatile_routine);
+    let at_once = if merge.target.triggers.is_empty() && !calls_volatile { PORTION_ROWS } else { 1 };
+    let table = merge.target.relation.id;
+    let reads_target = |action: &MergeAction| action.change().map_or(&action.plan, Change::source).reads(table);
+    let view = if merge.actions.iter().any(reads_target) { open_view(&merge.source, run) } else { None };
+    let view = view.filter(|view| view.watch(table_span(table)));
     while let Some(portion) = source.portion(&merge.target, run).await? {
         for joined in portion.rows.chunks(at_once) {
             let (mut decisions, mut memory) = (Vec::new(), run.reservation());
             for row in joined {
-                let Some(decision) = decide(merge, row.as_slice().into(), run).await? else { continue };
+                let outer = run.txn.read_through(view.clone());
+                let decision = decide(merge, row.as_slice().into(), run).await;
+                run.txn.read_through(outer);
+                let Some(decision) = decision? else { continue };
                 memory.add(std::slice::from_ref(&decision.row))?;
                 decisions.push(decision);
             }

@@ -15,7 +15,9 @@ pub(super) async fn validate(target: &Target, row: &mut Row, run: &mut Run<'_>) 
         row[*slot] = run.value(expr, row).await?;
     }
     let row = &*row;
-    target.domains.iter().try_for_each(|(slot, checks)| checks.check(&row[*slot], run.eval))?;
+    for (slot, checks) in &target.domains {
+        run.check_domain(checks, &row[*slot]).await?;
+    }
     let relation = &*target.relation;
     for (column, value) in relation.columns().iter().zip(row) {
         if column.not_null && value.is_null() {

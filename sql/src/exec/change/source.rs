@@ -8,12 +8,16 @@
 //! | any | the table has no triggers: they may write anywhere |
 //! | INSERT | the source does not read the table; or, triggers or not, it has read all that it reads when it gives its first row |
 //! | UPDATE, DELETE | the source is one scan of the table, in the order of an index, and the change puts nothing into that index but where the scan has been |
+//!
+//! A VOLATILE function in the source is to see what was done for the rows before its own. So spooling ends as soon as one has looked at the
+//! table, and the rest is read row by row through a view that hides the statement's writes ([`txn::View`]).
 
 use base::TableId;
 use bytes::Bytes;
-use txn::Isolation;
+use txn::{Isolation, View};
 
 use crate::{
+    encode::table_span,
     error::Result,
     exec::{
         Run, mismatch,
@@ -33,6 +37,48 @@ const PORTION_BYTES: usize = 1 << 20;
 pub(super) enum Source<'p> {
     Plan(Box<Input>, &'p Plan),
     Spooled(Spooled<Row>),
+    /// The rows that were spooled, and then the others.
+    Interleaved(Spooled<Row>, Box<Reader<'p>>),
+}
+
+/// Takes the rows of a plan.
+pub(super) struct Reader<'p> {
+    input: Box<Input>,
+    plan: &'p Plan,
+    /// Where each row of the table is wanted once.
+    firsts: Option<Firsts>,
+    is_exhausted: bool,
+    /// Where the rows may be written while it reads on.
+    view: Option<View>,
+}
+
+impl Reader<'_> {
+    async fn next(&mut self, target: &Target, run: &mut Run<'_>) -> Result<Option<Row>> {
+        while !self.is_exhausted {
+            let outer = run.txn.read_through(self.view.clone());
+            let row = self.input.row(self.plan, run).await;
+            run.txn.read_through(outer);
+            match (row?, &mut self.firsts) {
+                (None, _) => self.is_exhausted = true,
+                (Some(row), None) => return Ok(Some(row)),
+                (Some(row), Some(firsts)) => {
+                    if let Some(row) = firsts.pass(Some(vec![Value::Bytea(key_of(&row, target)?)]), row).await? {
+                        return Ok(Some(row));
+                    }
+                }
+            }
+        }
+        match &mut self.firsts {
+            Some(firsts) => firsts.rest(run).await,
+            None => Ok(None),
+        }
+    }
+}
+
+/// Opens a view that hides what is written from now on. `None` where changes behind WITH have their own way to (`earlier`).
+pub(super) fn open_view(plan: &Plan, run: &mut Run<'_>) -> Option<View> {
+    let is_alone = run.state.postponed.is_empty() && !plan.any(&|node| matches!(node, Plan::Change(_)));
+    is_alone.then(|| run.txn.open_view())
 }
 
 impl<'p> Source<'p> {
@@ -41,16 +87,33 @@ impl<'p> Source<'p> {
         if reads_ahead(plan) || insert.target.triggers.is_empty() && !touches(plan, insert.target.relation.id) {
             return Ok(Source::Plan(run.build(plan), plan));
         }
-        Source::spooled(plan, run).await
+        Source::spooled(plan, &insert.target, None, run).await
     }
 
-    /// All rows of a plan, read before the first is handed out.
-    pub async fn spooled(plan: &'p Plan, run: &mut Run<'_>) -> Result<Source<'p>> {
-        let (mut input, mut rows) = (run.build(plan), Spool::new(run.reservation()));
-        while let Some(row) = input.row(plan, run).await? {
+    /// The rows of a plan, read before the first is handed out. With `firsts`, each row of the target comes once.
+    pub async fn spooled(
+        plan: &'p Plan,
+        target: &Target,
+        firsts: Option<Firsts>,
+        run: &mut Run<'_>,
+    ) -> Result<Source<'p>> {
+        let has_calls = run.routines.is_some() && plan.calls_volatile_routine();
+        let view = if has_calls { open_view(plan, run) } else { None };
+        let mut reader = Reader { input: run.build(plan), plan, firsts, is_exhausted: false, view };
+        let (mut rows, calls, table) = (Spool::new(run.reservation()), run.state.calls, target.relation.id);
+        while let Some(row) = reader.next(target, run).await? {
             rows.push(row).await?;
+            if run.is_read_since(calls, table) && reader.view.as_ref().is_some_and(|view| view.watch(table_span(table)))
+            {
+                return Ok(Source::Interleaved(rows.finish().await?, Box::new(reader)));
+            }
         }
         Ok(Source::Spooled(rows.finish().await?))
+    }
+
+    /// Returns the view through which the plan is read, if rows are written meanwhile.
+    pub fn view(&self) -> Option<View> {
+        if let Source::Interleaved(_, reader) = self { reader.view.clone() } else { None }
     }
 
     /// The rows of UPDATE (with the columns that it sets) or DELETE, each once however often a join brings it.
@@ -60,24 +123,12 @@ impl<'p> Source<'p> {
         assigned: &[(usize, Expr)],
         run: &mut Run<'_>,
     ) -> Result<Source<'p>> {
-        let mut input = run.build(plan);
         let calls = assigned.iter().any(|(_, expr)| expr.calls_routine());
         let writes_elsewhere = calls || !target.triggers.is_empty();
         if !writes_elsewhere && scan_of(plan).is_some_and(|scan| stays_behind(scan, assigned, run.txn.isolation())) {
-            return Ok(Source::Plan(input, plan));
+            return Ok(Source::Plan(run.build(plan), plan));
         }
-        let mut rows = Spool::new(run.reservation());
-        let mut firsts = Firsts::new(run.reservation());
-        while let Some(row) = input.row(plan, run).await? {
-            let key = vec![Value::Bytea(key_of(&row, target)?)];
-            if let Some(row) = firsts.pass(Some(key), row).await? {
-                rows.push(row).await?;
-            }
-        }
-        while let Some(row) = firsts.rest(run).await? {
-            rows.push(row).await?;
-        }
-        Ok(Source::Spooled(rows.finish().await?))
+        Source::spooled(plan, target, Some(Firsts::new(run.reservation())), run).await
     }
 
     /// The next rows for `target`, at least one. A function that looks at that table is to see the rows before its own.
@@ -87,7 +138,8 @@ impl<'p> Source<'p> {
             let calls = run.state.calls;
             let row = match self {
                 Source::Plan(input, plan) => input.row(plan, run).await?,
-                Source::Spooled(rows) => {
+                Source::Interleaved(rows, reader) if rows.is_empty() => reader.next(target, run).await?,
+                Source::Spooled(rows) | Source::Interleaved(rows, _) => {
                     run.step().await?;
                     rows.next().await?
                 }
@@ -95,7 +147,8 @@ impl<'p> Source<'p> {
             let Some(row) = row else { break };
             portion.memory.add_bytes(row_bytes(&row))?;
             portion.rows.push(row);
-            if run.is_read_since(calls, target.relation.id) {
+            let is_reading_on = matches!(self, Source::Interleaved(rows, _) if rows.is_empty());
+            if is_reading_on || run.is_read_since(calls, target.relation.id) {
                 break;
             }
         }

@@ -14,7 +14,6 @@ use super::{row::duplicate, update::changes_unique_key};
 use crate::{
     error::Result,
     exec::{Reservation, Run, bulk::Loader},
-    expr::Expr,
     plan::{Change, Plan, Target},
 };
 
@@ -84,9 +83,5 @@ async fn open(change: &Change, is_unseen: bool, run: &mut Run<'_>) -> Result<Opt
 }
 
 fn runs_user_code(change: &Change) -> bool {
-    let target = change.target();
-    let mut found = !target.triggers.is_empty() || target.checks.iter().any(|(_, check)| check.calls_routine());
-    found |= target.generated.iter().any(|(_, expr)| expr.calls_routine());
-    Plan::Change(Box::new(change.clone())).for_each_expr_mut(0, &mut |expr, _| found |= Expr::calls_routine(expr));
-    found
+    change.target().runs_user_code() || Plan::Change(Box::new(change.clone())).calls_routine()
 }

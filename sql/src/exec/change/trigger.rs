@@ -69,12 +69,13 @@ impl Target {
         })
     }
 
-    /// Whether rows must be looked at one after the other: a trigger may read what the rows before have left.
+    /// Whether rows must be looked at one after the other: a trigger or a VOLATILE check may read what the rows before have left.
     pub(super) fn decides_rows(&self, event: Event) -> bool {
-        self.triggers.iter().any(|call| {
+        let decides = |call: &TriggerCall| {
             let trigger = &call.trigger;
             trigger.timing == Timing::Before && trigger.each_row && trigger.events.contains(&event)
-        })
+        };
+        self.triggers.iter().any(decides) || self.any_expr(Expr::calls_volatile_routine)
     }
 }
 

@@ -34,7 +34,10 @@ type Changed = (ChangedRow, Option<Row>);
 pub(super) async fn update(change: &Change, update: &Update, outcome: &mut Outcome, run: &mut Run<'_>) -> Result<()> {
     let mode = (!update.locked).then_some(LockMode::NoKeyUpdate);
     let mut found = Found::new(change, update.mark, &update.assignments, mode, run).await?;
-    let calls_volatile = update.assignments.iter().any(|(_, value)| value.calls_volatile_routine());
+    let returned = update.returning.iter().flat_map(|returning| &returning.expressions);
+    let calls_volatile =
+        update.assignments.iter().map(|(_, value)| value).chain(returned).any(Expr::calls_volatile_routine)
+            || update.target.any_expr(Expr::calls_volatile_routine);
     if calls_volatile || !changes_unique_key(update) {
         // Such a function, and a trigger that decides, see what the rows before have left.
         let at_once = if calls_volatile || update.target.decides_rows(Event::Update) { 1 } else { PORTION_ROWS };
@@ -122,7 +125,7 @@ async fn changed(
         let Some(mut new) = new else { continue };
         validate(target, &mut new, run).await?;
         portion.memory.add_bytes(row_bytes(&new))?;
-        changes.push(ChangedRow::new(target, old, key, new, run.eval)?);
+        changes.push(ChangedRow::new(target, old, key, new, run).await?);
         sources.push(update.returning.is_some().then_some(row));
     }
     for change in &changes {
@@ -223,7 +226,7 @@ pub(super) async fn delete(change: &Change, delete: &Delete, outcome: &mut Outco
                     loader.remove(&row, &key)?;
                 } else {
                     let mut old = rows::with_row_id(&target.layouts, &row[..width], &key)?;
-                    target.complete(&mut old, run.eval)?;
+                    run.complete(target, &mut old).await?;
                     loader.remove(&old, &key)?;
                 }
                 outcome.pending.removed(target, &row).await?;
@@ -247,7 +250,7 @@ pub(super) async fn delete_row(delete: &Delete, row: &Row, outcome: &mut Outcome
     }
     trigger::check_unchanged(target, (&old, &key), true, run).await?;
     outcome.pending.removed(target, &old).await?;
-    remove(target, old, &key, run)?;
+    remove(target, old, &key, run).await?;
     outcome.count(delete.returning.as_ref(), row, run).await
 }
 
@@ -274,7 +277,8 @@ impl<'p> Found<'p> {
         // The source may have to be run again for a row that has changed ([`recheck`]). Where it reads other rows as well, all are
         // locked before any is written: it must not see what this statement writes.
         let runs_again = mode.is_some() && run.txn.isolation() == Isolation::ReadCommitted;
-        if runs_again && scan_of(plan).is_none() { found.locked_first(run).await } else { Ok(found) }
+        let would_see = scan_of(plan).is_none() && found.source.view().is_none();
+        if runs_again && would_see { found.locked_first(run).await } else { Ok(found) }
     }
 
     async fn locked_first(mut self, run: &mut Run<'_>) -> Result<Found<'p>> {
@@ -313,8 +317,10 @@ impl<'p> Found<'p> {
                 continue;
             }
             let pins = Pins::from([(self.mark, recheck::pin(&self.change.target().layouts, &key, &value)?)]);
-            let again = recheck::run_again(self.change.source(), pins, run).await?;
-            kept.extend(again.into_iter().next());
+            let outer = run.txn.read_through(self.source.view());
+            let again = recheck::run_again(self.change.source(), pins, run).await;
+            run.txn.read_through(outer);
+            kept.extend(again?.into_iter().next());
         }
         Ok(kept)
     }

@@ -14,7 +14,6 @@ use crate::{
     encode::IndexLayout,
     error::Result,
     exec::{Run, spill::Item},
-    expr::EvalContext,
     plan::Target,
     types::{Row, Value, row_bytes},
 };
@@ -65,8 +64,8 @@ fn put_entry(
 }
 
 /// Removes a row that is locked, with its entries.
-pub(super) fn remove(target: &Target, mut row: Row, key: &Key, run: &mut Run<'_>) -> Result<()> {
-    target.complete(&mut row, run.eval)?;
+pub(super) async fn remove(target: &Target, mut row: Row, key: &Key, run: &mut Run<'_>) -> Result<()> {
+    run.complete(target, &mut row).await?;
     for layout in target.layouts.iter().skip(1) {
         for entry in layout.entry_keys(&row)? {
             run.txn.delete(entry, true)?;
@@ -97,9 +96,15 @@ impl Item for ChangedRow {
 }
 
 impl ChangedRow {
-    pub fn new(target: &Target, mut old: Row, old_key: Key, mut new: Row, eval: &EvalContext) -> Result<ChangedRow> {
-        target.complete(&mut old, eval)?;
-        target.complete(&mut new, eval)?;
+    pub async fn new(
+        target: &Target,
+        mut old: Row,
+        old_key: Key,
+        mut new: Row,
+        run: &mut Run<'_>,
+    ) -> Result<ChangedRow> {
+        run.complete(target, &mut old).await?;
+        run.complete(target, &mut new).await?;
         let primary = &target.layouts[0];
         let moved = primary.columns().iter().any(|column| old[column.slot] != new[column.slot]);
         let new_key = if moved { primary.encode_key(&new)? } else { old_key.clone() };

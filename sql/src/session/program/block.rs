@@ -72,7 +72,7 @@ pub(super) async fn run_function(
     for ((variable, parameter), value) in inputs.zip(args) {
         if parameter.mode != Mode::Out {
             let ty = frame.slots[variable].ty;
-            frame.set(variable, Typed { value, ty })?;
+            frame.set(variable, Typed { value, ty }).await?;
         }
     }
     frame.call(&returning).await
@@ -159,7 +159,7 @@ impl Frame<'_> {
             let message = format!("null value cannot be assigned to variable \"{}\" declared NOT NULL", declared.name);
             return Err(SqlError::new(SqlState("22004"), message));
         }
-        self.set(variable, typed)
+        self.set(variable, typed).await
     }
 
     /// Runs a block that handles exceptions: what it has done until then is undone.
@@ -189,8 +189,8 @@ impl Frame<'_> {
         let error = if mem::take(&mut self.told) { error } else { error.within(self.place()) };
         if let Some((state, message)) = block.error {
             let text = |text: &str| Typed { value: Value::text(text), ty: DataType::TEXT };
-            self.set(state, text(error.state().0))?;
-            self.set(message, text(&error.fields().message))?;
+            self.set(state, text(error.state().0)).await?;
+            self.set(message, text(&error.fields().message)).await?;
         }
         self.handled.push(error);
         let flow = self.statements(&handler.body, returning).await;

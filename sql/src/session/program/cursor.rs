@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::{
-    frame::{Frame, Use, shape_of},
+    frame::{Frame, Typed, Use, shape_of},
     inner::{Inner, begin_within, call_of, has_plan, open_within, plan_dynamic, statements},
 };
 use crate::{
@@ -15,7 +15,7 @@ use crate::{
         cursor::{Fetched, fetch, open_cursor},
         state::failed_block,
     },
-    types::{DataType, Value},
+    types::{DataType, Value, to_text},
 };
 
 impl Frame<'_> {
@@ -68,10 +68,10 @@ impl Frame<'_> {
                 SqlError::new(SqlState::SYNTAX_ERROR, message)
             })?;
             let value = self.value(&argument.value).await?;
-            self.set(parameter, value)?;
+            self.set(parameter, value).await?;
         }
         if self.slots[cursor].value.is_null() {
-            self.slots[cursor].value = Value::text(name.as_str());
+            self.give_name(cursor, name).await?;
         }
         let inner = self.plan(&bound.query, Use::Cursor).await.map_err(|error| error.in_query(&bound.query.text))?;
         begin_within(self.session)?;
@@ -89,9 +89,9 @@ impl Frame<'_> {
         let bare = Prepared::bare(&inner.prepared.statement);
         portal.prepared = Arc::new(Prepared { columns: inner.columns.clone(), ..bare });
         let text = Arc::clone(&inner.prepared.statement.text);
-        let name = match &self.slots[cursor].value {
-            Value::Text(name) => name.to_string(),
-            _ => {
+        let name = match self.given_name(cursor) {
+            Some(name) => name,
+            None => {
                 self.session.programs.unnamed_cursors += 1;
                 format!("<unnamed portal {}>", self.session.programs.unnamed_cursors)
             }
@@ -100,14 +100,22 @@ impl Frame<'_> {
             return Err(SqlError::new(SqlState("42P03"), format!("cursor \"{name}\" already in use")));
         }
         open_cursor(self.session, name.clone(), portal, text, (false, scrolls)).await?;
-        self.slots[cursor].value = Value::text(name);
-        Ok(())
+        self.give_name(cursor, &name).await
+    }
+
+    async fn give_name(&mut self, cursor: usize, name: &str) -> Result<()> {
+        self.set(cursor, Typed { value: Value::text(name), ty: DataType::TEXT }).await
+    }
+
+    fn given_name(&self, cursor: usize) -> Option<String> {
+        let slot = &self.slots[cursor];
+        (!slot.value.is_null()).then(|| to_text(&slot.value, slot.ty, self.eval.format()))
     }
 
     fn name(&self, cursor: usize) -> Result<String> {
-        match &self.slots[cursor].value {
-            Value::Text(name) => Ok(name.to_string()),
-            _ => {
+        match self.given_name(cursor) {
+            Some(name) => Ok(name),
+            None => {
                 let name = &self.program.function()?.variables[cursor].name;
                 Err(SqlError::new(SqlState("22004"), format!("cursor variable \"{name}\" is null")))
             }

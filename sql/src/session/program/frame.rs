@@ -12,7 +12,10 @@ use crate::{
     bind::{self, Subscripts, Variables},
     catalog::{SessionCatalog, routine::declared_type, types::base_type},
     error::{Result, SqlError, SqlState},
-    exec::{Reservation, routine::evaluate},
+    exec::{
+        Reservation,
+        routine::{check_domain, evaluate},
+    },
     expr::{DomainChecks, EvalContext, Expr, cast},
     interrupt,
     names::always_quoted,
@@ -148,7 +151,7 @@ impl Slot {
     fn new(ty: &Type, catalog: &SessionCatalog) -> Result<Slot> {
         let (ty, typmod) = match ty {
             Type::Record => (DataType::RECORD, -1),
-            Type::Cursor(_) => (DataType::TEXT, -1),
+            Type::Cursor(_) => (DataType::REFCURSOR, -1),
             Type::Named(name) => declared_type(name, catalog)?,
         };
         let checks = bind::domain_checks(ty, catalog)?;
@@ -375,7 +378,7 @@ impl<'s> Frame<'s> {
             values.resize(slot.shape.as_ref().map_or(0, |shape| shape.0.len()), Value::Null);
             values[position] =
                 self.with_part(&values[position], (column.ty, column.typmod), subscripts, subfields, typed)?;
-            return self.put(target.variable, record(values, slot.ty, slot.shape.as_ref()));
+            return self.put(target.variable, record(values, slot.ty, slot.shape.as_ref())).await;
         }
         // Loops fill arrays this way, so it is done in place.
         if let ([Expr::Const { value: Value::Int4(index), .. }], Some(element), None, []) =
@@ -387,16 +390,18 @@ impl<'s> Frame<'s> {
             return self.account(before, bytes);
         }
         if !subscripts.is_empty() {
-            return self.put(
-                target.variable,
-                self.with_part(&slot.value, (slot.ty, slot.typmod), subscripts, subfields, typed)?,
-            );
+            return self
+                .put(
+                    target.variable,
+                    self.with_part(&slot.value, (slot.ty, slot.typmod), subscripts, subfields, typed)?,
+                )
+                .await;
         }
         if variable.not_null && typed.value.is_null() {
             let message = format!("null value cannot be assigned to variable \"{}\" declared NOT NULL", variable.name);
             return Err(SqlError::new(SqlState("22004"), message));
         }
-        self.set(target.variable, typed)
+        self.set(target.variable, typed).await
     }
 
     /// Returns `whole` with `part` under the subscripts; without any, `part` as a value of its type.
@@ -433,22 +438,22 @@ impl<'s> Frame<'s> {
         Ok(record(values, ty, None))
     }
 
-    pub fn set(&mut self, variable: usize, typed: Typed) -> Result<()> {
+    pub async fn set(&mut self, variable: usize, typed: Typed) -> Result<()> {
         let slot = &self.slots[variable];
         let (ty, typmod) = (slot.ty, slot.typmod);
         if ty == DataType::ANY {
             // It takes the type of what it is given.
             self.slots[variable].ty = typed.ty;
-            return self.put(variable, typed.value);
+            return self.put(variable, typed.value).await;
         }
         if !ty.is_record() {
             let value = self.converted(typed.value, typed.ty, ty, typmod)?;
-            return self.put(variable, value);
+            return self.put(variable, value).await;
         }
         let given = match typed.value {
             Value::Record(given) => given,
-            Value::Null => return self.put(variable, Value::Null),
-            text if ty.is_composite() => return self.put(variable, self.converted(text, typed.ty, ty, typmod)?),
+            Value::Null => return self.put(variable, Value::Null).await,
+            text if ty.is_composite() => return self.put(variable, self.converted(text, typed.ty, ty, typmod)?).await,
             _ => {
                 let message = "cannot assign non-composite value to a record variable";
                 return Err(SqlError::new(SqlState::DATATYPE_MISMATCH, message));
@@ -458,18 +463,20 @@ impl<'s> Frame<'s> {
         match slot.shape.clone().filter(|_| ty.is_composite()) {
             Some(shape) => {
                 let values = self.reshaped(given.values, &from, &shape)?;
-                self.put(variable, record(values, ty, None))
+                self.put(variable, record(values, ty, None)).await
             }
             None => {
                 let value = record(given.values, ty, Some(&from));
                 self.slots[variable].shape = Some(from);
-                self.put(variable, value)
+                self.put(variable, value).await
             }
         }
     }
 
-    pub fn put(&mut self, variable: usize, value: Value) -> Result<()> {
-        self.slots[variable].checks.iter().try_for_each(|checks| checks.check(&value, &self.eval))?;
+    pub async fn put(&mut self, variable: usize, value: Value) -> Result<()> {
+        if let Some(checks) = &self.slots[variable].checks {
+            Box::pin(check_domain(checks, &value, &self.eval, &mut *self.session)).await?;
+        }
         let bytes = value.size_bytes();
         let before = std::mem::replace(&mut self.slots[variable].value, value);
         self.account(before.size_bytes(), bytes)
@@ -504,7 +511,7 @@ impl<'s> Frame<'s> {
                 }
                 _ => Typed { value: record(row, DataType::RECORD, Some(shape)), ty: DataType::RECORD },
             };
-            return self.set(target.variable, typed);
+            return self.set(target.variable, typed).await;
         }
         let mut values = row.unwrap_or_default().into_iter();
         for (at, target) in targets.iter().enumerate() {

@@ -154,7 +154,7 @@ pub(super) async fn open_within(session: &mut Session, inner: &Inner, parameters
     if !session.programs.fixed {
         session.programs.read.extend(&inner.planned.relations);
     }
-    if inner.planned.statement.writes().is_some() {
+    if inner.planned.statement.writes(plan::Writing::Any).is_some() {
         session.programs.changed.extend(&inner.planned.relations);
         finish_cursors_on(session, &inner.planned.relations).await?;
     }

@@ -31,15 +31,16 @@ use std::{
 
 use base::{BoxFuture, TableId};
 use parking_lot::Mutex;
-use txn::{Isolation, Stamp, Txn};
+use txn::{Isolation, Stamp, Txn, View};
 
 use self::{block::run_function, function::run_sql_function, inner::Inner};
-use super::{Session, Statement, state::failed_block};
+use super::{Session, Statement, portal::Planned, state::failed_block};
 use crate::{
     bind,
     catalog::{Routine, routine::Language},
+    encode::table_span,
     error::{Result, SqlError, SqlState},
-    exec::routine::{Caller, Firing, Routines},
+    exec::routine::{Caller, Firing, Routines, check_domain},
     expr::{RoutineCall, function::Volatility},
     plpgsql,
     settings::Identity,
@@ -74,8 +75,10 @@ pub(super) struct Programs {
     committed: bool,
     /// The function runs with the privileges of an owner, and must not change them.
     pub is_restricted: bool,
-    /// The query of a materialized view runs, for a session that may have more rights than its owner.
-    pub is_refreshing: bool,
+    /// What the calls are a part of, where that keeps them from changing the schema.
+    pub operation: Option<Operation>,
+    /// Of the statement that waits for a call: what functions that are not VOLATILE see of the transaction's writes.
+    view: Option<View>,
     /// OIDs of the relations of the plans that wait for a call.
     pub in_use: Vec<u32>,
     /// OIDs of the relations that statements of functions may have written to.
@@ -89,6 +92,14 @@ pub(super) struct Programs {
     /// Of the trigger function that runs.
     pub transition_tables: Vec<TransitionTable>,
     kept: HashMap<(u32, Vec<DataType>), Arc<Program>>,
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum Operation {
+    /// The query of a materialized view runs, for a session that may have more rights than its owner.
+    Refresh,
+    /// A schema change is half done.
+    SchemaChange,
 }
 
 /// A body as it is run.
@@ -142,6 +153,8 @@ struct Outside {
     fixed: bool,
     may_commit: bool,
     is_restricted: bool,
+    operation: Option<Operation>,
+    view: Option<View>,
     identity: Option<Identity>,
     transition_tables: Vec<TransitionTable>,
     settings: Vec<(String, Option<String>)>,
@@ -170,15 +183,18 @@ pub(super) fn call_routine<'a>(
         let values = result?;
         if let Some(checks) = checks {
             let eval = session.environment().await?.eval;
-            values.iter().try_for_each(|value| checks.check(value, &eval))?;
+            for value in &values {
+                check_domain(&checks, value, &eval, &mut *session).await?;
+            }
         }
         Ok(values)
     }))
 }
 
-/// As [`run_text`], with the rights of another role. Whatever its functions set is undone afterwards.
-pub(super) async fn run_text_as(session: &mut Session, role: &str, text: &str) -> Result<i64> {
+/// As [`run_text`], for the refresh of a materialized view, with the rights of its owner. Whatever its functions set is undone afterwards.
+pub(super) async fn run_refresh(session: &mut Session, role: &str, text: &str) -> Result<i64> {
     let (mark, mut outside) = (session.variables.settings.mark(), enter(session, None)?);
+    session.programs.operation = Some(Operation::Refresh);
     let outcome = match act_as(session, role, &mut outside) {
         Ok(()) => run_text(session, text).await,
         Err(error) => Err(error),
@@ -200,6 +216,8 @@ fn enter(session: &mut Session, routine: Option<&Arc<Routine>>) -> Result<Outsid
         fixed: programs.fixed,
         may_commit: programs.may_commit,
         is_restricted: programs.is_restricted,
+        operation: programs.operation,
+        view: programs.view.clone(),
         identity: None,
         transition_tables: std::mem::take(&mut programs.transition_tables),
         settings: Vec::new(),
@@ -214,6 +232,7 @@ fn enter(session: &mut Session, routine: Option<&Arc<Routine>>) -> Result<Outsid
 
 fn adopt(session: &mut Session, routine: &Routine, outside: &mut Outside) -> Result<()> {
     session.programs.fixed = routine.volatility != Volatility::Volatile;
+    session.programs.view.take_if(|_| routine.volatility == Volatility::Volatile);
     session.programs.may_commit &= routine.is_procedure && !routine.security_definer && routine.settings.is_empty();
     if routine.security_definer {
         act_as(session, &routine.owner, outside)?;
@@ -230,6 +249,7 @@ fn leave(session: &mut Session, outside: Outside) -> Result<()> {
     session.programs.depth = session.programs.depth.saturating_sub(1);
     (session.programs.fixed, session.programs.may_commit) = (outside.fixed, outside.may_commit);
     session.programs.is_restricted = outside.is_restricted;
+    (session.programs.operation, session.programs.view) = (outside.operation, outside.view);
     session.programs.trigger_depth = outside.trigger_depth;
     session.programs.transition_tables = outside.transition_tables;
     for (name, value) in outside.settings.into_iter().rev() {
@@ -251,6 +271,20 @@ fn act_as(session: &mut Session, owner: &str, outside: &mut Outside) -> Result<(
         .ok_or_else(|| SqlError::internal("a function runs before any statement"))?;
     session.variables.set_identity(Identity { role: Some(catalog.roles.oid(owner)), ..before }, true, &catalog.roles);
     Ok(())
+}
+
+/// Returns the view that a plan reads through: that of the calling statement, within a function that is not VOLATILE. 0A000 if it
+/// cannot hide what that statement has written.
+pub(super) fn inherited_view(session: &Session, planned: &Planned) -> Result<Option<View>> {
+    let Some(view) = session.programs.view.as_ref().filter(|_| session.programs.fixed) else { return Ok(None) };
+    let mut tables = planned.relations.iter().filter_map(|oid| planned.snapshot.get(TableId(*oid)));
+    match tables.find(|table| table.table().is_some() && !view.watch(table_span(table.id))) {
+        None => Ok(Some(view.clone())),
+        Some(table) => Err(SqlError::unsupported(format!(
+            "a first look at \"{}\" by a non-volatile function after its statement has written many rows",
+            table.name
+        ))),
+    }
 }
 
 /// The program of a routine for arguments of these types, parsed if need be.
@@ -280,18 +314,28 @@ pub(super) struct Lent<'s> {
     txn: Txn,
     /// The length of [`Programs::in_use`] without this plan.
     used_before: usize,
+    /// What [`Programs`] has without this plan.
+    outside: (Option<View>, Option<Operation>),
 }
 
 impl Lent<'_> {
-    /// Lends the transaction to a plan that works on `relations`.
-    pub fn new<'s>(session: &'s mut Session, relations: &[u32]) -> Result<Lent<'s>> {
+    /// Lends the transaction to a plan that works on `relations`, and whose statement began with this view.
+    pub fn new<'s>(session: &'s mut Session, relations: &[u32], view: Option<View>) -> Result<Lent<'s>> {
         // Somebody must stand in its place; nothing is asked of it.
         let standin = session.database.client.begin();
         let transaction = session.transaction().ok_or_else(failed_block)?;
         let txn = std::mem::replace(&mut transaction.txn, standin);
         let used_before = session.programs.in_use.len();
         session.programs.in_use.extend(relations);
-        Ok(Lent { session, txn, used_before })
+        let outside = (std::mem::replace(&mut session.programs.view, view), session.programs.operation);
+        Ok(Lent { session, txn, used_before, outside })
+    }
+
+    /// Lends the transaction to a schema change.
+    pub fn for_schema_change(session: &mut Session) -> Result<Lent<'_>> {
+        let lent = Lent::new(session, &[], None)?;
+        lent.session.programs.operation = Some(Operation::SchemaChange);
+        Ok(lent)
     }
 
     pub fn parts(&mut self) -> (&mut Txn, Host<'_>) {
@@ -302,6 +346,8 @@ impl Lent<'_> {
 impl Drop for Lent<'_> {
     fn drop(&mut self) {
         self.session.programs.in_use.truncate(self.used_before);
+        (self.session.programs.view, self.session.programs.operation) = std::mem::take(&mut self.outside);
+        self.txn.read_through(None);
         exchange(self.session, &mut self.txn);
     }
 }
@@ -323,12 +369,15 @@ pub(super) struct Host<'s> {
 struct Whole<'c> {
     session: &'c mut Session,
     txn: &'c mut Txn,
+    /// What the plan reads through. The statements of the call decide for themselves.
+    view: Option<View>,
 }
 
 impl<'c> Whole<'c> {
     fn new(session: &'c mut Session, txn: &'c mut Txn) -> Whole<'c> {
+        let view = txn.read_through(None);
         exchange(session, txn);
-        Whole { session, txn }
+        Whole { session, txn, view }
     }
 
     /// Takes the privileges of `owner`, if there is one, until [`leave`].
@@ -362,6 +411,7 @@ impl<'c> Whole<'c> {
 impl Drop for Whole<'_> {
     fn drop(&mut self) {
         exchange(self.session, self.txn);
+        self.txn.read_through(self.view.take());
     }
 }
 

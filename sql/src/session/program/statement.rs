@@ -36,7 +36,7 @@ impl Frame<'_> {
                 if let Some((variable, operand)) = operand {
                     let value = self.value(operand).await?;
                     self.slots[*variable].ty = DataType::ANY;
-                    self.set(*variable, value)?;
+                    self.set(*variable, value).await?;
                 }
                 for (condition, body) in branches {
                     if self.condition(condition).await? {

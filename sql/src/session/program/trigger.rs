@@ -58,7 +58,7 @@ async fn run_trigger(session: &mut Session, routine: &Arc<Routine>, firing: Firi
         // A row that there is none of is NULL, and so are its fields.
         (frame.slots[variable].ty, frame.slots[variable].shape) = (ty, Some(Arc::clone(&shape)));
         if let Some(row) = row {
-            frame.put(variable, record(row.to_vec(), ty, Some(&shape)))?;
+            frame.put(variable, record(row.to_vec(), ty, Some(&shape))).await?;
         }
     }
     let trigger = firing.trigger;

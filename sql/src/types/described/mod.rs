@@ -12,6 +12,7 @@ mod mac;
 mod money;
 mod padded;
 pub mod range;
+mod refcursor;
 mod timetz;
 mod tsquery;
 mod tsvector;
@@ -20,6 +21,7 @@ use std::{collections::BTreeMap, sync::LazyLock};
 
 use bytes::BytesMut;
 use range::{Multirange, Range};
+use refcursor::RefCursor;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -184,6 +186,7 @@ described! {
     CiText(CiText): CITEXT;
     Hstore(Hstore): HSTORE;
     Padded(Padded): BPCHAR;
+    RefCursor(RefCursor): REFCURSOR;
 }
 
 static CONVERSIONS: LazyLock<BTreeMap<(DataType, DataType), &'static Conversion>> = LazyLock::new(|| {
