@@ -54,7 +54,7 @@ pub use materialized::{MaterializedAction, MaterializedStatement};
 pub use own::{AlterSequence, OwnStatement};
 pub(crate) use place::Source;
 pub use routine::{Mode as ParameterMode, RoutineStatement};
-pub(crate) use spellings::{CURRENT_OF, NULLS_NOT_DISTINCT, ROWS_FROM, VARIADIC, respelled};
+pub(crate) use spellings::{CURRENT_OF, NULLS_NOT_DISTINCT, ON_DELETE_SET, ROWS_FROM, VARIADIC, respelled};
 pub(crate) use subscripts::indirection;
 pub use table::TableChange;
 pub use transaction::{Level, Mode, TransactionStatement};

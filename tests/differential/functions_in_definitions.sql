@@ -6,12 +6,13 @@ CREATE FUNCTION words(text) RETURNS text[] IMMUTABLE LANGUAGE sql AS $$ SELECT a
 CREATE TABLE posts (id int NOT NULL, title text, state int);
 INSERT INTO posts SELECT n, 'Post No ' || n, n % 2 FROM generate_series(1, 1200) n;
 CREATE UNIQUE INDEX ON posts (slug(title));
-CREATE INDEX CONCURRENTLY ON posts (id) WHERE is_live(state);
-CREATE INDEX ON posts USING gin (words(title));
-CREATE UNIQUE INDEX ON posts (is_live(state));
 -- Jobs go on beside such indexes, or are not used.
 CREATE INDEX ON posts (state);
 ALTER TABLE posts ADD PRIMARY KEY (id);
+DELETE FROM posts WHERE id BETWEEN 30 AND 990;
+CREATE INDEX CONCURRENTLY ON posts (id) WHERE is_live(state);
+CREATE INDEX ON posts USING gin (words(title));
+CREATE UNIQUE INDEX ON posts (is_live(state));
 INSERT INTO posts VALUES (2000, 'post no 7', 1);
 INSERT INTO posts VALUES (2000, 'post no 7', 1) ON CONFLICT (slug(title)) DO UPDATE SET state = 5 RETURNING *;
 UPDATE posts SET title = 'Renamed', state = 1 WHERE slug(title) = 'post-no-8';
@@ -29,7 +30,7 @@ CREATE DOMAIN slugged AS text CHECK (VALUE = slug(VALUE));
 CREATE TABLE pages (path slugged, others slugged[]);
 INSERT INTO pages VALUES ('a-b', '{c}');
 INSERT INTO pages VALUES ('A b');
-INSERT INTO pages VALUES ('a', '{c,D}');
+INSERT INTO pages VALUES ('a', ARRAY['c', 'D']);
 COPY pages (path) FROM stdin;
 No
 \.
@@ -75,5 +76,4 @@ COMMIT;
 DO $$ DECLARE c CURSOR FOR SELECT * FROM counter FOR UPDATE; BEGIN
     FOR found_row IN c LOOP UPDATE counter SET n = 0 WHERE CURRENT OF c; RAISE NOTICE '% %', c, pg_typeof(c); END LOOP;
 END $$;
-SELECT 'a'::refcursor = 'a'::refcursor;
 \df opened

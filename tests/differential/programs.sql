@@ -123,3 +123,42 @@ LISTEN news;
 SELECT * FROM pg_listening_channels(), pg_notification_queue_usage();
 UNLISTEN *;
 SELECT pg_listening_channels();
+
+-- CREATE TABLE AS takes variables, parameters and transition tables.
+CREATE FUNCTION gathered(least_id int) RETURNS bigint LANGUAGE plpgsql AS $$ DECLARE person people; BEGIN
+    person.name := 'Grace';
+    CREATE TEMP TABLE some_people ON COMMIT DROP AS SELECT id, person.name AS other FROM people WHERE id >= least_id;
+    EXECUTE 'CREATE TEMP TABLE more_people ON COMMIT DROP AS SELECT id + $1 AS id FROM some_people' USING 10;
+    RETURN (SELECT sum(id) FROM more_people);
+END $$;
+SELECT gathered(2);
+SELECT gathered(1);
+
+-- A result has the name of its parameter, and the columns that its table has now.
+CREATE FUNCTION doubled(n int, OUT twice int) LANGUAGE sql AS 'SELECT n * 2';
+SELECT * FROM doubled(2);
+CREATE FUNCTION everybody() RETURNS SETOF people LANGUAGE sql AS 'SELECT * FROM people ORDER BY id';
+SELECT * FROM everybody();
+ALTER TABLE people ADD age int DEFAULT 36;
+SELECT * FROM everybody();
+
+-- The stack of calls, and the settings of the language.
+CREATE FUNCTION stack() RETURNS text LANGUAGE plpgsql AS $$ DECLARE s text; BEGIN GET DIAGNOSTICS s = PG_CONTEXT; RETURN s; END $$;
+DO $$ BEGIN RAISE NOTICE '%', stack(); END $$;
+SET plpgsql.check_asserts = off;
+SET plpgsql.variable_conflict = use_column;
+SET plpgsql.extra_warnings = 'too_many_rows';
+SET plpgsql.extra_errors = 'strict_multi_assignment';
+DO $$ DECLARE id int := 9; BEGIN ASSERT false; SELECT id INTO id FROM people ORDER BY 1; RAISE NOTICE '%', id; SELECT 1, 2 INTO id; END $$;
+RESET ALL;
+
+-- A procedure may say what its next transaction is like.
+DO $$ BEGIN COMMIT; SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; RAISE NOTICE '%', current_setting('transaction_isolation'); END $$;
+
+-- What RETURN takes is checked when the function is made.
+\set VERBOSITY sqlstate
+CREATE FUNCTION wrong() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN; END';
+CREATE FUNCTION wrong() RETURNS void LANGUAGE plpgsql AS 'BEGIN RETURN 1; END';
+CREATE FUNCTION wrong() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN QUERY SELECT 1; END';
+DO $$ DECLARE c CURSOR (a int, b int) FOR SELECT a, b; BEGIN OPEN c(b := 1, b := 2); END $$;
+SELECT pg_advisory_unlock(1);

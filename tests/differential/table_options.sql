@@ -46,3 +46,55 @@ WITH gone AS (DELETE FROM large RETURNING id) SELECT * FROM gone;
 SELECT * FROM report, large FOR UPDATE;
 TRUNCATE report;
 RESET default_transaction_read_only;
+
+-- ON COMMIT goes with the table, not with its name.
+CREATE TEMP TABLE emptied (id int PRIMARY KEY) ON COMMIT DELETE ROWS;
+ALTER TABLE emptied RENAME TO renamed;
+INSERT INTO renamed VALUES (1);
+CREATE TEMP TABLE IF NOT EXISTS report (n int) ON COMMIT DROP;
+SELECT (SELECT count(*) FROM renamed), (SELECT count(*) FROM report);
+CREATE TEMP TABLE kept (id int REFERENCES renamed);
+
+-- A temporary copy may have the name of its original.
+CREATE TEMP TABLE seats AS SELECT * FROM seats;
+TABLE seats ORDER BY 1;
+
+-- The operations of one ALTER TABLE have an order of their own, and USING sees the old row.
+CREATE TABLE sizes (width int, height int DEFAULT 1, unit text);
+INSERT INTO sizes VALUES (2, 3, 'cm');
+ALTER TABLE sizes DROP unit, ALTER width TYPE text USING width || unit, ALTER height TYPE boolean USING height > width, ALTER height DROP DEFAULT;
+ALTER TABLE sizes ADD CONSTRAINT deep CHECK (depth > 0), ADD depth int DEFAULT 1, DROP CONSTRAINT IF EXISTS deep;
+ALTER TABLE sizes ADD CONSTRAINT deep UNIQUE (depth);
+TABLE sizes;
+
+-- `currval` is the number of the same row.
+CREATE TABLE tickets (id serial, copy bigint DEFAULT currval('tickets_id_seq'), note text);
+INSERT INTO tickets (note) SELECT 'selected' FROM generate_series(1, 2);
+COPY tickets (note) FROM stdin;
+copied
+copied
+\.
+TABLE tickets ORDER BY id;
+
+-- Generated columns are computed between the triggers BEFORE and AFTER.
+CREATE TABLE squares (side int, area int GENERATED ALWAYS AS (side * side) STORED);
+CREATE FUNCTION tell() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE NOTICE '% %', TG_WHEN, NEW; RETURN NEW; END $$;
+CREATE TRIGGER early BEFORE UPDATE ON squares FOR EACH ROW EXECUTE FUNCTION tell();
+CREATE TRIGGER late AFTER UPDATE OF area ON squares FOR EACH ROW EXECUTE FUNCTION tell();
+INSERT INTO squares VALUES (2);
+UPDATE squares SET side = 3;
+ALTER TABLE squares ADD FOREIGN KEY (area) REFERENCES large ON UPDATE CASCADE;
+
+-- An action may set only some columns of its key.
+CREATE TABLE users (tenant int, id int, PRIMARY KEY (tenant, id));
+CREATE TABLE notes (tenant int NOT NULL, author int, FOREIGN KEY (tenant, author) REFERENCES users ON DELETE SET NULL (author) DEFERRABLE);
+INSERT INTO users VALUES (1, 1);
+INSERT INTO notes VALUES (1, 1);
+DELETE FROM users;
+TABLE notes;
+ALTER TABLE notes ADD FOREIGN KEY (author) REFERENCES large ON DELETE SET DEFAULT (tenant);
+
+SET search_path = pg_temp, public;
+CREATE TABLE by_path (n int);
+RESET search_path;
+SELECT relpersistence FROM pg_class WHERE relname = 'by_path';

@@ -50,11 +50,17 @@ UPDATE stock SET amount = seen FROM (VALUES (1), (2), (3)) wanted (n), LATERAL t
 MERGE INTO stock USING (VALUES (4), (8), (9)) given (n) ON id = n
     WHEN MATCHED THEN UPDATE SET amount = total() WHEN NOT MATCHED THEN INSERT VALUES (n, total() + (SELECT count(*) FROM stock WHERE id < n));
 TABLE stock ORDER BY id;
-DELETE FROM stock WHERE total(id) > 1000 RETURNING id;
+DELETE FROM stock WHERE total(id) > 1000;
 TRUNCATE stock;
 ALTER TABLE stock ADD CHECK (total() + amount <= 10) NOT VALID;
 INSERT INTO stock VALUES (1, 6), (2, 6);
 ALTER TABLE stock DROP CONSTRAINT stock_amount_check;
+
+-- A STABLE function neither changes nor locks rows, wherever that stands.
+CREATE FUNCTION sneaking() RETURNS bigint STABLE LANGUAGE sql AS 'WITH gone AS (DELETE FROM stock RETURNING 1) SELECT count(*) FROM gone';
+CREATE FUNCTION locking() RETURNS int STABLE LANGUAGE sql AS 'SELECT id FROM stock FOR UPDATE';
+SELECT sneaking();
+SELECT locking();
 
 -- Writes that are too many for the buffer stay hidden.
 CREATE TABLE pages (id int PRIMARY KEY, body text, seen boolean);

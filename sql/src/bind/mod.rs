@@ -16,6 +16,7 @@ mod columns;
 mod comparable;
 mod computed;
 mod condition;
+mod constants;
 mod current;
 mod derived;
 mod domain;
@@ -75,6 +76,7 @@ use crate::{
 
 pub use self::{
     computed::{bind_index_expression, routines_needed},
+    constants::Constants,
     view::{Mention, columns_read, grouping_keys, refill_text},
 };
 pub use self::{

@@ -276,6 +276,10 @@ impl Binder<'_> {
         let ty = super::instantiate(routine, &types, self.catalog).returns;
         self.routines.borrow_mut().insert(routine.oid);
         self.needs.borrow_mut().routine(routine.oid);
+        // Its result has other fields when that table has other columns.
+        if let Some(relation) = ty.relation().and_then(|id| self.catalog.relation_by_id(id)) {
+            self.note(&relation);
+        }
         if let Some(expr) = self.inlined(routine, &args, ty) {
             // An argument that the text does not use has told the type of a parameter all the same.
             let unused = |arg: &&Expr| matches!(arg, Expr::Parameter { .. }) && !expr.any(&mut |part| part == *arg);
@@ -298,6 +302,8 @@ impl Binder<'_> {
     fn inlined(&self, routine: &Routine, args: &[Expr], ty: DataType) -> Option<Expr> {
         let plain = routine.language == Language::Sql
             && !routine.returns_set
+            // In FROM it names the column.
+            && routine.outputs().all(|output| output.name.is_empty())
             && !routine.security_definer
             && routine.settings.is_empty()
             && !ty.is_record()

@@ -96,9 +96,14 @@ impl Binder<'_> {
                 incoming.push(incoming_key(table, &referencing, key)?);
             }
         }
-        let triggers = self.triggers(relation)?;
         let (layouts, computed) = (layouts(relation)?, self.computed(table, &scope)?);
-        let generated = self.generated(table, &scope)?;
+        let (generated, mut triggers) = (self.generated(table, &scope)?, self.triggers(relation)?);
+        for call in &mut triggers {
+            // A generated column is assigned with those that it is computed from.
+            let named = generated.iter().filter(|(slot, _)| call.slots.contains(slot));
+            let sources: Vec<usize> = named.flat_map(|(_, expr)| expr.columns()).collect();
+            call.slots.extend(sources);
+        }
         let relation = relation.clone();
         Ok(Target { relation, layouts, domains, checks, defaults, outgoing, incoming, triggers, computed, generated })
     }

@@ -72,6 +72,9 @@ pub struct TableDetails {
     /// While there is a [`Rekeying`]: the columns of the new key's `INCLUDE`.
     #[serde(deserialize_with = "or_default")]
     pub coming_include: Vec<ColumnId>,
+    /// The columns of `ON DELETE SET NULL (…)` and `SET DEFAULT (…)`, by the OID of the foreign key.
+    #[serde(deserialize_with = "or_default")]
+    pub set_on_delete: BTreeMap<u32, Vec<ColumnId>>,
 }
 
 /// What makes a table a materialized view: nothing but `REFRESH` writes its rows.
@@ -212,6 +215,7 @@ impl TableDetails {
     pub(super) fn tidy(&mut self, known: impl Fn(u32) -> bool) {
         self.deferrable.retain(|oid, _| known(*oid));
         self.unvalidated.retain(|oid, _| known(*oid));
+        self.set_on_delete.retain(|oid, _| known(*oid));
         self.full_matches.retain(|oid| known(*oid));
         self.primary_key = self.primary_key.filter(|oid| known(*oid));
         self.clustered = self.clustered.filter(|oid| known(*oid));

@@ -47,10 +47,8 @@ pub(super) async fn alter_table(change: &mut SchemaChange<'_>, alter: &ast::Alte
         return alter_index(change, index, &TableOperation::Other(Box::new(operation.clone())));
     }
     let Some(id) = find_to_alter(change, &alter.name, alter.if_exists)? else { return Ok(()) };
-    for operation in &alter.operations {
-        apply_operation(change, id, operation).await?;
-    }
-    Ok(())
+    let operations = alter.operations.iter().map(|operation| TableOperation::Other(Box::new(operation.clone())));
+    identity::apply_operations(change, id, &Vec::from_iter(operations)).await
 }
 
 /// The relation to alter, which belongs to whoever wants that; `None`: there is none, and that is no error.

@@ -50,6 +50,8 @@ pub struct KeySpec {
 }
 
 pub struct ForeignSpec {
+    /// The columns that `ON DELETE SET …` names; none: all.
+    pub set_on_delete: Vec<String>,
     pub name: Option<String>,
     pub columns: Vec<String>,
     pub table: ast::ObjectName,
@@ -98,10 +100,13 @@ impl ForeignSpec {
         if key.match_kind == Some(ast::ConstraintReferenceMatchKind::Partial) {
             return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "MATCH PARTIAL not yet implemented"));
         }
+        let names: Vec<String> = key.columns.iter().map(fold).collect();
+        let mut lists = names.split(|name| name == parse::ON_DELETE_SET).map(<[String]>::to_vec);
         Ok(ForeignSpec {
             deferrable: timing(key.characteristics.as_ref())?,
             name: key.name.as_ref().map(fold),
-            columns: key.columns.iter().map(fold).collect(),
+            columns: lists.next().unwrap_or_default(),
+            set_on_delete: lists.next().unwrap_or_default(),
             table: key.foreign_table.clone(),
             referenced: key.referred_columns.iter().map(fold).collect(),
             on_delete: key.on_delete,
@@ -249,6 +254,10 @@ pub(super) fn index_name(
     match given {
         Some(name) if change.catalog.snapshot.named(&relation.schema, &name).is_some() || taken.contains(&name) => {
             Err(SqlError::new(SqlState::DUPLICATE_TABLE, format!("relation \"{name}\" already exists")))
+        }
+        Some(name) if table_of(relation)?.constraint_oid(&name).is_some() => {
+            let message = format!("constraint \"{name}\" for relation \"{}\" already exists", relation.name);
+            Err(SqlError::new(SqlState::DUPLICATE_OBJECT, message))
         }
         Some(name) => Ok(name),
         None => Ok(free_name(change, &relation.schema, &relation.name, columns, suffix, &taken)),

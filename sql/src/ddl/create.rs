@@ -183,6 +183,22 @@ pub(super) fn check_defaults(change: &SchemaChange<'_>, relation: &Relation) -> 
     }
 }
 
+/// Returns the query with a schema before `name`, where that means a relation which a new table of this name would hide.
+fn unshadowed(query: &ast::Query, name: &str, mentions: &[bind::Mention]) -> ast::Query {
+    let mut query = query.clone();
+    let Some(hidden) = mentions.iter().find(|mention| mention.schema.is_none() && mention.name == name) else {
+        return query;
+    };
+    let schema = ast::ObjectNamePart::Identifier(ast::Ident::with_quote('"', &hidden.relation.schema));
+    let _ = crate::parse::walk::relations_mut(&mut query, |relation| {
+        if object_name(relation).is_ok_and(|(schema, found)| schema.is_none() && found == name) {
+            relation.0.insert(0, schema.clone());
+        }
+        std::ops::ControlFlow::<()>::Continue(())
+    });
+    query
+}
+
 pub(super) async fn create_table_as(change: &mut SchemaChange<'_>, create: &ast::CreateTable) -> Result<String> {
     refuse_unsupported(create)?;
     let Some(query) = &create.query else { return Err(SqlError::internal("CREATE TABLE AS without a query")) };
@@ -193,9 +209,15 @@ pub(super) async fn create_table_as(change: &mut SchemaChange<'_>, create: &ast:
     }
     let session = Arc::clone(&change.environment.eval.session);
     let options = BindOptions { source: change.source, parameters: &[] };
-    let bound = bind::bind_query(query, &change.catalog, &options)?;
+    let bound = match &change.constants {
+        Some(constants) => {
+            bind::bind_statement_within(&ast::Statement::Query(query.clone()), &change.catalog, &options, &**constants)?
+        }
+        None => bind::bind_query(query, &change.catalog, &options)?,
+    };
+    let query = unshadowed(query, &name, &bound.mentions);
     bound.needs.check(&change.catalog.snapshot, session.role)?;
-    let calls_routines = !bound.routines.is_empty();
+    let is_for_session = !bound.routines.is_empty() || change.constants.is_some();
     let outputs = bound.columns.unwrap_or_default();
     let (mut columns, mut domains) = (Vec::new(), domains_of(&outputs));
     for (position, output) in outputs.into_iter().enumerate() {
@@ -213,7 +235,7 @@ pub(super) async fn create_table_as(change: &mut SchemaChange<'_>, create: &ast:
     let mut relation = new_table(change, &schema, &name, columns).await?;
     note_storage(&mut relation, create)?;
     let stays_empty = matches!(&create.with_data, Some(with_data) if !with_data.data);
-    if stays_empty || calls_routines {
+    if stays_empty || is_for_session {
         table_mut(&mut relation)?.domains = std::mem::take(&mut domains);
     }
     let relation = change.put(relation)?;
@@ -222,8 +244,8 @@ pub(super) async fn create_table_as(change: &mut SchemaChange<'_>, create: &ast:
         return Ok("CREATE TABLE AS".to_owned());
     }
     let text = format!("INSERT INTO {} {query}", qualified(&relation));
-    if calls_routines {
-        change.state.sequels.push(super::Sequel::Fill(text));
+    if is_for_session {
+        change.state.sequels.push(super::Sequel::Fill(text, change.constants.clone()));
         return Ok("CREATE TABLE AS".to_owned());
     }
     let space = super::table_of(&relation)?.primary().id;

@@ -172,7 +172,7 @@ pub(super) async fn drop_all(
                         targets.push(view);
                     }
                 }
-                    Dependent::Routine { routine, .. } => remove_routine(change, &routine, true).await?,
+                Dependent::Routine { routine, .. } => remove_routine(change, &routine, true).await?,
                 other => remove_dependent(change, other)?,
             }
         }

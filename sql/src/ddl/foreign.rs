@@ -33,6 +33,12 @@ pub(super) async fn add_foreign_key(change: &mut SchemaChange<'_>, id: TableId, 
     let table = table_mut(&mut relation)?;
     table.foreign_keys.push(key.clone());
     table.details.deferrable.extend(spec.deferrable.map(|deferred| (key.oid, deferred)));
+    let set = named_columns(table, &spec.set_on_delete)?;
+    if let Some(name) = spec.set_on_delete.iter().find(|name| !spec.columns.contains(name)) {
+        let message = format!("column \"{name}\" referenced in ON DELETE SET action must be part of foreign key");
+        return Err(SqlError::new(SqlState::INVALID_COLUMN_REFERENCE, message));
+    }
+    table.details.set_on_delete.extend((!set.is_empty()).then_some((key.oid, set)));
     if spec.full_match {
         table.details.full_matches.insert(key.oid);
     }
@@ -109,6 +115,9 @@ async fn foreign_key(
         None => names::free_among(&relation.name, Some(&spec.columns.join("_")), "fkey", &taken),
     };
     check_types(table, &columns, parent, &referenced_columns, &name)?;
+    if columns.iter().any(|id| table.details.generated.contains_key(id)) {
+        check_generated_actions(action(spec.on_update), action(spec.on_delete))?;
+    }
     Ok(ForeignKey {
         oid: change.oid().await?,
         name,
@@ -119,6 +128,18 @@ async fn foreign_key(
         on_delete: action(spec.on_delete),
         on_update: action(spec.on_update),
     })
+}
+
+/// No action can assign a generated column.
+fn check_generated_actions(on_update: ForeignKeyAction, on_delete: ForeignKeyAction) -> Result<()> {
+    use ForeignKeyAction::{Cascade, SetDefault, SetNull};
+    let event = match (on_update, on_delete) {
+        (Cascade | SetNull | SetDefault, _) => "UPDATE",
+        (_, SetNull | SetDefault) => "DELETE",
+        _ => return Ok(()),
+    };
+    let message = format!("invalid ON {event} action for foreign key constraint containing generated column");
+    Err(SqlError::new(SqlState::SYNTAX_ERROR, message))
 }
 
 fn deferrable_reference(what: &str, referenced: &Relation) -> SqlError {

@@ -1,5 +1,6 @@
 //! Columns that become identity columns, are changed as such, and cease to be.
 
+use base::TableId;
 use sqlparser::ast::{self, AlterColumnOperation, SequenceOptions};
 
 use super::{
@@ -39,8 +40,17 @@ pub(super) async fn alter_identity(change: &mut SchemaChange<'_>, alter: &AlterI
             format!("\"{}\" is not {article} {kind}", relation.name),
         ));
     }
+    apply_operations(change, id, &alter.operations).await
+}
+
+/// Runs the operations of one ALTER statement on a relation.
+pub(super) async fn apply_operations(
+    change: &mut SchemaChange<'_>,
+    id: TableId,
+    operations: &[TableOperation],
+) -> Result<()> {
     let mut retyped = Vec::new();
-    for operation in &alter.operations {
+    for operation in super::order::in_order(operations)? {
         if let TableOperation::Own(TableChange::Type { column, .. }) = operation {
             retyped.push(fold(column));
         }

@@ -12,6 +12,7 @@ pub mod backfill;
 mod callers;
 mod cascade;
 mod column;
+mod command;
 mod comment;
 mod composite;
 mod constraint;
@@ -37,6 +38,7 @@ mod maintain;
 mod materialized;
 mod names;
 mod online;
+mod order;
 mod owner;
 mod parameters;
 mod pass;
@@ -73,7 +75,7 @@ use sqlparser::ast::{self, Statement as Ast};
 use txn::{Savepoint, Stamp, Txn};
 
 use crate::{
-    bind::{self, BindOptions},
+    bind::{self, BindOptions, Constants},
     catalog::{
         CatalogView, Relation, RelationKind, Schema, SessionCatalog, Snapshot, Table,
         store::{self, FIRST_USER_OID, Stored},
@@ -84,10 +86,15 @@ use crate::{
     exec::{self, routine::Routines},
     names::always_quoted,
     optimize,
-    parse::{Body, Maintained, OwnStatement},
+    parse::{Body, OwnStatement},
     security::audit,
     shared::{Canceller, Database, cache},
     types::Row,
+};
+
+pub use self::{
+    command::{changes_catalog, tag},
+    temporary::begins_with_temporary,
 };
 
 /// What a transaction has changed so far. Saved with each savepoint.
@@ -124,7 +131,7 @@ pub struct ChangeState {
 #[derive(Clone)]
 pub enum Sequel {
     /// The INSERT of CREATE TABLE AS.
-    Fill(String),
+    Fill(String, Option<Arc<Constants>>),
     /// The INSERT into a materialized view. It runs as the view's owner, who has chosen the functions that it calls.
     Refresh { text: String, owner: String, is_new: bool },
 }
@@ -144,6 +151,11 @@ impl ChangeState {
         self.own = self.own.is_some().then(|| Arc::clone(&merged));
         self.base = Some(base);
         merged
+    }
+
+    /// Whether the descriptor with this OID was written or removed.
+    pub fn has_changed(&self, oid: u32) -> bool {
+        self.changed.contains(&oid)
     }
 
     pub fn own_sequences(&self) -> &BTreeSet<TableId> {
@@ -215,6 +227,8 @@ pub struct SchemaChange<'a> {
     pub canceller: &'a Canceller,
     /// The text that positions count in.
     pub source: &'a str,
+    /// What the query of CREATE TABLE AS takes from the function that it stands in.
+    pub constants: Option<Arc<Constants>>,
     /// What the statement returns, if it returns rows.
     rows: Vec<Row>,
 }
@@ -225,66 +239,6 @@ pub enum Done {
     Yes(Vec<Row>, String),
     /// Somebody else came first: to be undone and begun anew.
     Overtaken(SqlError),
-}
-
-/// Whether the statement changes the catalog (the others of the same class are accepted and do nothing, or are refused).
-pub fn changes_catalog(body: &Body) -> bool {
-    match body {
-        Body::Sql(_) => true,
-        Body::Own(own) => {
-            let changes = matches!(&**own, OwnStatement::Maintenance { objects, .. } if matches!(objects[..], [Maintained::Ordered(..)]))
-                || matches!(
-                    **own,
-                    OwnStatement::AlterSequence(_)
-                        | OwnStatement::UnloggedSequence(_)
-                        | OwnStatement::AlterIdentity(_)
-                        | OwnStatement::Materialized(_)
-                        | OwnStatement::AlterExtension { .. }
-                        | OwnStatement::Comment(_)
-                        | OwnStatement::Schema(_)
-                        | OwnStatement::Role(_)
-                        | OwnStatement::Type(_)
-                        | OwnStatement::Database(_)
-                        | OwnStatement::Routine(_)
-                );
-            changes && !own.is_do()
-        }
-        Body::SplitAt { .. } | Body::Empty => false,
-    }
-}
-
-/// The command tag of a schema change, also as it stands in refusals.
-pub fn tag(body: &Body) -> &'static str {
-    let syntax = match body {
-        Body::Sql(syntax) => syntax,
-        Body::Own(own) => return own.tag(),
-        Body::SplitAt { .. } | Body::Empty => return "ALTER TABLE",
-    };
-    match &**syntax {
-        Ast::CreateTable(create) if create.query.is_some() => "CREATE TABLE AS",
-        Ast::CreateTable(_) => "CREATE TABLE",
-        Ast::CreateIndex(_) => "CREATE INDEX",
-        Ast::CreateView(_) => "CREATE VIEW",
-        Ast::CreateSchema { .. } => "CREATE SCHEMA",
-        Ast::CreateSequence { .. } => "CREATE SEQUENCE",
-        Ast::AlterTable(_) => "ALTER TABLE",
-
-        Ast::AlterSchema(_) => "ALTER SCHEMA",
-        Ast::Truncate(_) => "TRUNCATE TABLE",
-        Ast::CreateExtension(_) => "CREATE EXTENSION",
-        Ast::DropExtension(_) => "DROP EXTENSION",
-
-        Ast::Drop { object_type, .. } => match object_type {
-            ast::ObjectType::Table => "DROP TABLE",
-            ast::ObjectType::View => "DROP VIEW",
-            ast::ObjectType::MaterializedView => "DROP MATERIALIZED VIEW",
-            ast::ObjectType::Index => "DROP INDEX",
-            ast::ObjectType::Schema => "DROP SCHEMA",
-            ast::ObjectType::Sequence => "DROP SEQUENCE",
-            _ => "DROP",
-        },
-        _ => "command",
-    }
 }
 
 impl<'a> SchemaChange<'a> {
@@ -312,6 +266,7 @@ impl<'a> SchemaChange<'a> {
             notices,
             canceller,
             source,
+            constants: None,
             rows: Vec::new(),
         }
     }

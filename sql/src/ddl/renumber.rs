@@ -182,6 +182,7 @@ impl Renumbering {
         self.keys(&mut details.exclusions);
         self.keys(&mut details.indexes);
         self.keys(&mut details.unvalidated);
+        self.keys(&mut details.set_on_delete);
         self.keys(&mut details.remarks.indexes);
         for oids in [&mut details.full_matches, &mut details.remarks.uninherited] {
             *oids = oids.iter().map(|oid| self.of(*oid)).collect();

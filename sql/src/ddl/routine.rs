@@ -133,7 +133,10 @@ fn parameter_default(change: &SchemaChange<'_>, text: &str, ty: DataType) -> Res
     let mut syntax = parse::parse_expression(text)?;
     qualify_routines(change, &mut syntax);
     let text = if ty.is_polymorphic() { None } else { deparse::default_text(&syntax, ty) };
-    Ok(text.unwrap_or_else(|| deparse::expression(&syntax)))
+    Ok(text.unwrap_or_else(|| match ty.is_polymorphic() {
+        true => deparse::expression(&syntax),
+        false => format!("NULL::{}", crate::types::name::exact_type_name(ty)),
+    }))
 }
 
 fn parameters(change: &SchemaChange<'_>, syntax: &[ParameterSyntax]) -> Result<Vec<Parameter>> {
@@ -206,6 +209,9 @@ fn set_routine_options(change: &SchemaChange<'_>, routine: &mut Routine, options
         None => {}
     }
     routine.strict = options.strict.unwrap_or(routine.strict);
+    if options.leakproof == Some(true) && !super::role::is_superuser(change) {
+        return Err(SqlError::new(crate::access::DENIED, "only superuser can define a leakproof function"));
+    }
     routine.leakproof = options.leakproof.unwrap_or(routine.leakproof);
     routine.security_definer = options.security_definer.unwrap_or(routine.security_definer);
     routine.parallel = options.parallel.unwrap_or(routine.parallel);

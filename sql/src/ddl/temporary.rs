@@ -20,7 +20,10 @@ pub(super) async fn schema_for(
     name: &str,
 ) -> Result<Arc<Schema>> {
     let names_it = schema.is_some_and(|schema| schema == TEMPORARY || is_temporary(schema));
+    let session = &change.environment.eval.session;
+    let is_first = session.settings.get("search_path").is_some_and(|path| begins_with_temporary(path));
     match schema {
+        None if is_first => temporary_schema(change).await,
         Some(_) if temporary && !names_it => {
             let message = "cannot create temporary relation in non-temporary schema";
             Err(SqlError::new(SqlState::INVALID_TABLE_DEFINITION, message))
@@ -28,6 +31,11 @@ pub(super) async fn schema_for(
         _ if temporary || names_it => temporary_schema(change).await,
         schema => change.target_schema(schema, name),
     }
+}
+
+/// Returns true if a search path has all that is made without a schema be temporary.
+pub fn begins_with_temporary(search_path: &str) -> bool {
+    crate::settings::split_identifiers(search_path).first().is_some_and(|schema| schema == TEMPORARY)
 }
 
 async fn temporary_schema(change: &mut SchemaChange<'_>) -> Result<Arc<Schema>> {

@@ -37,7 +37,12 @@ pub(super) async fn create_trigger(change: &mut SchemaChange<'_>, create: &Creat
     let mut columns = Vec::new();
     for name in &create.columns {
         let found = relation.columns().iter().find(|column| column.name == *name);
-        columns.push(found.ok_or_else(|| no_column(&relation, name))?.id);
+        let id = found.ok_or_else(|| no_column(&relation, name))?.id;
+        if columns.contains(&id) {
+            let message = format!("column \"{name}\" specified more than once");
+            return Err(SqlError::new(SqlState::DUPLICATE_COLUMN, message));
+        }
+        columns.push(id);
     }
     let condition = create.condition.as_ref().map(|text| condition(change, create, text, &relation)).transpose()?;
     let known = change.catalog.snapshot.routines.triggers_of(relation.id);
@@ -100,12 +105,18 @@ fn condition(
     let condition = bind::bind_trigger_condition(&text, relation, &change.catalog)?;
     let width = relation.columns().len();
     let slots = condition.columns();
+    let is_generated = |slot: &usize| {
+        let column = slot.checked_sub(width).and_then(|slot| relation.columns().get(slot));
+        column.zip(relation.table()).is_some_and(|(column, table)| table.details.generated.contains_key(&column.id))
+    };
     let message = if !create.each_row && !slots.is_empty() {
         "statement trigger's WHEN condition cannot reference column values"
     } else if create.events.contains(&Event::Insert) && slots.iter().any(|slot| *slot < width) {
         "INSERT trigger's WHEN condition cannot reference OLD values"
     } else if create.events.contains(&Event::Delete) && slots.iter().any(|slot| *slot >= width) {
         "DELETE trigger's WHEN condition cannot reference NEW values"
+    } else if create.timing == Timing::Before && slots.iter().any(is_generated) {
+        "BEFORE trigger's WHEN condition cannot reference NEW generated columns"
     } else {
         return Ok(text);
     };

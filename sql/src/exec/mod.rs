@@ -121,6 +121,7 @@ impl Context<'_> {
             scanned: 0,
             measuring: None,
             calls: 0,
+            draws_singly: false,
             earlier: earlier::Earlier::default(),
             postponed: Vec::new(),
             written: Written { before: self.txn.buffered_bytes(), memory: Reservation::new(self.memory, 0) },
@@ -213,6 +214,8 @@ pub(crate) struct StatementState {
     postponed: Vec<change::Postponed>,
     /// Calls of functions and triggers of users so far.
     calls: u64,
+    /// See [`sequence::asks_for_last_value`].
+    draws_singly: bool,
 }
 
 /// What the statement adds to the transaction's buffered writes. They have a limit of their own, but count in the pool; when the

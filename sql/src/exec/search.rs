@@ -20,7 +20,7 @@ use super::{
 use crate::{
     encode::inverted::{SIMILARITIES, Search},
     error::Result,
-    expr::{EvalContext, functions::similarity_threshold},
+    expr::{EvalContext, Expr, functions::similarity_threshold},
     plan::{Access, Plan, Probe, Scan},
     types::Value,
 };
@@ -58,7 +58,7 @@ impl Operator for IndexSearch {
                 IndexSearch::Fetching { keys, .. } if keys.len() == 0 => return Ok(None),
                 IndexSearch::Fetching { keys, .. } => {
                     let (keys, mut output) = (keys.take(FETCH_ROWS).collect(), run.output());
-                    let filter = scan.filter.clone().ok_or_else(mismatch)?.freeze(run.eval);
+                    let filter = scan.filter.clone().unwrap_or(Expr::boolean(true)).freeze(run.eval);
                     for (row, key) in fetch(&scan.layouts, keys, Read::Plain, run).await? {
                         run.step().await?;
                         if filter.eval_filter(&row, run.eval)? {

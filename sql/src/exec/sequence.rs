@@ -25,7 +25,8 @@ pub(crate) struct Sequence {
 impl Operator for Sequence {
     async fn next(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Batch>> {
         let Plan::Sequence { input, calls } = plan else { return Err(mismatch()) };
-        if calls.iter().any(|call| call.function != SequenceFunction::NextValue) {
+        run.state.draws_singly |= asks_for_last_value(plan);
+        if run.state.draws_singly || calls.iter().any(|call| call.function != SequenceFunction::NextValue) {
             // One row at a time: `WHERE pg_try_advisory_lock(id) LIMIT 1` takes one lock. Numbers of a sequence may have gaps.
             let Some(mut row) = self.input.row(input, run).await? else { return Ok(None) };
             extend(std::slice::from_mut(&mut row), calls, run).await?;
@@ -37,6 +38,13 @@ impl Operator for Sequence {
         extend(&mut batch.rows, calls, run).await?;
         Ok(Some(batch))
     }
+}
+
+/// Returns true if the node calls `currval` or `lastval`, which must not find numbers that were drawn for later rows.
+pub(crate) fn asks_for_last_value(node: &Plan) -> bool {
+    let asks =
+        |call: &SequenceCall| matches!(call.function, SequenceFunction::CurrentValue | SequenceFunction::LastValue);
+    matches!(node, Plan::Sequence { calls, .. } if calls.iter().any(asks))
 }
 
 /// Appends one value a call to each row.

@@ -54,7 +54,7 @@ pub(super) fn refuse(statement: &[TokenWithSpan], error: SqlError) -> SqlError {
     let names_columns =
         |tokens: &[TokenWithSpan]| starts(tokens, &["ON", "DELETE", "SET"]) && tokens[4].token == Token::LParen;
     if statement.windows(5).any(names_columns) {
-        return SqlError::unsupported("ON DELETE SET with a list of columns");
+        return SqlError::unsupported("ON DELETE SET with a list of columns in the definition of a column");
     }
     let clause = CLAUSES.iter().find(|clause| statement.windows(clause.len()).any(|tokens| starts(tokens, clause)));
     clause.map_or(error, |clause| SqlError::unsupported(clause.join(" ")))

@@ -57,6 +57,7 @@ const CLAUSES: &[Rewrite] = &[
     spellings::view_options,
     spellings::column_names,
     spellings::unique_nulls,
+    spellings::delete_set_columns,
     spellings::select_into,
 ];
 

@@ -19,6 +19,7 @@
 //! | `a OPERATOR(public.=) ANY (b)` | `a = ANY (b)` |
 //! | `CREATE EXTENSION e SCHEMA s` | `CREATE EXTENSION e WITH SCHEMA s` |
 //! | `gist_trgm_ops (siglen = 32)` | `gist_trgm_ops`: there are no signatures |
+//! | `FOREIGN KEY (a, b) … ON DELETE SET NULL (b)` | `FOREIGN KEY (a, b, "ON DELETE SET", b) … ON DELETE SET NULL` |
 //! | `a int UNIQUE NULLS NOT DISTINCT` | `a int UNIQUE COMMENT 'NULLS NOT DISTINCT'` |
 //! | `RESET TIME ZONE` | `RESET timezone` |
 //! | `CREATE VIEW v WITH (security_barrier)` | `… WITH (security_barrier = TRUE)` |
@@ -158,6 +159,25 @@ pub(super) fn unique_nulls(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpa
         ));
     }
     Some(length)
+}
+
+/// The name that stands between the columns of a foreign key and those that its action sets.
+pub(crate) const ON_DELETE_SET: &str = "ON DELETE SET";
+
+pub(super) fn delete_set_columns(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    if !starts(rest, &["ON", "DELETE", "SET"]) || rest.get(4)?.token != Token::LParen {
+        return None;
+    }
+    let end = rest.iter().position(|token| token.token == Token::RParen)?;
+    let close = output.iter().rposition(|token| is_word(token, "REFERENCES"))?.checked_sub(1)?;
+    let open = output[..close].iter().rposition(|token| token.token == Token::LParen)?;
+    if output[close].token != Token::RParen || !is_word(output.get(open.checked_sub(1)?)?, "KEY") {
+        return None;
+    }
+    let mark = placed([Token::Comma, Token::make_word(ON_DELETE_SET, Some('"')), Token::Comma], &rest[0]);
+    output.splice(close..close, mark.into_iter().chain(rest.get(5..end)?.iter().cloned()));
+    output.extend_from_slice(&rest[..4]);
+    Some(end + 1)
 }
 
 pub(super) fn current_of(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {

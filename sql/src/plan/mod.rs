@@ -29,6 +29,7 @@ pub use change::{
     Target, Targets, TriggerCall, Update,
 };
 pub use sequence::{SequenceCall, SequenceFunction};
+pub use visit::Writing;
 
 /// An output column of a statement.
 #[derive(Clone, Debug)]
@@ -86,23 +87,6 @@ impl Statement {
             Statement::Change(change) if scope.covers(&change.target().relation) => Some(change.command()),
             Statement::Change(change) => change.source().writes(scope),
             Statement::Explain { options, statement } => statement.writes(scope).filter(|_| options.analyze),
-        }
-    }
-}
-
-/// Which writes of a statement count.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Writing {
-    Any,
-    /// Those to tables that are not temporary.
-    Permanent,
-}
-
-impl Writing {
-    pub fn covers(self, relation: &Relation) -> bool {
-        match self {
-            Writing::Any => true,
-            Writing::Permanent => !crate::names::is_temporary(&relation.schema),
         }
     }
 }

@@ -6,9 +6,9 @@ use txn::LockMode;
 
 use super::{
     Access, AggregateCall, ApplyKind, Change, ConflictAction, Delete, FrameBound, Insert, JoinKind, Plan, Probe,
-    Returning, SequenceFunction, SortKey, Update, WindowCall, WindowFunction, Writing,
+    Returning, SequenceFunction, SortKey, Update, WindowCall, WindowFunction,
 };
-use crate::{expr::Expr, types::DataType};
+use crate::{catalog::Relation, expr::Expr, types::DataType};
 
 /// Both walks over the inputs of a node; the last argument is `mut` or nothing.
 macro_rules! visit_inputs {
@@ -217,10 +217,12 @@ impl Plan {
         };
         let mut found = match self {
             Plan::Change(change) if !scope.covers(&change.target().relation) => None,
-            Plan::Lock { input, rows, .. } if rows.iter().all(|row| input.any(&|node| is_exempt(node, row.mark))) => None,
+            Plan::Lock { input, rows, .. } if rows.iter().all(|row| input.any(&|node| is_exempt(node, row.mark))) => {
+                None
+            }
             Plan::Scan(scan) if !scope.covers(&scan.relation) => None,
             // Which sequence it is shows when it runs.
-            Plan::Sequence { .. } if scope == Writing::Permanent => None,
+            Plan::Sequence { .. } if scope != Writing::Any => None,
             // Named by the statement around it, as PostgreSQL does.
             Plan::Change(_) => Some("SELECT"),
             Plan::Sequence { calls, .. } => calls.iter().find_map(|call| match call.function {
@@ -241,6 +243,25 @@ impl Plan {
         };
         self.for_each_child(&mut |child, _| found = found.or_else(|| child.writes(scope)));
         found
+    }
+}
+
+/// Which writes of a statement count.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Writing {
+    Any,
+    /// Those to tables.
+    Rows,
+    /// Those to tables that are not temporary.
+    Permanent,
+}
+
+impl Writing {
+    pub fn covers(self, relation: &Relation) -> bool {
+        match self {
+            Writing::Any | Writing::Rows => true,
+            Writing::Permanent => !crate::names::is_temporary(&relation.schema),
+        }
     }
 }
 

@@ -2,7 +2,9 @@
 
 use super::{
     lexer::{self, Kind, Token, tokens},
-    syntax::{Block, Bound, Condition, Function, Handler, Precedence, Scope, Sql, Statement, Target, Type, Variable},
+    syntax::{
+        Block, Bound, Condition, Function, Handler, Precedence, Returns, Scope, Sql, Statement, Target, Type, Variable,
+    },
 };
 use crate::error::{Result, SqlError, SqlState};
 
@@ -13,6 +15,7 @@ pub struct Prelude {
     pub label: String,
     /// With all their names (`a` and `$1`).
     pub variables: Vec<(Vec<String>, Type)>,
+    pub returns: Returns,
 }
 
 /// Blocks and loops within each other.
@@ -29,6 +32,7 @@ pub fn parse(text: &str, prelude: Prelude) -> Result<Function> {
         places: 0,
         enclosing: Vec::new(),
         depth: 0,
+        returns: prelude.returns,
     };
     for (names, ty) in prelude.variables {
         let variable = parser.declare(names.first().map_or("", String::as_str), ty);
@@ -57,6 +61,7 @@ pub(super) struct Parser<'t> {
     /// Labels of the blocks and loops around, and which are loops.
     pub enclosing: Vec<(Option<String>, bool)>,
     depth: usize,
+    pub returns: Returns,
 }
 
 impl Parser<'_> {
@@ -273,14 +278,14 @@ impl Parser<'_> {
         Err(self.error_at(start, message))
     }
 
-    fn options(&mut self) -> Result<Precedence> {
-        let mut precedence = Precedence::default();
+    fn options(&mut self) -> Result<Option<Precedence>> {
+        let mut precedence = None;
         while self.sign("#") {
             let (option, value) = (self.name()?, self.name()?);
             match (option.as_str(), value.as_str()) {
-                ("variable_conflict", "error") => precedence = Precedence::Neither,
-                ("variable_conflict", "use_variable") => precedence = Precedence::Variable,
-                ("variable_conflict", "use_column") => precedence = Precedence::Column,
+                ("variable_conflict", name) if Precedence::named(name).is_some() => {
+                    precedence = Precedence::named(name)
+                }
                 ("print_strict_params", "on" | "off") | ("option", "dump") => {}
                 _ => return Err(self.unexpected()),
             }

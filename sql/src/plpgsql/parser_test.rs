@@ -4,7 +4,8 @@ use crate::plpgsql::syntax::{Action, LoopKind};
 fn parsed(text: &str) -> Function {
     let integer = || Type::Named("integer".to_owned());
     let variables = vec![(vec!["a".to_owned(), "$1".to_owned()], integer())];
-    parse(text, Prelude { label: "f".to_owned(), variables }).expect(text)
+    parse(text, Prelude { label: "f".to_owned(), variables, returns: crate::plpgsql::syntax::Returns::Value })
+        .expect(text)
 }
 
 fn refused(text: &str) -> String {

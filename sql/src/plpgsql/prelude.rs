@@ -1,6 +1,9 @@
 //! The variables that a body has before it declares any.
 
-use super::{Prelude, syntax::Type};
+use super::{
+    Prelude,
+    syntax::{Returns, Type},
+};
 use crate::{
     catalog::{Routine, routine::Mode},
     types::{DataType, name::exact_type_name},
@@ -23,7 +26,15 @@ pub(crate) fn routine_prelude(routine: &Routine, types: &[DataType]) -> Prelude 
     // A variable of the result's type, which a polymorphic function cannot name otherwise.
     let result = routine.body.contains("$0") && routine.returns != DataType::VOID;
     let result = result.then(|| (vec!["$0".to_owned()], Type::Named(exact_type_name(routine.returns))));
-    Prelude { label: routine.name.clone(), variables: variables.chain(result).collect() }
+    let returns = match (routine.returns_set, routine.outputs().next().is_some()) {
+        _ if routine.is_procedure => Returns::Procedure,
+        (true, true) => Returns::SetOfOutputs,
+        (true, false) => Returns::SetOfValues,
+        (false, true) => Returns::Outputs,
+        (false, false) if routine.returns == DataType::VOID => Returns::Void,
+        (false, false) => Returns::Value,
+    };
+    Prelude { label: routine.name.clone(), variables: variables.chain(result).collect(), returns }
 }
 
 /// What a trigger function is told, in this order: the rows, then text and numbers.
@@ -48,5 +59,5 @@ pub(crate) fn trigger_prelude(routine: &Routine) -> Prelude {
         let ty = if *ty == "record" { Type::Record } else { Type::Named((*ty).to_owned()) };
         (vec![(*name).to_owned()], ty)
     });
-    Prelude { label: routine.name.clone(), variables: variables.collect() }
+    Prelude { label: routine.name.clone(), variables: variables.collect(), returns: Returns::Value }
 }

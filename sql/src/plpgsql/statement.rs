@@ -3,7 +3,7 @@
 use super::{
     lexer::Kind,
     parser::Parser,
-    syntax::{Action, Argument, Destination, Direction, Query, Source, Sql, Statement, Type},
+    syntax::{Action, Argument, Destination, Direction, Query, Returns, Source, Sql, Statement, Type},
 };
 use crate::{
     error::{Result, SqlError, SqlState},
@@ -163,14 +163,37 @@ impl Parser<'_> {
     }
 
     fn returned(&mut self) -> Result<Action> {
-        if self.word("next") {
-            let value = if self.is_sign(";") { None } else { Some(self.sql_until(&[";"])?) };
-            return Ok(Action::ReturnNext(value));
-        }
-        if self.word("query") {
-            return self.query(&[";"]).map(Action::ReturnQuery);
-        }
-        Ok(Action::Return(if self.is_sign(";") { None } else { Some(self.sql_until(&[";"])?) }))
+        let form = ["next", "query"].into_iter().find(|word| self.word(word));
+        let is_set = matches!(self.returns, Returns::SetOfOutputs | Returns::SetOfValues);
+        let mismatch = |message: String| SqlError::new(SqlState::DATATYPE_MISMATCH, message);
+        let takes_none = match (form, self.returns) {
+            (Some(form), _) if !is_set => {
+                return Err(mismatch(format!("cannot use RETURN {} in a non-SETOF function", form.to_uppercase())));
+            }
+            (Some("query"), _) => return self.query(&[";"]).map(Action::ReturnQuery),
+            (Some(_), Returns::SetOfValues) | (None, Returns::Value) => None,
+            (Some(_), _) | (None, Returns::Outputs) => Some("function with OUT parameters"),
+            (None, Returns::Void) => Some("function returning void"),
+            (None, Returns::Procedure) => Some("a procedure"),
+            (None, Returns::SetOfOutputs | Returns::SetOfValues) => Some("function returning set"),
+        };
+        let value = match (takes_none, self.is_sign(";")) {
+            (None, false) => Some(self.sql_until(&[";"])?),
+            (None, true) => {
+                return Err(self.error_at(self.peek().start, "missing expression at or near \";\"".to_owned()));
+            }
+            (Some(_), true) => None,
+            (Some(place), false) => {
+                let error =
+                    mismatch(format!("RETURN{} cannot have a parameter in {place}", form.map_or("", |_| " NEXT")));
+                return Err(if is_set && form.is_none() {
+                    error.hint("Use RETURN NEXT or RETURN QUERY.")
+                } else {
+                    error
+                });
+            }
+        };
+        Ok(if form.is_some() { Action::ReturnNext(value) } else { Action::Return(value) })
     }
 
     /// A query as it stands, or `EXECUTE text [USING …]`.

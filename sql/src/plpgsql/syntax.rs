@@ -12,7 +12,7 @@ pub struct Function {
     /// How many [`Sql`] there are: each has a place for its plan.
     pub places: usize,
     /// `#variable_conflict`
-    pub precedence: Precedence,
+    pub precedence: Option<Precedence>,
     /// The variable FOUND.
     pub found: usize,
 }
@@ -275,4 +275,28 @@ pub enum Direction {
     Fixed(Motion),
     /// The motion for the value of an expression.
     Counted(fn(i64) -> Motion, Sql),
+}
+
+impl Precedence {
+    /// Returns the one that a value of `variable_conflict` stands for.
+    pub fn named(name: &str) -> Option<Precedence> {
+        match name {
+            "error" => Some(Precedence::Neither),
+            "use_variable" => Some(Precedence::Variable),
+            "use_column" => Some(Precedence::Column),
+            _ => None,
+        }
+    }
+}
+
+/// What RETURN takes in a body.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Returns {
+    #[default]
+    Void,
+    Procedure,
+    Outputs,
+    Value,
+    SetOfOutputs,
+    SetOfValues,
 }

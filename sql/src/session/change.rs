@@ -16,6 +16,7 @@ use super::{
     truncate::{due_on_truncate, fire_on_truncate},
 };
 use crate::{
+    bind::Constants,
     catalog::{Snapshot, routine::Timing},
     ddl::{self, Done, SchemaChange},
     error::{Result, SqlError, SqlState},
@@ -45,7 +46,7 @@ pub(super) async fn change_schema(session: &mut Session, portal: &mut Portal) ->
     }
     session.ask(|| Request::Once("a change of the schema"));
     let parsed = Arc::clone(&portal.prepared.statement.parsed);
-    if is_temporary(&parsed.body) {
+    if is_temporary(&parsed.body) || ddl::begins_with_temporary(session.variables.settings.get("search_path")) {
         have_temporary_schema(session).await?;
     }
     let Some(transaction) = session.transaction() else { return Err(failed_block()) };
@@ -54,16 +55,19 @@ pub(super) async fn change_schema(session: &mut Session, portal: &mut Portal) ->
     }
     let due = Box::pin(due_on_truncate(session, &parsed.body)).await?;
     fire_on_truncate(session, &due, Timing::Before).await?;
+    let before = if is_temporary(&parsed.body) { Some(session.snapshot().await?) } else { None };
     let advance = session.limits().guard(pin!(change_until_settled(session, &parsed))).await?;
-    note_on_commit(session, &parsed.body);
+    if let Some(before) = before {
+        note_on_commit(session, &parsed.body, &before).await?;
+    }
     fire_on_truncate(session, &due, Timing::After).await?;
     Ok(advance)
 }
 
 pub(super) async fn change_until_settled(session: &mut Session, parsed: &Parsed) -> Result<Advance> {
-    let mut attempt = 0;
+    let (mut attempt, constants) = (0, session.programs.constants.take());
     loop {
-        match try_change(session, parsed).await? {
+        match try_change(session, parsed, constants.clone()).await? {
             Done::Yes(rows, tag) => return Ok(Advance::Finished(rows, run_sequels(session).await?.unwrap_or(tag))),
             Done::Overtaken(_) if attempt < ATTEMPTS_MAX => attempt += 1,
             Done::Overtaken(error) => return Err(error),
@@ -77,7 +81,9 @@ fn run_sequels(session: &mut Session) -> base::BoxFuture<'_, Result<Option<Strin
         let mut tag = None;
         for sequel in std::mem::take(&mut session.transaction().ok_or_else(failed_block)?.changes.sequels) {
             match sequel {
-                ddl::Sequel::Fill(text) => tag = Some(format!("SELECT {}", run_text(session, &text).await?)),
+                ddl::Sequel::Fill(text, constants) => {
+                    tag = Some(format!("SELECT {}", run_text(session, &text, &constants.unwrap_or_default()).await?))
+                }
                 ddl::Sequel::Refresh { text, owner, is_new } => {
                     let count = refresh(session, &owner, &text).await?;
                     tag = is_new.then(|| format!("SELECT {count}"));
@@ -107,7 +113,7 @@ fn restricted(what: &str) -> SqlError {
 }
 
 /// Runs the statement on the newest catalog. If it is overtaken, nothing is left of it but its locks.
-async fn try_change(session: &mut Session, parsed: &Parsed) -> Result<Done> {
+async fn try_change(session: &mut Session, parsed: &Parsed, constants: Option<Arc<Constants>>) -> Result<Done> {
     let database = Arc::clone(&session.database);
     let canceller = session.activity.canceller.clone();
     let fills_later = matches!(session.job, Later::Perhaps);
@@ -126,7 +132,7 @@ async fn try_change(session: &mut Session, parsed: &Parsed) -> Result<Done> {
     let done = {
         let mut lent = Lent::for_schema_change(session)?;
         let (txn, mut host) = lent.parts();
-        let change = SchemaChange::new(
+        let mut change = SchemaChange::new(
             &database,
             (txn, &mut changes),
             (as_of, start),
@@ -134,6 +140,7 @@ async fn try_change(session: &mut Session, parsed: &Parsed) -> Result<Done> {
             (&mut notices, &canceller),
             &parsed.source,
         );
+        change.constants = constants;
         change.run(&parsed.body).await
     };
     let Some(transaction) = session.transaction() else { return Err(failed_block()) };

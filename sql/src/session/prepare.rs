@@ -160,7 +160,8 @@ pub(super) async fn current_plan(session: &mut Session, prepared: &Prepared) -> 
     };
     // At READ COMMITTED, who only reads a table is done with it when the statement ends.
     let ends_with_statement = |transaction: &Transaction| {
-        transaction.characteristics.level == Level::ReadCommitted && planned.statement.writes(crate::plan::Writing::Any).is_none()
+        transaction.characteristics.level == Level::ReadCommitted
+            && planned.statement.writes(crate::plan::Writing::Any).is_none()
     };
     if let Some(transaction) = session.transaction().filter(|transaction| !ends_with_statement(transaction)) {
         cache::depend_on(&mut transaction.txn, planned.relations.iter().copied());

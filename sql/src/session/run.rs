@@ -26,7 +26,7 @@ use super::{
     utility::{self, Class, session_statement},
 };
 use crate::{
-    error::{Result, SqlError, SqlState},
+    error::{Notice, Result, SqlError, SqlState},
     exec::{self, routine::Routines},
     parse::Body,
     plan::Writing,
@@ -307,6 +307,9 @@ pub(super) async fn advance_plan(session: &mut Session, portal: &mut Portal, max
     };
     if let (Some(current), Some(transaction)) = (current, session.transaction()) {
         transaction.txn.resume_statement(current);
+    }
+    for warning in session.resources.locks.take_warnings() {
+        session.notices.raise(Notice { severity: "WARNING", error: SqlError::new(SqlState("01000"), warning) });
     }
     let (rows, ended) = gathered?;
     let database = Arc::clone(&session.database);

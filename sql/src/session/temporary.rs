@@ -3,20 +3,22 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use base::BoxFuture;
+use base::{BoxFuture, TableId};
 use sqlparser::ast::{self, Statement as Ast};
 use txn::{Isolation, LockMode, Txn, TxnClient, WaitPolicy};
 
 use super::{Ending, Session, Startup, Step, change::change_until_settled, constraints::check_deferred};
 use crate::{
     catalog::{
+        Snapshot,
         databases::DatabaseInfo,
         role::{BOOTSTRAP_OID, BOOTSTRAP_ROLE},
         snapshot::TEMPORARY,
         store,
     },
-    error::{Result, SqlError},
-    names::{TEMPORARY_PREFIX, always_quoted, fold, temporary_number},
+    ddl::qualified,
+    error::{Result, SqlError, SqlState},
+    names::{TEMPORARY_PREFIX, fold, object_name, temporary_number},
     parse::{Body, OwnStatement, RoutineStatement, types::TypeStatement},
     shared::database::Database,
     types::ClientInfo,
@@ -27,7 +29,7 @@ pub(super) struct Temporary {
     /// Holds the lock.
     lock: Txn,
     /// What is to happen to a table with each commit.
-    on_commit: BTreeMap<String, OnCommit>,
+    on_commit: BTreeMap<TableId, OnCommit>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -53,23 +55,21 @@ pub(super) async fn have_temporary_schema(session: &mut Session) -> Result<()> {
     Ok(())
 }
 
-/// After `CREATE TEMPORARY TABLE`.
-pub(super) fn note_on_commit(session: &mut Session, body: &Body) {
-    let (Some(temporary), Body::Sql(syntax)) = (&mut session.resources.temporary, body) else { return };
-    let Ast::CreateTable(create) = &**syntax else { return };
-    if !is_temporary(body) {
-        return;
-    }
-    let Some(name) = create.name.0.last().and_then(|part| part.as_ident()) else { return };
+/// After `CREATE TEMPORARY TABLE`, which has found the catalog as it was `before`.
+pub(super) async fn note_on_commit(session: &mut Session, body: &Body, before: &Snapshot) -> Result<()> {
+    let Body::Sql(syntax) = body else { return Ok(()) };
+    let Ast::CreateTable(create) = &**syntax else { return Ok(()) };
     let action = match create.on_commit {
         Some(ast::OnCommit::Drop) => OnCommit::Drop,
         Some(ast::OnCommit::DeleteRows) => OnCommit::DeleteRows,
-        Some(ast::OnCommit::PreserveRows) | None => {
-            temporary.on_commit.remove(&fold(name));
-            return;
-        }
+        Some(ast::OnCommit::PreserveRows) | None => return Ok(()),
     };
-    temporary.on_commit.insert(fold(name), action);
+    let (now, (_, name)) = (session.snapshot().await?, object_name(&create.name)?);
+    let Some(temporary) = &mut session.resources.temporary else { return Ok(()) };
+    let mut tables = now.relations().filter(|table| table.schema == temporary.schema && table.name == name);
+    // IF NOT EXISTS leaves a table as it is.
+    temporary.on_commit.extend(tables.find(|table| before.get(table.id).is_none()).map(|table| (table.id, action)));
+    Ok(())
 }
 
 /// Before a commit: what is to be done to temporary tables with it, and what constraints have put off.
@@ -82,27 +82,44 @@ pub(super) async fn prepare_commit(session: &mut Session) -> Result<()> {
     Ok(())
 }
 
-fn empty_temporary(session: &mut Session, actions: BTreeMap<String, OnCommit>) -> BoxFuture<'_, Result<()>> {
+fn empty_temporary(session: &mut Session, actions: BTreeMap<TableId, OnCommit>) -> BoxFuture<'_, Result<()>> {
     Box::pin(empty_temporary_tables(session, actions))
 }
 
-async fn empty_temporary_tables(session: &mut Session, actions: BTreeMap<String, OnCommit>) -> Result<()> {
+async fn empty_temporary_tables(session: &mut Session, actions: BTreeMap<TableId, OnCommit>) -> Result<()> {
     let snapshot = session.snapshot().await?;
-    for (name, action) in actions {
-        let Some(temporary) = &mut session.resources.temporary else { return Ok(()) };
-        let is_there = snapshot.named(&temporary.schema, &name).is_some();
+    let Some(transaction) = session.transaction() else { return Ok(()) };
+    let changes = transaction.changes.clone();
+    if let Some(temporary) = &mut session.resources.temporary {
         // The entry of a table that is dropped now stays, since the commit may fail.
-        if !is_there {
-            temporary.on_commit.remove(&name);
+        temporary.on_commit.retain(|id, _| snapshot.get(*id).is_some() || changes.has_changed(id.0));
+    }
+    let tables = |wanted: OnCommit| {
+        actions.iter().filter(move |(_, action)| **action == wanted).filter_map(|(id, _)| snapshot.get(*id))
+    };
+    for table in tables(OnCommit::DeleteRows) {
+        if let Some(kept) = snapshot.referencing(table.id).iter().find(|other| !actions.contains_key(&other.id)) {
+            let (kept, table) = (&kept.name, &table.name);
+            return Err(SqlError::new(
+                SqlState::FEATURE_NOT_SUPPORTED,
+                "unsupported ON COMMIT and foreign key combination",
+            )
+            .detail(format!(
+                "Table \"{kept}\" references \"{table}\", but they do not have the same ON COMMIT setting."
+            )));
         }
-        if is_there {
-            let verb = if action == OnCommit::Drop { "DROP TABLE" } else { "TRUNCATE" };
-            let text = format!("{verb} {}.{} CASCADE", always_quoted(&temporary.schema), always_quoted(&name));
-            for parsed in crate::parse::parse(&text)? {
-                session.begin_statement(false)?;
-                change_until_settled(session, &parsed).await?;
-            }
+    }
+    for (action, verb) in [(OnCommit::Drop, "DROP TABLE"), (OnCommit::DeleteRows, "TRUNCATE")] {
+        let names: Vec<String> = tables(action).map(|table| qualified(table)).collect();
+        if names.is_empty() {
+            continue;
         }
+        let quiet = session.notices.mark();
+        for parsed in crate::parse::parse(&format!("{verb} {} CASCADE", names.join(", ")))? {
+            session.begin_statement(false)?;
+            change_until_settled(session, &parsed).await?;
+        }
+        session.notices.return_to(quiet);
     }
     Ok(())
 }

@@ -38,7 +38,7 @@ pub(super) fn classify(body: &Body) -> Class {
                 OwnStatement::Transaction(_) => Class::Control,
                 OwnStatement::Maintenance { .. }
                 | OwnStatement::AlterSequence(_)
-            | OwnStatement::UnloggedSequence(_)
+                | OwnStatement::UnloggedSequence(_)
                 | OwnStatement::AlterIdentity(_)
                 | OwnStatement::Materialized(_)
                 | OwnStatement::TransferLeader { .. }

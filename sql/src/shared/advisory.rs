@@ -25,12 +25,17 @@ use crate::{
     types::{DataType, Value},
 };
 
+/// Warnings that are kept for one step of a statement.
+const WARNINGS_MAX: usize = 1000;
+
 /// The advisory locks of one session.
 pub struct AdvisoryLocks {
     client: TxnClient,
     session: Arc<Activity>,
     held: Mutex<Held>,
     changes: AtomicU64,
+    /// Of each unlock that has found nothing, whether it was of a shared lock; until the session tells its client.
+    missed: parking_lot::Mutex<Vec<bool>>,
 }
 
 #[derive(Default)]
@@ -59,12 +64,24 @@ impl Held {
 
 impl AdvisoryLocks {
     pub fn new(client: TxnClient, session: Arc<Activity>) -> AdvisoryLocks {
-        AdvisoryLocks { client, session, held: Mutex::default(), changes: AtomicU64::new(0) }
+        AdvisoryLocks {
+            client,
+            session,
+            held: Mutex::default(),
+            changes: AtomicU64::new(0),
+            missed: Default::default(),
+        }
     }
 
     /// Counts the locks that the session has taken or released. No rollback undoes that, so a request that did it cannot be repeated.
     pub fn changes(&self) -> u64 {
         self.changes.load(Ordering::Relaxed)
+    }
+
+    /// Returns the warnings since the last call.
+    pub fn take_warnings(&self) -> Vec<String> {
+        let warning = |shared| format!("you don't own a lock of type {}", mode_name(shared));
+        self.missed.lock().drain(..).map(warning).collect()
     }
 
     /// Runs one of the functions; `txn` is that of the statement.
@@ -146,10 +163,14 @@ impl AdvisoryLocks {
         }
     }
 
-    /// False, with a warning in PostgreSQL, where it is not held so.
+    /// False, with a warning, where it is not held so.
     async fn unlock(&self, lock: Lock, shared: bool) -> bool {
         let mut held = self.held.lock().await;
         let Some(counted) = held.counts.get_mut(&lock).filter(|counted| counted[usize::from(shared)] > 0) else {
+            let mut missed = self.missed.lock();
+            if missed.len() < WARNINGS_MAX {
+                missed.push(shared);
+            }
             return false;
         };
         counted[usize::from(shared)] -= 1;
@@ -202,7 +223,11 @@ fn mode_of(shared: bool) -> LockMode {
 }
 
 fn listed(lock: Lock, shared: bool) -> (Locked, String) {
-    (Locked::Advisory(lock), if shared { "ShareLock" } else { "ExclusiveLock" }.to_owned())
+    (Locked::Advisory(lock), mode_name(shared).to_owned())
+}
+
+fn mode_name(shared: bool) -> &'static str {
+    if shared { "ShareLock" } else { "ExclusiveLock" }
 }
 
 async fn grant(txn: &mut Txn, key: &Bytes, shared: bool, wait: bool, session: &Arc<Activity>) -> Result<bool> {

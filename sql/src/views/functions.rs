@@ -163,6 +163,9 @@ impl SessionFunctions {
                 text.push_str(&format!(" ON {event} {}", action_text(action)));
             }
         }
+        if let Some(set) = table.details.set_on_delete.get(&key.oid) {
+            text.push_str(&format!(" ({})", column_list(table, set)));
+        }
         text.push_str(timing_text(table, key.oid));
         text
     }

@@ -344,6 +344,8 @@ impl SystemViews {
                 let is_full = table.details.full_matches.contains(&key.oid);
                 row.push(("confmatchtype", letter(if is_full { 'f' } else { 's' })));
                 row.push(("conkey", attnums(key.columns.iter().map(|id| id.0))));
+                let set = table.details.set_on_delete.get(&key.oid);
+                row.extend(set.map(|set| ("confdelsetcols", attnums(set.iter().map(|id| id.0)))));
                 row.push(("confkey", attnums(key.referenced_columns.iter().map(|id| id.0))));
                 output.row(row);
             }

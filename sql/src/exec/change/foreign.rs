@@ -272,13 +272,16 @@ impl Pending {
             }
             return Ok(());
         }
+        let named = child.relation.table().and_then(|table| table.details.set_on_delete.get(&incoming.key.oid));
+        let named = named.filter(|_| replaced.is_none());
+        let is_set = |slot: usize| named.is_none_or(|named| named.contains(&child.relation.columns()[slot].id));
         let replaced = replaced.filter(|_| action == ForeignKeyAction::Cascade);
         let replaced = replaced.map(|values| stored_as(&parent.relation, incoming, values, run.eval)).transpose()?;
         while let Some(found) = referencing.next(Some(LockMode::NoKeyUpdate), run).await? {
             let mut changes = Vec::with_capacity(found.len());
             for (old, key) in found {
                 let mut new = old.clone();
-                for (position, &slot) in incoming.slots.iter().enumerate() {
+                for (position, &slot) in incoming.slots.iter().enumerate().filter(|(_, slot)| is_set(**slot)) {
                     new[slot] = match (action, &replaced) {
                         (ForeignKeyAction::Cascade, Some(replaced)) => replaced[position].clone(),
                         (ForeignKeyAction::SetDefault, _) => match &child.defaults[slot] {

@@ -304,7 +304,7 @@ impl Inserter {
         run.step().await?;
         let (outcome, touched) = progress(&self.change, &mut self.progress, &mut run).await?;
         outcome.streaming.next_portion(&self.change, rows.len(), &mut run).await?;
-        if !insert.source.calls_volatile_routine() {
+        if !insert.source.calls_volatile_routine() && !insert.source.any(&sequence::asks_for_last_value) {
             let rows = feed(&insert.source, rows, &mut run).await?;
             return Inserting { insert, outcome, touched }.insert(rows, 0, &mut run).await;
         }

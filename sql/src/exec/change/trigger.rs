@@ -97,6 +97,10 @@ pub(super) async fn before_row(
     let is_assigned = |slot| assigned.has(target, slot, old, row.as_ref());
     let due: Vec<usize> = target.due(timing, event, true, &is_assigned).map(|(position, _)| position).collect();
     for position in due {
+        // They are computed after the triggers.
+        if let Some(row) = &mut row {
+            target.generated.iter().for_each(|(slot, _)| row[*slot] = Value::Null);
+        }
         let call = &target.triggers[position];
         let (before, now) = (old.map(|old| &old[..width]), row.as_ref().map(|row| &row[..width]));
         if !applies(call, target, before, now, run).await? {

@@ -82,7 +82,10 @@ impl Frame<'_> {
     /// Runs the whole body; what it gives back. Errors say where it was.
     pub async fn call(&mut self, returning: &Returning) -> Result<Vec<Value>> {
         let program = Arc::clone(&self.program);
+        let depth = self.session.programs.places.len();
+        self.session.programs.places.push((Arc::clone(&program), self.at));
         let flow = self.body(&program, returning).await;
+        self.session.programs.places.truncate(depth);
         let flow = match flow {
             Ok(flow) => flow,
             Err(error) if mem::take(&mut self.told) => return Err(error),
@@ -108,12 +111,15 @@ impl Frame<'_> {
 
     /// Where the function is, as the context of an error says it.
     pub fn place(&self) -> String {
-        let (line, what) = self.at;
-        match what {
-            "" => format!("PL/pgSQL function {}", self.program.name),
-            what if what.starts_with("during") => format!("PL/pgSQL function {} line {line} {what}", self.program.name),
-            what => format!("PL/pgSQL function {} line {line} at {what}", self.program.name),
+        self.program.place(self.at)
+    }
+
+    /// Notes the line and the kind of the statement that runs. Returns those before.
+    fn move_to(&mut self, at: (u32, &'static str)) -> (u32, &'static str) {
+        if let Some((_, place)) = self.session.programs.places.last_mut() {
+            *place = at;
         }
+        mem::replace(&mut self.at, at)
     }
 
     /// The results as the variables for them have them.
@@ -206,13 +212,11 @@ impl Frame<'_> {
         Box::pin(async move {
             for statement in statements {
                 self.step().await?;
-                let outer = mem::replace(&mut self.at, (statement.line, statement.action.name()));
-                match self.statement(&statement.action, returning).await? {
-                    Flow::Next => self.at = outer,
-                    flow => {
-                        self.at = outer;
-                        return Ok(flow);
-                    }
+                let outer = self.move_to((statement.line, statement.action.name()));
+                let flow = self.statement(&statement.action, returning).await?;
+                self.move_to(outer);
+                if flow != Flow::Next {
+                    return Ok(flow);
                 }
             }
             Ok(Flow::Next)

@@ -9,7 +9,7 @@ use super::{
     block::Returning,
     call_routine, enter,
     frame::Frame,
-    inner::{Inner, Numbered, Ran, plan_dynamic, run_within},
+    inner::{Inner, Numbered, Ran, not_in_fixed, plan_dynamic, run_within},
     leave,
 };
 use crate::{
@@ -88,7 +88,7 @@ fn unrepeatable(session: &Session, error: SqlError) -> SqlError {
 /// Calls the procedure of a planned CALL. `row`: what its plan has brought.
 pub(super) async fn call_with(session: &mut Session, inner: &Inner, row: Row) -> Result<Ran> {
     if session.programs.fixed {
-        return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "CALL is not allowed in a non-volatile function"));
+        return Err(not_in_fixed("CALL"));
     }
     let (_, catalog) = session.variables.view(&inner.planned.snapshot)?;
     let routine = bind::procedure_of(inner.columns.as_deref(), &catalog)?;
@@ -167,7 +167,10 @@ pub(super) async fn end_within(session: &mut Session, commit: bool, chain: bool)
     }
     let next = if chain { session.transaction_like(characteristics) } else { session.new_transaction() };
     session.state = State::Implicit(next);
-    session.begin_statement(false)
+    session.begin_statement(false)?;
+    // SET TRANSACTION may follow.
+    session.transaction().into_iter().for_each(|transaction| transaction.used = false);
+    Ok(())
 }
 
 /// The names of the variable that stands as the argument for the parameter at `place`, if one does.

@@ -57,6 +57,7 @@ impl Frame<'_> {
             };
             return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
         }
+        let mut given = Vec::new();
         for (at, argument) in arguments.iter().enumerate() {
             let named = |parameter: &&usize| variables[**parameter].name == argument.name;
             let parameter = match argument.name.is_empty() {
@@ -67,6 +68,13 @@ impl Frame<'_> {
                 let message = format!("cursor \"{name}\" has no argument named \"{}\"", argument.name);
                 SqlError::new(SqlState::SYNTAX_ERROR, message)
             })?;
+            if given.contains(&parameter) {
+                let parameter = &variables[parameter].name;
+                let message =
+                    format!("value for parameter \"{parameter}\" of cursor \"{name}\" specified more than once");
+                return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
+            }
+            given.push(parameter);
             let value = self.value(&argument.value).await?;
             self.set(parameter, value).await?;
         }

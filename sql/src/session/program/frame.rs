@@ -1,15 +1,19 @@
 //! A PL/pgSQL function at work: its variables, and expressions over them.
 
-use std::{cell::RefCell, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use base::Monotonic;
 
 use super::{
     Program,
-    inner::{Inner, Ran, begin_within, is_current, is_query, only_expression, plan_within, run_within, statements},
+    inner::{
+        Inner, Ran, begin_within, constants_of, is_create_as, is_current, is_query, only_expression, plan_within,
+        run_within, statements,
+    },
+    names::{Names, field_of},
 };
 use crate::{
-    bind::{self, Subscripts, Variables},
+    bind::{self, Constants, Subscripts},
     catalog::{SessionCatalog, routine::declared_type, types::base_type},
     error::{Result, SqlError, SqlState},
     exec::{
@@ -21,10 +25,10 @@ use crate::{
     names::always_quoted,
     plan::OutputColumn,
     plpgsql::{
-        self, Function, Sql,
-        syntax::{Precedence, Target, Type},
+        self, Sql,
+        syntax::{Target, Type},
     },
-    session::{Prepared, Session},
+    session::{Prepared, Session, Statement},
     types::{
         Array, DataType, Record, Row, RowType, UserTypes, Value, convert::CastContext, decode_text, to_text,
         user::Attribute,
@@ -88,63 +92,6 @@ pub(super) struct Frame<'s> {
     pub memory: Reservation,
     steps: u32,
     slice: Monotonic,
-}
-
-/// How names are looked up at one place of a body.
-struct Names<'f> {
-    function: &'f Function,
-    slots: &'f [Slot],
-    scope: usize,
-    sources: RefCell<Vec<Source>>,
-    looked_into: RefCell<Vec<usize>>,
-}
-
-impl Names<'_> {
-    fn parameter(&self, source: Source, ty: DataType) -> Expr {
-        let mut sources = self.sources.borrow_mut();
-        let index = sources.iter().position(|known| *known == source).unwrap_or_else(|| {
-            sources.push(source);
-            sources.len() - 1
-        });
-        Expr::Parameter { index, ty }
-    }
-}
-
-impl Variables for Names<'_> {
-    fn find(&self, names: &[String]) -> Result<Option<Expr>> {
-        let Some((variable, count)) = plpgsql::find(&self.function.scopes, self.scope, names) else { return Ok(None) };
-        let slot = &self.slots[variable];
-        match &names[count..] {
-            [] => {
-                if slot.ty.is_record() {
-                    self.looked_into.borrow_mut().push(variable);
-                }
-                Ok(Some(self.parameter(Source::Variable(variable), slot.ty)))
-            }
-            [field] if slot.ty.is_record() => {
-                self.looked_into.borrow_mut().push(variable);
-                let name = &self.function.variables[variable].name;
-                let (position, column) = field_of(slot, name, field)?;
-                Ok(Some(self.parameter(Source::Field(variable, position), column.ty)))
-            }
-            _ => Ok(None),
-        }
-    }
-
-    fn precedence(&self) -> Precedence {
-        self.function.precedence
-    }
-}
-
-fn field_of<'s>(slot: &'s Slot, record: &str, field: &str) -> Result<(usize, &'s Attribute)> {
-    let Some(shape) = &slot.shape else {
-        let message = format!("record \"{record}\" is not assigned yet");
-        return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message)
-            .detail("The tuple structure of a not-yet-assigned record is indeterminate."));
-    };
-    shape.0.iter().enumerate().find(|(_, column)| column.name == *field).ok_or_else(|| {
-        SqlError::new(SqlState::UNDEFINED_COLUMN, format!("record \"{record}\" has no field \"{field}\""))
-    })
 }
 
 impl Slot {
@@ -251,13 +198,7 @@ impl<'s> Frame<'s> {
         let snapshot = self.session.snapshot().await?;
         let function = program.function()?;
         let (planned, columns, sources, looked_into) = {
-            let names = Names {
-                function,
-                slots: &self.slots,
-                scope: sql.scope,
-                sources: RefCell::default(),
-                looked_into: RefCell::default(),
-            };
+            let names = Names::new(function, &self.slots, sql.scope, self.session);
             let (planned, columns) = plan_within(self.session, &statement, &snapshot, &names)?;
             (planned, columns, names.sources.into_inner(), names.looked_into.into_inner())
         };
@@ -272,6 +213,17 @@ impl<'s> Frame<'s> {
         });
         program.plans.lock()[sql.place] = Some(Arc::clone(&inner));
         Ok(inner)
+    }
+
+    /// Returns what a statement without a plan takes from the variables.
+    pub async fn constants(&mut self, sql: &Sql, statement: &Statement) -> Result<Constants> {
+        if !is_create_as(statement) {
+            return Ok(Constants::default());
+        }
+        let snapshot = self.session.snapshot().await?;
+        let names = Names::new(self.program.function()?, &self.slots, sql.scope, self.session);
+        let constants = constants_of(self.session, statement, &snapshot, &names)?;
+        Ok(constants.with_values(&self.values_of(&names.sources.into_inner())))
     }
 
     /// Whether the records that a plan looks into have the fields that they had.
@@ -299,6 +251,10 @@ impl<'s> Frame<'s> {
     }
 
     pub fn parameters(&self, inner: &Inner) -> Arc<[Value]> {
+        self.values_of(&inner.sources)
+    }
+
+    fn values_of(&self, sources: &[Source]) -> Arc<[Value]> {
         let value = |source: &Source| match *source {
             Source::Variable(variable) => self.slots[variable].value.clone(),
             Source::Field(variable, field) => match &self.slots[variable].value {
@@ -306,7 +262,7 @@ impl<'s> Frame<'s> {
                 _ => Value::Null,
             },
         };
-        inner.sources.iter().map(value).collect()
+        sources.iter().map(value).collect()
     }
 
     /// The value of an expression.
@@ -497,6 +453,17 @@ impl<'s> Frame<'s> {
 
     /// A row into variables: into one record as a whole, else one column after the other.
     pub async fn assign_row(&mut self, targets: &[Target], row: Option<Row>, shape: &Arc<RowType>) -> Result<()> {
+        let wanted = match targets {
+            [Target { variable, field: None, .. }] if self.slots[*variable].ty.is_record() => {
+                let slot = &self.slots[*variable];
+                slot.shape.as_ref().filter(|_| slot.ty.is_composite()).map(|fields| fields.0.len())
+            }
+            _ => Some(targets.len()),
+        };
+        if row.is_some() && wanted.is_some_and(|count| count != shape.0.len()) {
+            let message = "number of source and target fields in assignment does not match";
+            self.report("strict_multi_assignment", SqlError::new(SqlState::DATATYPE_MISMATCH, message))?;
+        }
         if let [target] = targets
             && target.field.is_none()
             && self.slots[target.variable].ty.is_record()

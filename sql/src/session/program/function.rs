@@ -6,7 +6,8 @@ use super::{
     Program, Text,
     frame::{record, shape_of},
     inner::{
-        self, Inner, Ran, begin_within, has_plan, is_current, only_expression, plan_within, run_utility, run_within,
+        self, Inner, Ran, begin_within, has_plan, is_current, only_expression, plan_within, run_utility_with,
+        run_within,
     },
     program_of,
 };
@@ -51,8 +52,9 @@ async fn run_sql_statement(
     parameters: &Arc<[Value]>,
     limit: usize,
 ) -> Result<Ran> {
+    let routine = program.routine.as_deref().ok_or_else(|| SqlError::internal("DO in SQL"))?;
     if !has_plan(statement) {
-        return run_utility(session, statement).await;
+        return run_utility_with(session, statement, &Arguments { routine, types }, parameters).await;
     }
     begin_within(session)?;
     let snapshot = session.snapshot().await?;
@@ -60,7 +62,6 @@ async fn run_sql_statement(
     let inner = match kept {
         Some(kept) if is_current(session, &kept.planned, &snapshot)? => kept,
         _ => {
-            let routine = program.routine.as_deref().ok_or_else(|| SqlError::internal("DO in SQL"))?;
             let (planned, columns) = plan_within(session, statement, &snapshot, &Arguments { routine, types })?;
             let inner = Arc::new(Inner {
                 prepared: Arc::new(Prepared::bare(statement)),

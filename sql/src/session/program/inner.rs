@@ -10,7 +10,7 @@ use super::{
     frame::Source,
 };
 use crate::{
-    bind::{self, BindOptions, Variables},
+    bind::{self, BindOptions, Constants, Variables},
     catalog::Snapshot,
     error::{Result, SqlError, SqlState},
     exec::Reservation,
@@ -25,6 +25,7 @@ use crate::{
         cursor::finish_cursors_on,
         identity::identity_statement,
         listen::signal_statement,
+        modes::apply_modes,
         portal::{Planned, Run},
         prepare::check_databases,
         run::{Advance, advance_plan, begin_running},
@@ -109,8 +110,48 @@ pub(super) fn plan_within(
     })
 }
 
-/// Plans a statement that sees no variables but its parameters.
-pub(super) async fn plan_dynamic(session: &mut Session, statement: &Statement, given: &Numbered) -> Result<Inner> {
+/// Returns what a statement without a plan takes from the variables of its function: something only in CREATE TABLE AS.
+pub(super) fn constants_of(
+    session: &mut Session,
+    statement: &Statement,
+    snapshot: &Arc<Snapshot>,
+    variables: &dyn Variables,
+) -> Result<Constants> {
+    let Body::Sql(syntax) = &statement.parsed.body else { return Ok(Constants::default()) };
+    let Ast::CreateTable(ast::CreateTable { query: Some(query), .. }) = &**syntax else {
+        return Ok(Constants::default());
+    };
+    let (_, catalog) = session.variables.view(snapshot)?;
+    let options = BindOptions { source: &statement.parsed.source, parameters: &[] };
+    let variables = &super::trigger::WithTransitions(variables, &session.programs.transition_tables);
+    stack::with_all(|| Constants::of(query, &catalog, &options, variables))
+}
+
+/// As [`run_utility`], with parameters that have these values.
+pub(super) async fn run_utility_with(
+    session: &mut Session,
+    statement: &Statement,
+    variables: &(impl Variables + Sync),
+    values: &[Value],
+) -> Result<Ran> {
+    let mut constants = Constants::default();
+    if is_create_as(statement) {
+        let snapshot = session.snapshot().await?;
+        constants = constants_of(session, statement, &snapshot, variables)?.with_values(values);
+    }
+    run_utility(session, statement, constants).await
+}
+
+pub(super) fn is_create_as(statement: &Statement) -> bool {
+    matches!(&statement.parsed.body, Body::Sql(syntax) if matches!(&**syntax, Ast::CreateTable(create) if create.query.is_some()))
+}
+
+/// Plans a statement that sees no variables but those given.
+pub(super) async fn plan_dynamic(
+    session: &mut Session,
+    statement: &Statement,
+    given: &(impl Variables + Sync),
+) -> Result<Inner> {
     let snapshot = session.snapshot().await?;
     let (planned, columns) = plan_within(session, statement, &snapshot, given)?;
     Ok(Inner {
@@ -124,10 +165,10 @@ pub(super) async fn plan_dynamic(session: &mut Session, statement: &Statement, g
 }
 
 /// Runs one statement with a plan, as a function would. Returns the number of its rows.
-pub(in crate::session) async fn run_text(session: &mut Session, text: &str) -> Result<i64> {
+pub(in crate::session) async fn run_text(session: &mut Session, text: &str, constants: &Constants) -> Result<i64> {
     let statement = statements(text)?.pop().ok_or_else(|| SqlError::internal("a text without a statement"))?;
     begin_within(session)?;
-    let inner = plan_dynamic(session, &statement, &Numbered::default()).await?;
+    let inner = plan_dynamic(session, &statement, constants).await?;
     Ok(run_within(session, &inner, Arc::from([]), 0).await?.affected())
 }
 
@@ -145,11 +186,10 @@ pub(super) fn begin_within(session: &mut Session) -> Result<()> {
 
 /// Begins to run a planned statement.
 pub(super) async fn open_within(session: &mut Session, inner: &Inner, parameters: Arc<[Value]>) -> Result<Portal> {
-    if session.programs.fixed
-        && let plan::Statement::Change(change) = &*inner.planned.statement
-    {
-        let message = format!("{} is not allowed in a non-volatile function", change.command());
-        return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
+    // Sequences may be drawn from.
+    let command = inner.planned.statement.writes(plan::Writing::Rows).filter(|_| session.programs.fixed);
+    if let Some(command) = command {
+        return Err(not_in_fixed(command));
     }
     if !session.programs.fixed {
         session.programs.read.extend(&inner.planned.relations);
@@ -202,7 +242,11 @@ pub(super) async fn run_within(
 }
 
 /// Runs what has no plan: schema changes, settings and DO.
-pub(super) fn run_utility<'a>(session: &'a mut Session, statement: &'a Statement) -> BoxFuture<'a, Result<Ran>> {
+pub(super) fn run_utility<'a>(
+    session: &'a mut Session,
+    statement: &'a Statement,
+    constants: Constants,
+) -> BoxFuture<'a, Result<Ran>> {
     Box::pin(async move {
         let parsed = Arc::clone(&statement.parsed);
         check_databases(session, &parsed)?;
@@ -214,12 +258,20 @@ pub(super) fn run_utility<'a>(session: &'a mut Session, statement: &'a Statement
                 .await
                 .map(|()| Ran::without_rows("SET CONSTRAINTS"));
         }
+        if let Body::Own(own) = &parsed.body
+            && let OwnStatement::Transaction(TransactionStatement::Set(modes)) = &**own
+        {
+            return apply_modes(session, modes).await.map(|()| Ran::without_rows("SET"));
+        }
         let syntax = match (&parsed.body, utility::classify(&parsed.body)) {
             (_, Class::Control) => {
                 let message = "EXECUTE of transaction commands is not implemented";
                 return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
             }
             (Body::Empty, _) => return Ok(Ran::without_rows("")),
+            (Body::Sql(syntax), Class::Session) if session.programs.fixed && matches!(**syntax, Ast::Set(_)) => {
+                return Err(not_in_fixed("SET"));
+            }
             (Body::Sql(syntax), Class::Session) => {
                 if let Some(tag) = identity_statement(session, syntax).await? {
                     return Ok(Ran::without_rows(tag));
@@ -244,9 +296,7 @@ pub(super) fn run_utility<'a>(session: &'a mut Session, statement: &'a Statement
             (Body::SplitAt { .. }, _) => None,
         };
         if session.programs.fixed {
-            let command = crate::ddl::tag(&parsed.body);
-            let message = format!("{command} is not allowed in a non-volatile function");
-            return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
+            return Err(not_in_fixed(crate::ddl::tag(&parsed.body)));
         }
         let advance = match syntax {
             Some(Ast::Lock(lock)) => lock_tables(session, lock).await?,
@@ -260,7 +310,10 @@ pub(super) fn run_utility<'a>(session: &'a mut Session, statement: &'a Statement
             _ => {
                 session.begin_statement(false)?;
                 let mut portal = Portal::new(Arc::new(Prepared::bare(statement)), Arc::from([]));
-                change_schema(session, &mut portal).await?
+                session.programs.constants = (!constants.is_empty()).then(|| Arc::new(constants));
+                let advance = change_schema(session, &mut portal).await;
+                session.programs.constants = None;
+                advance?
             }
         };
         match advance {
@@ -268,6 +321,10 @@ pub(super) fn run_utility<'a>(session: &'a mut Session, statement: &'a Statement
             Advance::Step(_) => Err(SqlError::internal("a schema change gave something else than rows")),
         }
     })
+}
+
+pub(super) fn not_in_fixed(command: &str) -> SqlError {
+    SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, format!("{command} is not allowed in a non-volatile function"))
 }
 
 /// What a plan computes, where that is all it does.

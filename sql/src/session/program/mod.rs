@@ -8,7 +8,7 @@
 //! |---|---|
 //! | `inner` | plans and runs a statement of a body |
 //! | `function` | functions in SQL, and what becomes of results |
-//! | `frame` | a PL/pgSQL function at work: its variables, and expressions over them |
+//! | `frame`, `names` | a PL/pgSQL function at work: its variables, and expressions over them |
 //! | `block`, `statement`, `loops`, `cursor`, `raise` | what its statements do |
 //! | `call` | CALL, DO, and ends of transactions within them |
 //! | `trigger` | trigger functions |
@@ -20,6 +20,7 @@ mod frame;
 mod function;
 mod inner;
 mod loops;
+mod names;
 mod raise;
 mod statement;
 mod trigger;
@@ -87,6 +88,10 @@ pub(super) struct Programs {
     read: BTreeSet<u32>,
     /// Grows whenever a body may have changed the catalog or begun another transaction.
     generation: u64,
+    /// For the schema change that is about to run.
+    pub constants: Option<Arc<bind::Constants>>,
+    /// The PL/pgSQL functions that are under way, outermost first, each with the line and the kind of its current statement.
+    places: Vec<(Arc<Program>, (u32, &'static str))>,
     /// Cursors that were given a name so far.
     unnamed_cursors: u64,
     /// Of the trigger function that runs.
@@ -137,6 +142,15 @@ impl Program {
             Text::PlPgSql(function) => function.places,
         };
         Program { routine, name, text, plans: Mutex::new(vec![None; places]) }
+    }
+
+    /// Returns a place in it as the context of an error says it.
+    fn place(&self, (line, what): (u32, &str)) -> String {
+        match what {
+            "" => format!("PL/pgSQL function {}", self.name),
+            what if what.starts_with("during") => format!("PL/pgSQL function {} line {line} {what}", self.name),
+            what => format!("PL/pgSQL function {} line {line} at {what}", self.name),
+        }
     }
 
     fn function(&self) -> Result<&plpgsql::Function> {
@@ -196,7 +210,7 @@ pub(super) async fn run_refresh(session: &mut Session, role: &str, text: &str) -
     let (mark, mut outside) = (session.variables.settings.mark(), enter(session, None)?);
     session.programs.operation = Some(Operation::Refresh);
     let outcome = match act_as(session, role, &mut outside) {
-        Ok(()) => run_text(session, text).await,
+        Ok(()) => run_text(session, text, &bind::Constants::default()).await,
         Err(error) => Err(error),
     };
     leave(session, outside)?;
@@ -339,7 +353,7 @@ impl Lent<'_> {
     }
 
     pub fn parts(&mut self) -> (&mut Txn, Host<'_>) {
-        (&mut self.txn, Host { session: &mut *self.session, owner: None })
+        (&mut self.txn, Host { session: &mut *self.session, owner: None, acting: None })
     }
 }
 
@@ -363,6 +377,29 @@ pub(super) struct Host<'s> {
     session: &'s mut Session,
     /// See [`Routines::act_for`].
     owner: Option<String>,
+    /// The owner whose privileges the session has taken. It keeps them from call to call: plans are made anew after each change.
+    acting: Option<(String, Outside)>,
+}
+
+impl Host<'_> {
+    /// Gives the session the privileges that the next call is to have.
+    fn switch(&mut self) -> Result<()> {
+        if self.owner.as_ref() == self.acting.as_ref().map(|(owner, _)| owner) {
+            return Ok(());
+        }
+        self.acting.take().map_or(Ok(()), |(_, outside)| leave(self.session, outside))?;
+        let Some(owner) = &self.owner else { return Ok(()) };
+        let (_, outside) = self.acting.insert((owner.clone(), enter(self.session, None)?));
+        act_as(self.session, owner, outside)
+    }
+}
+
+impl Drop for Host<'_> {
+    fn drop(&mut self) {
+        self.owner = None;
+        // Only settings can fail to be restored, and it has changed none.
+        let _restored = self.switch();
+    }
 }
 
 /// The session with its transaction, for the time of a call.
@@ -378,14 +415,6 @@ impl<'c> Whole<'c> {
         let view = txn.read_through(None);
         exchange(session, txn);
         Whole { session, txn, view }
-    }
-
-    /// Takes the privileges of `owner`, if there is one, until [`leave`].
-    fn act_for(&mut self, owner: Option<&str>) -> Result<Option<Outside>> {
-        let Some(owner) = owner else { return Ok(None) };
-        let mut outside = enter(self.session, None)?;
-        act_as(self.session, owner, &mut outside)?;
-        Ok(Some(outside))
     }
 
     /// When the plan reads, where that is a time of its statement's own.
@@ -435,11 +464,10 @@ impl Routines for Host<'_> {
         txn: &'a mut Txn,
     ) -> BoxFuture<'a, Result<Vec<Value>>> {
         Box::pin(async move {
+            self.switch()?;
             let mut whole = Whole::new(&mut *self.session, txn);
             let time = whole.time().await?;
-            let outside = whole.act_for(self.owner.as_deref())?;
-            let values = call_routine(whole.session, call, args).await;
-            let values = outside.map_or(Ok(()), |outside| leave(whole.session, outside)).and(values)?;
+            let values = call_routine(whole.session, call, args).await?;
             whole.return_to(time).await?;
             Ok(values)
         })
@@ -447,11 +475,10 @@ impl Routines for Host<'_> {
 
     fn fire<'a>(&'a mut self, firing: Firing<'a>, txn: &'a mut Txn) -> BoxFuture<'a, Result<Option<Row>>> {
         Box::pin(async move {
+            self.switch()?;
             let mut whole = Whole::new(&mut *self.session, txn);
             let time = whole.time().await?;
-            let outside = whole.act_for(self.owner.as_deref())?;
-            let row = fire_trigger(whole.session, firing).await;
-            let row = outside.map_or(Ok(()), |outside| leave(whole.session, outside)).and(row)?;
+            let row = fire_trigger(whole.session, firing).await?;
             whole.return_to(time).await?;
             Ok(row)
         })

@@ -100,7 +100,9 @@ impl Frame<'_> {
     }
 
     pub async fn assert(&mut self, condition: &Sql, message: Option<&Sql>) -> Result<()> {
-        if self.condition(condition).await? {
+        let is_off = |value: String| matches!(&*value.to_ascii_lowercase(), "off" | "false" | "no" | "0");
+        let is_checked = !self.session.variables.settings.show("plpgsql.check_asserts").is_some_and(is_off);
+        if !is_checked || self.condition(condition).await? {
             return Ok(());
         }
         let message = match message {
@@ -112,6 +114,24 @@ impl Frame<'_> {
             _ => "assertion failed".to_owned(),
         };
         Err(SqlError::new(SqlState("P0004"), message))
+    }
+
+    /// Returns the setting by which an extra check is asked for, if one does.
+    pub fn extra_check(&self, check: &str) -> Option<&'static str> {
+        ["plpgsql.extra_errors", "plpgsql.extra_warnings"].into_iter().find(|setting| {
+            let checks = self.session.variables.settings.show(setting).unwrap_or_default().to_ascii_lowercase();
+            checks.split(',').any(|listed| [check, "all"].contains(&listed.trim()))
+        })
+    }
+
+    /// Reports what an extra check has found as an error, as a warning, or not at all.
+    pub fn report(&mut self, check: &str, error: SqlError) -> Result<()> {
+        match self.extra_check(check) {
+            Some("plpgsql.extra_errors") => return Err(error),
+            Some(_) => self.session.notices.raise(Notice { severity: "WARNING", error }),
+            None => {}
+        }
+        Ok(())
     }
 
     pub async fn diagnostics(&mut self, stacked: bool, items: &[(Target, String)]) -> Result<()> {
@@ -126,7 +146,10 @@ impl Frame<'_> {
             let of = |field: fn(&crate::error::Fields) -> Option<&String>| text(fields.and_then(field));
             let (value, ty) = match item.as_str() {
                 "row_count" => (Value::Int8(self.row_count), DataType::INT8),
-                "pg_context" => (Value::text(self.place()), DataType::TEXT),
+                "pg_context" => {
+                    let places = self.session.programs.places.iter().rev().map(|(program, at)| program.place(*at));
+                    (Value::text(Vec::from_iter(places).join("\n")), DataType::TEXT)
+                }
                 "pg_routine_oid" => {
                     let oid = self.program.routine.as_ref().map_or(0, |routine| routine.oid);
                     (Value::Oid(oid), DataType::OID)

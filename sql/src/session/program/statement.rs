@@ -6,7 +6,10 @@ use super::{
     block::{Flow, Returning},
     call::{end_within, variable_for},
     frame::{Frame, Typed, Use, asks_for_rows, record, shape_of},
-    inner::{Inner, Numbered, Ran, begin_within, call_of, has_plan, plan_dynamic, run_utility, run_within, statements},
+    inner::{
+        Inner, Numbered, Ran, begin_within, call_of, has_plan, plan_dynamic, run_utility, run_utility_with, run_within,
+        statements,
+    },
 };
 use crate::{
     bind,
@@ -105,6 +108,7 @@ impl Frame<'_> {
             return self.call_statement(sql, &inner, call).await;
         }
         let limit = match into {
+            Some(_) if asks_for_rows(&inner) && self.extra_check("too_many_rows").is_some() => 2,
             Some(into) if asks_for_rows(&inner) => into.limit(),
             _ => 0,
         };
@@ -121,7 +125,7 @@ impl Frame<'_> {
         }
     }
 
-    /// Runs a statement if it has no plan. Its names are never those of variables.
+    /// Runs a statement if it has no plan.
     async fn utility(&mut self, sql: &Sql) -> Result<Option<Ran>> {
         // Once planned, it need not be parsed to be known.
         if self.program.plans.lock()[sql.place].is_some() {
@@ -129,7 +133,8 @@ impl Frame<'_> {
         }
         let parsed = statements(&sql.text)?.pop();
         let Some(statement) = parsed.filter(|statement| !has_plan(statement)) else { return Ok(None) };
-        let ran = run_utility(self.session, &statement).await;
+        let constants = self.constants(sql, &statement).await.map_err(|error| error.in_query(&sql.text))?;
+        let ran = run_utility(self.session, &statement, constants).await;
         ran.map(Some).map_err(|error| error.in_statement("statement", &sql.text))
     }
 
@@ -153,7 +158,7 @@ impl Frame<'_> {
         let mut last = Ran::without_rows("");
         for statement in statements(&text)? {
             let ran = match has_plan(&statement) {
-                false => run_utility(self.session, &statement).await,
+                false => run_utility_with(self.session, &statement, &given, &given.values).await,
                 true => match plan_dynamic(self.session, &statement, &given).await {
                     Ok(inner) => {
                         begin_within(self.session)?;
@@ -173,9 +178,13 @@ impl Frame<'_> {
         if ran.columns.is_empty() {
             return Err(SqlError::new(SqlState::SYNTAX_ERROR, "INTO used with a command that cannot return data"));
         }
-        if ran.rows.len() > 1 && (into.strict || is_change) {
-            return Err(SqlError::new(SqlState("P0003"), "query returned more than one row")
-                .hint("Make sure the query returns a single row, or use LIMIT 1."));
+        if ran.rows.len() > 1 {
+            let error = SqlError::new(SqlState("P0003"), "query returned more than one row")
+                .hint("Make sure the query returns a single row, or use LIMIT 1.");
+            if into.strict || is_change {
+                return Err(error);
+            }
+            self.report("too_many_rows", error)?;
         }
         if ran.rows.is_empty() && into.strict {
             return Err(SqlError::new(SqlState("P0002"), "query returned no rows"));
@@ -192,21 +201,6 @@ impl Frame<'_> {
             }
             return Ok(Flow::Return);
         };
-        let refused = match () {
-            () if returning.set => Some(("RETURN cannot have a parameter in function returning set", true)),
-            () if returning.is_procedure => Some(("RETURN cannot have a parameter in a procedure", false)),
-            () if !returning.outputs.is_empty() => {
-                Some(("RETURN cannot have a parameter in function with OUT parameters", false))
-            }
-            () if returning.ty == DataType::VOID => {
-                Some(("RETURN cannot have a parameter in function returning void", false))
-            }
-            () => None,
-        };
-        if let Some((message, set)) = refused {
-            let error = SqlError::new(SqlState::DATATYPE_MISMATCH, message);
-            return Err(if set { error.hint("Use RETURN NEXT or RETURN QUERY.") } else { error });
-        }
         let typed = self.value(value).await?;
         let value = self.result(typed, returning)?;
         self.returned.push(value);
@@ -238,10 +232,7 @@ impl Frame<'_> {
         }
     }
 
-    fn push(&mut self, value: Value, returning: &Returning) -> Result<()> {
-        if !returning.set {
-            return Err(SqlError::new(SqlState::DATATYPE_MISMATCH, "cannot use RETURN NEXT in a non-SETOF function"));
-        }
+    fn push(&mut self, value: Value) -> Result<()> {
         self.memory.add_bytes(value.size_bytes())?;
         self.returned.push(value);
         Ok(())
@@ -255,7 +246,7 @@ impl Frame<'_> {
                 self.result(typed, returning)?
             }
         };
-        self.push(value, returning)
+        self.push(value)
     }
 
     async fn give_rows(&mut self, query: &Query, returning: &Returning) -> Result<()> {
@@ -270,7 +261,7 @@ impl Frame<'_> {
                 ty if ty.is_record() => record(row, ty, Some(&shape)),
                 _ => row.into_iter().next().unwrap_or_default(),
             };
-            self.push(value, returning)?;
+            self.push(value)?;
         }
         Ok(())
     }
