@@ -57,7 +57,11 @@ impl Held {
         of_session.max(self.lent.get(&lock).copied())
     }
 
-    fn forget_idle_heirs(&mut self) {
+    /// Waits until what was given back in the background is released: the session would stand in its own way.
+    async fn await_releases(&mut self) {
+        for own in self.heirs.values().chain(&self.txn) {
+            own.released().await;
+        }
         self.heirs.retain(|lock, _| self.counts.contains_key(lock) || self.lent.contains_key(lock));
     }
 }
@@ -94,6 +98,7 @@ impl AdvisoryLocks {
                 return Ok(Value::text(""));
             }
         };
+        self.held.lock().await.await_releases().await;
         let done = match function.act {
             Act::Lock { wait } => self.lock(lock, function.shared, wait, txn).await?,
             Act::LockInTransaction { wait } => self.lock_in_transaction(lock, function.shared, wait, txn).await?,
@@ -182,13 +187,11 @@ impl AdvisoryLocks {
             held.counts.remove(&lock);
         }
         self.lower(&mut held, lock);
-        OptionFuture::from(held.heirs.get(&lock).map(Txn::released)).await;
-        held.forget_idle_heirs();
         // Older transactions come first in a queue, so one that holds nothing ends.
         if held.counts.is_empty() && held.lent.is_empty() {
             OptionFuture::from(held.txn.take().map(Txn::rollback)).await;
         }
-        OptionFuture::from(held.txn.as_ref().map(Txn::released)).await;
+        held.await_releases().await;
         true
     }
 
@@ -202,10 +205,7 @@ impl AdvisoryLocks {
             OptionFuture::from(held.txn.take().map(Txn::rollback)).await;
         }
         released.into_keys().for_each(|lock| self.lower(&mut held, lock));
-        for heir in held.heirs.values() {
-            heir.released().await;
-        }
-        held.forget_idle_heirs();
+        held.await_releases().await;
     }
 
     /// Notes that the session's transaction is over. No function runs at that time.
@@ -213,7 +213,6 @@ impl AdvisoryLocks {
         self.session.locks.lock().of_transaction.clear();
         if let Some(mut held) = self.held.try_lock() {
             std::mem::take(&mut held.lent).into_keys().for_each(|lock| self.lower(&mut held, lock));
-            held.forget_idle_heirs();
         }
     }
 }

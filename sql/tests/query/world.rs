@@ -18,7 +18,7 @@ use sql::{
     expr::EvalContext,
     optimize::optimize,
     parse::{Body, parse, parse_expression},
-    plan::{Statement, display},
+    plan::{Statement, Writing, display},
     pushdown::Compiler,
     scratch::InMemory,
     types::{FormatOptions, SessionView, text::to_text},
@@ -238,7 +238,7 @@ impl World {
         let (rows, affected) =
             self.execute(slice::from_ref(&statement), &eval, &Limits::new(1 << 20, 1 << 20), commits)?;
         // What a query answers does not depend on the memory that it has.
-        if statement.writes().is_none() && !tags.contains("once") {
+        if statement.writes(Writing::Any).is_none() && !tags.contains("once") {
             let (again, _) = self.execute(slice::from_ref(&statement), &eval, &Limits::new(0, 0), false)?;
             assert_eq!(sorted(again), sorted(rows.clone()), "{source} with a work_mem of nothing");
         }

@@ -9,7 +9,7 @@ use storage::Route;
 
 use crate::{
     client::{
-        Isolation, ScanPage, ScanRequest, Txn,
+        Isolation, ScanPage, ScanRequest, Txn, View,
         overlay::{self, Assembly},
         read_set::ReadSet,
         times::At,
@@ -25,6 +25,17 @@ const PAGE_BYTES: usize = 256 << 10;
 const WAVE_RANGES: usize = 8;
 
 impl Txn {
+    /// Opens a view of what the transaction has written so far.
+    pub fn open_view(&mut self) -> View {
+        Arc::make_mut(&mut self.writes).views.add()
+    }
+
+    /// Has [`Txn::get`] and [`Txn::scan`] read through a view (`None`: see all writes) until the next call, or a return to a savepoint.
+    /// Returns the view that they had. Locks and reads for constraints always see all writes.
+    pub fn read_through(&mut self, view: Option<View>) -> Option<View> {
+        std::mem::replace(&mut self.view, view)
+    }
+
     /// The timestamp for a read. What is read as of now waits for no lock, but comes after all that were granted.
     async fn timestamp_for(&mut self, at: At) -> Result<Timestamp> {
         self.times.used = true;

@@ -12,12 +12,9 @@ use std::{
 use base::Span;
 use parking_lot::Mutex;
 
-use crate::{
-    client::{Txn, write_buffer::Buffered},
-    command::Key,
-};
+use crate::{client::write_buffer::Buffered, command::Key};
 
-/// The writes of a transaction as of [`Txn::open_view`]. It is closed when the last clone is dropped.
+/// The writes of a transaction as of [`crate::Txn::open_view`]. It is closed when the last clone is dropped.
 #[derive(Clone, Debug)]
 pub struct View(Arc<Mutex<State>>);
 
@@ -34,22 +31,6 @@ struct State {
 /// The open views of a write buffer.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Views(Vec<Weak<Mutex<State>>>);
-
-impl Txn {
-    /// Opens a view of what the transaction has written so far.
-    pub fn open_view(&mut self) -> View {
-        let (view, views) = (View(Arc::default()), &mut Arc::make_mut(&mut self.writes).views.0);
-        views.retain(|view| view.strong_count() > 0);
-        views.push(Arc::downgrade(&view.0));
-        view
-    }
-
-    /// Has [`Txn::get`] and [`Txn::scan`] read through a view (`None`: see all writes) until the next call, or a return to a savepoint.
-    /// Returns the view that they had. Locks and reads for constraints always see all writes.
-    pub fn read_through(&mut self, view: Option<View>) -> Option<View> {
-        std::mem::replace(&mut self.view, view)
-    }
-}
 
 impl View {
     /// Keeps the view exact for a span from now on. Returns false if it is too late: later writes may have left for there.
@@ -94,6 +75,14 @@ impl State {
 }
 
 impl Views {
+    /// Opens another one.
+    pub(super) fn add(&mut self) -> View {
+        let view = View(Arc::default());
+        self.0.retain(|view| view.strong_count() > 0);
+        self.0.push(Arc::downgrade(&view.0));
+        view
+    }
+
     fn open(&self) -> impl Iterator<Item = Arc<Mutex<State>>> {
         self.0.iter().filter_map(Weak::upgrade)
     }
