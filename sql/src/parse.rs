@@ -55,7 +55,7 @@ pub use own::{AlterSequence, OwnStatement};
 pub(crate) use place::Source;
 pub use routine::{Mode as ParameterMode, RoutineStatement};
 pub(crate) use spellings::{
-    COLUMN_LIST, CURRENT_OF, DISTINCT_SETS, NULLS_NOT_DISTINCT, ROWS_FROM, VARIADIC, respelled,
+    COLUMN_LIST, CURRENT_OF, DISTINCT_SETS, NULLS_NOT_DISTINCT, ON_DELETE_SET, ROWS_FROM, VARIADIC, respelled,
 };
 pub(crate) use subscripts::indirection;
 pub use table::TableChange;

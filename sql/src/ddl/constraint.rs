@@ -50,6 +50,8 @@ pub struct KeySpec {
 }
 
 pub struct ForeignSpec {
+    /// The columns that `ON DELETE SET …` names; none: all.
+    pub set_on_delete: Vec<String>,
     pub name: Option<String>,
     pub columns: Vec<String>,
     pub table: ast::ObjectName,
@@ -98,10 +100,13 @@ impl ForeignSpec {
         if key.match_kind == Some(ast::ConstraintReferenceMatchKind::Partial) {
             return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "MATCH PARTIAL not yet implemented"));
         }
+        let names: Vec<String> = key.columns.iter().map(fold).collect();
+        let mut lists = names.split(|name| name == parse::ON_DELETE_SET).map(<[String]>::to_vec);
         Ok(ForeignSpec {
             deferrable: timing(key.characteristics.as_ref())?,
             name: key.name.as_ref().map(fold),
-            columns: key.columns.iter().map(fold).collect(),
+            columns: lists.next().unwrap_or_default(),
+            set_on_delete: lists.next().unwrap_or_default(),
             table: key.foreign_table.clone(),
             referenced: key.referred_columns.iter().map(fold).collect(),
             on_delete: key.on_delete,
@@ -250,6 +255,10 @@ pub(super) fn index_name(
         Some(name) if change.catalog.snapshot.named(&relation.schema, &name).is_some() || taken.contains(&name) => {
             Err(SqlError::new(SqlState::DUPLICATE_TABLE, format!("relation \"{name}\" already exists")))
         }
+        Some(name) if table_of(relation)?.constraint_oid(&name).is_some() => {
+            let message = format!("constraint \"{name}\" for relation \"{}\" already exists", relation.name);
+            Err(SqlError::new(SqlState::DUPLICATE_OBJECT, message))
+        }
         Some(name) => Ok(name),
         None => Ok(free_name(change, &relation.schema, &relation.name, columns, suffix, &taken)),
     }
@@ -300,10 +309,6 @@ pub(super) async fn verify_check(
 ) -> Result<()> {
     change.hold(relation.id, SpanMode::Redefinition).await?;
     let text = format!("SELECT 1 FROM {} WHERE NOT ({}) LIMIT 1", qualified(relation), check.expression);
-    if calls_routine(change, relation, check)? {
-        change.state.sequels.push(super::Sequel::Forbid(text, violated(relation, &check.name, &[])));
-        return Ok(());
-    }
     let rows = change.query_for_good(&text).await?;
     if rows.is_empty() { Ok(()) } else { Err(violated(relation, &check.name, &[])) }
 }

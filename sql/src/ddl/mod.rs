@@ -12,6 +12,7 @@ pub mod backfill;
 mod callers;
 mod cascade;
 mod column;
+mod command;
 mod comment;
 mod composite;
 mod constraint;
@@ -37,6 +38,7 @@ mod maintain;
 mod materialized;
 mod names;
 mod online;
+mod order;
 mod owner;
 mod parameters;
 mod pass;
@@ -68,11 +70,12 @@ use auth::{
     privilege::{Object, RoleId},
 };
 use base::{IndexId, TableId};
+use parking_lot::Mutex;
 use sqlparser::ast::{self, Statement as Ast};
 use txn::{Savepoint, Stamp, Txn};
 
 use crate::{
-    bind::{self, BindOptions},
+    bind::{self, BindOptions, Constants},
     catalog::{
         CatalogView, Relation, RelationKind, Schema, SessionCatalog, Snapshot, Table,
         store::{self, FIRST_USER_OID, Stored},
@@ -80,13 +83,18 @@ use crate::{
     },
     environment::Environment,
     error::{Notice, Result, SqlError, SqlState},
-    exec,
+    exec::{self, routine::Routines},
     names::always_quoted,
     optimize,
-    parse::{Body, Maintained, OwnStatement},
+    parse::{Body, OwnStatement},
     security::audit,
     shared::{Canceller, Database, cache},
     types::Row,
+};
+
+pub use self::{
+    command::{changes_catalog, tag},
+    temporary::begins_with_temporary,
 };
 
 /// What a transaction has changed so far. Saved with each savepoint.
@@ -119,15 +127,13 @@ pub struct ChangeState {
     dropped_roles: BTreeSet<RoleId>,
 }
 
-/// A part of a schema change that calls functions of users, which only a session can do.
+/// A part of a schema change whose functions must see the catalog as changed.
 #[derive(Clone)]
 pub enum Sequel {
     /// The INSERT of CREATE TABLE AS.
-    Fill(String),
+    Fill(String, Option<Arc<Constants>>),
     /// The INSERT into a materialized view. It runs as the view's owner, who has chosen the functions that it calls.
     Refresh { text: String, owner: String, is_new: bool },
-    /// A query, and the error if it finds a row.
-    Forbid(String, SqlError),
 }
 
 impl ChangeState {
@@ -145,6 +151,11 @@ impl ChangeState {
         self.own = self.own.is_some().then(|| Arc::clone(&merged));
         self.base = Some(base);
         merged
+    }
+
+    /// Whether the descriptor with this OID was written or removed.
+    pub fn has_changed(&self, oid: u32) -> bool {
+        self.changed.contains(&oid)
     }
 
     pub fn own_sequences(&self) -> &BTreeSet<TableId> {
@@ -208,10 +219,16 @@ pub struct SchemaChange<'a> {
     unsettled: settle::Unsettled,
     is_overtaken: bool,
     pub(crate) environment: &'a mut Environment,
+    /// In a mutex only so that the change can be shared while it waits.
+    routines: Mutex<&'a mut dyn Routines>,
+    /// Writers are to go on while it waits for a table.
+    is_online: bool,
     pub notices: &'a mut Vec<Notice>,
     pub canceller: &'a Canceller,
     /// The text that positions count in.
     pub source: &'a str,
+    /// What the query of CREATE TABLE AS takes from the function that it stands in.
+    pub constants: Option<Arc<Constants>>,
     /// What the statement returns, if it returns rows.
     rows: Vec<Row>,
 }
@@ -224,72 +241,13 @@ pub enum Done {
     Overtaken(SqlError),
 }
 
-/// Whether the statement changes the catalog (the others of the same class are accepted and do nothing, or are refused).
-pub fn changes_catalog(body: &Body) -> bool {
-    match body {
-        Body::Sql(_) => true,
-        Body::Own(own) => {
-            let changes = matches!(&**own, OwnStatement::Maintenance { objects, .. } if matches!(objects[..], [Maintained::Ordered(..)]))
-                || matches!(
-                    **own,
-                    OwnStatement::AlterSequence(_)
-                        | OwnStatement::AlterIdentity(_)
-                        | OwnStatement::Materialized(_)
-                        | OwnStatement::AlterExtension { .. }
-                        | OwnStatement::Comment(_)
-                        | OwnStatement::Schema(_)
-                        | OwnStatement::Role(_)
-                        | OwnStatement::Type(_)
-                        | OwnStatement::Database(_)
-                        | OwnStatement::Routine(_)
-                );
-            changes && !own.is_do()
-        }
-        Body::SplitAt { .. } | Body::Empty => false,
-    }
-}
-
-/// The command tag of a schema change, also as it stands in refusals.
-pub fn tag(body: &Body) -> &'static str {
-    let syntax = match body {
-        Body::Sql(syntax) => syntax,
-        Body::Own(own) => return own.tag(),
-        Body::SplitAt { .. } | Body::Empty => return "ALTER TABLE",
-    };
-    match &**syntax {
-        Ast::CreateTable(create) if create.query.is_some() => "CREATE TABLE AS",
-        Ast::CreateTable(_) => "CREATE TABLE",
-        Ast::CreateIndex(_) => "CREATE INDEX",
-        Ast::CreateView(_) => "CREATE VIEW",
-        Ast::CreateSchema { .. } => "CREATE SCHEMA",
-        Ast::CreateSequence { .. } => "CREATE SEQUENCE",
-        Ast::AlterTable(_) => "ALTER TABLE",
-
-        Ast::AlterSchema(_) => "ALTER SCHEMA",
-        Ast::Truncate(_) => "TRUNCATE TABLE",
-        Ast::CreateExtension(_) => "CREATE EXTENSION",
-        Ast::DropExtension(_) => "DROP EXTENSION",
-
-        Ast::Drop { object_type, .. } => match object_type {
-            ast::ObjectType::Table => "DROP TABLE",
-            ast::ObjectType::View => "DROP VIEW",
-            ast::ObjectType::MaterializedView => "DROP MATERIALIZED VIEW",
-            ast::ObjectType::Index => "DROP INDEX",
-            ast::ObjectType::Schema => "DROP SCHEMA",
-            ast::ObjectType::Sequence => "DROP SEQUENCE",
-            _ => "DROP",
-        },
-        _ => "command",
-    }
-}
-
 impl<'a> SchemaChange<'a> {
     /// A statement that begins at `start`, in a transaction with this stamp.
     pub(crate) fn new(
         database: &'a Arc<Database>,
         (txn, state): (&'a mut Txn, &'a mut ChangeState),
         (as_of, start): (Stamp, Savepoint),
-        environment: &'a mut Environment,
+        (environment, routines): (&'a mut Environment, &'a mut dyn Routines),
         (notices, canceller): (&'a mut Vec<Notice>, &'a Canceller),
         source: &'a str,
     ) -> SchemaChange<'a> {
@@ -303,9 +261,12 @@ impl<'a> SchemaChange<'a> {
             unsettled: settle::Unsettled::default(),
             is_overtaken: false,
             environment,
+            routines: Mutex::new(routines),
+            is_online: false,
             notices,
             canceller,
             source,
+            constants: None,
             rows: Vec::new(),
         }
     }
@@ -356,6 +317,7 @@ impl SchemaChange<'_> {
                         Box::pin(materialized::materialized_statement(self, statement)).await?
                     }
                     OwnStatement::AlterSequence(alter) => sequences::alter_sequence(self, alter).await?,
+                    OwnStatement::UnloggedSequence(create) => sequences::create_sequence(self, create, true).await?,
                     OwnStatement::AlterIdentity(alter) => identity::alter_identity(self, alter).await?,
                     OwnStatement::TransferLeader { range, node } => split::transfer_leader(self, *range, *node).await?,
                     OwnStatement::Schema(statements) => schema::create_filled_schema(self, statements).await?,
@@ -385,7 +347,7 @@ impl SchemaChange<'_> {
             Ast::CreateSchema { schema_name, if_not_exists, .. } => {
                 schema::create_schema(self, schema_name, *if_not_exists).await?;
             }
-            Ast::CreateSequence { .. } => sequences::create_sequence(self, syntax).await?,
+            Ast::CreateSequence { .. } => sequences::create_sequence(self, syntax, false).await?,
             Ast::AlterTable(alter) => alter::alter_table(self, alter).await?,
 
             Ast::Truncate(truncate) => truncate::truncate(self, truncate).await?,
@@ -555,6 +517,7 @@ impl SchemaChange<'_> {
         let mut rows = Vec::new();
         loop {
             let mut context = self.environment.context(self.txn, self.canceller.flag());
+            context.routines = Some(&mut **self.routines.get_mut());
             match cursor.next_batch(&mut context).await? {
                 Some(batch) => rows.extend(batch),
                 None => return Ok((rows, cursor.affected())),

@@ -29,6 +29,7 @@ pub use change::{
     Target, Targets, TriggerCall, Update,
 };
 pub use sequence::{SequenceCall, SequenceFunction};
+pub use visit::Writing;
 
 /// An output column of a statement.
 #[derive(Clone, Debug)]
@@ -80,11 +81,12 @@ impl Statement {
     }
 
     /// The command that a read-only transaction refuses in it: it can write or lock.
-    pub fn writes(&self) -> Option<&'static str> {
+    pub fn writes(&self, scope: Writing) -> Option<&'static str> {
         match self {
-            Statement::Query(plan) => plan.writes(),
-            Statement::Change(change) => Some(change.command()),
-            Statement::Explain { options, statement } => statement.writes().filter(|_| options.analyze),
+            Statement::Query(plan) => plan.writes(scope),
+            Statement::Change(change) if scope.covers(&change.target().relation) => Some(change.command()),
+            Statement::Change(change) => change.source().writes(scope),
+            Statement::Explain { options, statement } => statement.writes(scope).filter(|_| options.analyze),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Advisory locks: numbers that applications lock by agreement, across all gateways. They are locks on keys that never have a
 //! value. Those of a transaction are its own; those of a session belong to a second transaction, which lasts as long as there are
-//! any.
+//! any. A lock that the session wants when its transaction has it already is passed on to a transaction of its own.
 //!
 //! They outlast the crash of a leader (`Txn::reclaim_after_crashes`). A session whose gateway cannot reach the cluster for longer than the
 //! leaders' patience loses its locks and is ended, as it would be with its connection to PostgreSQL.
@@ -25,18 +25,25 @@ use crate::{
     types::{DataType, Value},
 };
 
+/// Warnings that are kept for one step of a statement.
+const WARNINGS_MAX: usize = 1000;
+
 /// The advisory locks of one session.
 pub struct AdvisoryLocks {
     client: TxnClient,
     session: Arc<Activity>,
     held: Mutex<Held>,
     changes: AtomicU64,
+    /// Of each unlock that has found nothing, whether it was of a shared lock; until the session tells its client.
+    missed: parking_lot::Mutex<Vec<bool>>,
 }
 
 #[derive(Default)]
 struct Held {
     /// Holds the locks.
     txn: Option<Txn>,
+    /// Each holds one lock instead, which it has from a transaction of the session.
+    heirs: BTreeMap<Lock, Txn>,
     /// How often the session has asked for each: alone, and shared.
     counts: BTreeMap<Lock, [u32; 2]>,
     /// The modes in which the open transaction has asked for locks that the session had. It would wait for the session, so they stay here.
@@ -49,16 +56,36 @@ impl Held {
         let of_session = self.counts.get(&lock).map(|[alone, _]| mode_of(*alone == 0));
         of_session.max(self.lent.get(&lock).copied())
     }
+
+    /// Waits until what was given back in the background is released: the session would stand in its own way.
+    async fn await_releases(&mut self) {
+        for own in self.heirs.values().chain(&self.txn) {
+            own.released().await;
+        }
+        self.heirs.retain(|lock, _| self.counts.contains_key(lock) || self.lent.contains_key(lock));
+    }
 }
 
 impl AdvisoryLocks {
     pub fn new(client: TxnClient, session: Arc<Activity>) -> AdvisoryLocks {
-        AdvisoryLocks { client, session, held: Mutex::default(), changes: AtomicU64::new(0) }
+        AdvisoryLocks {
+            client,
+            session,
+            held: Mutex::default(),
+            changes: AtomicU64::new(0),
+            missed: Default::default(),
+        }
     }
 
     /// Counts the locks that the session has taken or released. No rollback undoes that, so a request that did it cannot be repeated.
     pub fn changes(&self) -> u64 {
         self.changes.load(Ordering::Relaxed)
+    }
+
+    /// Returns the warnings since the last call.
+    pub fn take_warnings(&self) -> Vec<String> {
+        let warning = |shared| format!("you don't own a lock of type {}", mode_name(shared));
+        self.missed.lock().drain(..).map(warning).collect()
     }
 
     /// Runs one of the functions; `txn` is that of the statement.
@@ -71,6 +98,7 @@ impl AdvisoryLocks {
                 return Ok(Value::text(""));
             }
         };
+        self.held.lock().await.await_releases().await;
         let done = match function.act {
             Act::Lock { wait } => self.lock(lock, function.shared, wait, txn).await?,
             Act::LockInTransaction { wait } => self.lock_in_transaction(lock, function.shared, wait, txn).await?,
@@ -85,11 +113,15 @@ impl AdvisoryLocks {
         store::advisory_key(self.session.database.oid, lock)
     }
 
-    async fn lock(&self, lock: Lock, shared: bool, wait: bool, txn: &Txn) -> Result<bool> {
-        if txn.holds(&self.key(lock)) {
-            return Err(SqlError::unsupported("a session's advisory lock on what its transaction has locked already"));
+    async fn lock(&self, lock: Lock, shared: bool, wait: bool, txn: &mut Txn) -> Result<bool> {
+        let (mut held, key) = (self.held.lock().await, self.key(lock));
+        if txn.holds(&key) {
+            let lent = mode_of(!txn.holds_in(&key, LockMode::Update));
+            let mut heir = txn.pass_on(key.clone()).await?;
+            keep(&mut heir, &key, &self.session);
+            held.heirs.insert(lock, heir);
+            held.lent.insert(lock, lent);
         }
-        let mut held = self.held.lock().await;
         if !self.raise(&mut held, lock, (shared, wait), txn).await? {
             return Ok(false);
         }
@@ -119,24 +151,31 @@ impl AdvisoryLocks {
         if held.mode(lock) >= Some(mode_of(shared)) {
             return Ok(true);
         }
-        let own = held.txn.get_or_insert_with(|| self.client.begin_with(Isolation::ReadCommitted));
+        let own = match held.heirs.get_mut(&lock) {
+            Some(heir) => heir,
+            None => held.txn.get_or_insert_with(|| self.client.begin_with(Isolation::ReadCommitted)),
+        };
         own.set_lock_timeout(statement.lock_timeout());
         grant(own, &self.key(lock), shared, wait, &self.session).await
     }
 
     /// Weakens or releases a lock as far as it is not needed any more, in the background.
     fn lower(&self, held: &mut Held, lock: Lock) {
-        match (held.mode(lock), &mut held.txn) {
+        match (held.mode(lock), held.heirs.get_mut(&lock).or(held.txn.as_mut())) {
             (Some(mode), Some(own)) => own.weaken(self.key(lock), mode),
             (None, Some(own)) => own.let_go(vec![self.key(lock)]),
             (_, None) => {}
         }
     }
 
-    /// False, with a warning in PostgreSQL, where it is not held so.
+    /// False, with a warning, where it is not held so.
     async fn unlock(&self, lock: Lock, shared: bool) -> bool {
         let mut held = self.held.lock().await;
         let Some(counted) = held.counts.get_mut(&lock).filter(|counted| counted[usize::from(shared)] > 0) else {
+            let mut missed = self.missed.lock();
+            if missed.len() < WARNINGS_MAX {
+                missed.push(shared);
+            }
             return false;
         };
         counted[usize::from(shared)] -= 1;
@@ -152,7 +191,7 @@ impl AdvisoryLocks {
         if held.counts.is_empty() && held.lent.is_empty() {
             OptionFuture::from(held.txn.take().map(Txn::rollback)).await;
         }
-        OptionFuture::from(held.txn.as_ref().map(Txn::released)).await;
+        held.await_releases().await;
         true
     }
 
@@ -166,6 +205,7 @@ impl AdvisoryLocks {
             OptionFuture::from(held.txn.take().map(Txn::rollback)).await;
         }
         released.into_keys().for_each(|lock| self.lower(&mut held, lock));
+        held.await_releases().await;
     }
 
     /// Notes that the session's transaction is over. No function runs at that time.
@@ -182,12 +222,14 @@ fn mode_of(shared: bool) -> LockMode {
 }
 
 fn listed(lock: Lock, shared: bool) -> (Locked, String) {
-    (Locked::Advisory(lock), if shared { "ShareLock" } else { "ExclusiveLock" }.to_owned())
+    (Locked::Advisory(lock), mode_name(shared).to_owned())
+}
+
+fn mode_name(shared: bool) -> &'static str {
+    if shared { "ShareLock" } else { "ExclusiveLock" }
 }
 
 async fn grant(txn: &mut Txn, key: &Bytes, shared: bool, wait: bool, session: &Arc<Activity>) -> Result<bool> {
-    // Whoever is told that the lock is free may try it at once.
-    txn.release_before_end();
     let (mode, wait) = (mode_of(shared), WaitPolicy::AfterGrace { skip_locked: !wait });
     let locked = txn.lock_latest(std::slice::from_ref(key), mode, wait).await.map_err(|error| match error {
         txn::Error::LockTimeout { .. } => SqlError::new(SqlState("55P03"), "canceling statement due to lock timeout"),
@@ -195,12 +237,19 @@ async fn grant(txn: &mut Txn, key: &Bytes, shared: bool, wait: bool, session: &A
     })?;
     let is_granted = locked.iter().all(|locked| locked.granted);
     if is_granted {
-        let session = Arc::clone(session);
-        let end_session = move || {
-            tracing::warn!(pid = session.pid, "a session is ended: its advisory locks have expired");
-            session.canceller.terminate();
-        };
-        txn.reclaim_after_crashes(key.clone(), Arc::new(end_session));
+        keep(txn, key, session);
     }
     Ok(is_granted)
+}
+
+/// Makes a lock that was granted outlast the crash of a leader.
+fn keep(txn: &mut Txn, key: &Bytes, session: &Arc<Activity>) {
+    // Whoever is told that the lock is free may try it at once.
+    txn.release_before_end();
+    let session = Arc::clone(session);
+    let end_session = move || {
+        tracing::warn!(pid = session.pid, "a session is ended: its advisory locks have expired");
+        session.canceller.terminate();
+    };
+    txn.reclaim_after_crashes(key.clone(), Arc::new(end_session));
 }

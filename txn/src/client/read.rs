@@ -9,7 +9,7 @@ use storage::Route;
 
 use crate::{
     client::{
-        Isolation, ScanPage, ScanRequest, Txn,
+        Isolation, ScanPage, ScanRequest, Txn, View,
         overlay::{self, Assembly},
         read_set::ReadSet,
         times::At,
@@ -25,6 +25,17 @@ const PAGE_BYTES: usize = 256 << 10;
 const WAVE_RANGES: usize = 8;
 
 impl Txn {
+    /// Opens a view of what the transaction has written so far.
+    pub fn open_view(&mut self) -> View {
+        Arc::make_mut(&mut self.writes).views.add()
+    }
+
+    /// Has [`Txn::get`] and [`Txn::scan`] read through a view (`None`: see all writes) until the next call, or a return to a savepoint.
+    /// Returns the view that they had. Locks and reads for constraints always see all writes.
+    pub fn read_through(&mut self, view: Option<View>) -> Option<View> {
+        std::mem::replace(&mut self.view, view)
+    }
+
     /// The timestamp for a read. What is read as of now waits for no lock, but comes after all that were granted.
     async fn timestamp_for(&mut self, at: At) -> Result<Timestamp> {
         self.times.used = true;
@@ -62,14 +73,16 @@ impl Txn {
     }
 
     pub(super) async fn read_keys(&mut self, keys: &[Key], at: At) -> Result<Vec<Option<Bytes>>> {
+        let view = self.view.clone().filter(|_| at == At::Snapshot);
         let at = self.at(at);
         self.make_room().await?;
         let mut values: Vec<Option<Bytes>> = vec![None; keys.len()];
         let mut missing = Vec::with_capacity(keys.len());
         let mut positions = Vec::with_capacity(keys.len());
         for (position, key) in keys.iter().enumerate() {
-            match self.writes.get(key) {
-                Some(own) => values[position] = own.value.clone(),
+            let own = self.writes.get(key);
+            match own.and_then(|own| view.as_ref().map_or_else(|| Some(own.clone()), |view| view.own(key, own))) {
+                Some(own) => values[position] = own.value,
                 None => {
                     missing.push(key.clone());
                     positions.push(position);
@@ -165,13 +178,17 @@ impl Txn {
     }
 
     pub(super) async fn read_page(&mut self, request: &ScanRequest, at: At) -> Result<ScanPage> {
+        let view = self.view.clone().filter(|_| at == At::Snapshot);
         let at = self.at(at);
         self.make_room().await?;
         let deadline = self.client.deadline();
         let read_ts = self.timestamp_for(at).await?;
         // The assembly reads the buffer while requests borrow the rest. It is shared, not taken out: who cancels the statement drops
         // this call, and the transaction may go on from a savepoint.
-        let writes = Arc::clone(&self.writes);
+        let writes = match view {
+            Some(view) => Arc::new(self.writes.seen_through(&view, &request.span)),
+            None => Arc::clone(&self.writes),
+        };
         let page = self.assemble(request, read_ts, &writes, deadline).await?;
         let covered = match &page.resume {
             Some(rest) => overlay::without(&request.span, rest, request.reverse),

@@ -266,19 +266,22 @@ impl Pending {
                     if kept.is_some() {
                         trigger::check_unchanged(child, (&row, &key), true, run).await?;
                         self.removed(child, &row).await?;
-                        remove(child, row, &key, run)?;
+                        remove(child, row, &key, run).await?;
                     }
                 }
             }
             return Ok(());
         }
+        let named = child.relation.table().and_then(|table| table.details.set_on_delete.get(&incoming.key.oid));
+        let named = named.filter(|_| replaced.is_none());
+        let is_set = |slot: usize| named.is_none_or(|named| named.contains(&child.relation.columns()[slot].id));
         let replaced = replaced.filter(|_| action == ForeignKeyAction::Cascade);
         let replaced = replaced.map(|values| stored_as(&parent.relation, incoming, values, run.eval)).transpose()?;
         while let Some(found) = referencing.next(Some(LockMode::NoKeyUpdate), run).await? {
             let mut changes = Vec::with_capacity(found.len());
             for (old, key) in found {
                 let mut new = old.clone();
-                for (position, &slot) in incoming.slots.iter().enumerate() {
+                for (position, &slot) in incoming.slots.iter().enumerate().filter(|(_, slot)| is_set(**slot)) {
                     new[slot] = match (action, &replaced) {
                         (ForeignKeyAction::Cascade, Some(replaced)) => replaced[position].clone(),
                         (ForeignKeyAction::SetDefault, _) => match &child.defaults[slot] {
@@ -292,7 +295,7 @@ impl Pending {
                 let new = trigger::before_row(child, Event::Update, Some(&old), Some(new), assigned, run).await?;
                 let Some(mut new) = new else { continue };
                 validate(child, &mut new, run).await?;
-                changes.push(ChangedRow::new(child, old, key, new, run.eval)?);
+                changes.push(ChangedRow::new(child, old, key, new, run).await?);
             }
             for change in &changes {
                 trigger::check_unchanged(child, (&change.old, &change.old_key), false, run).await?;

@@ -69,12 +69,13 @@ impl Target {
         })
     }
 
-    /// Whether rows must be looked at one after the other: a trigger may read what the rows before have left.
+    /// Whether rows must be looked at one after the other: a trigger or a VOLATILE check may read what the rows before have left.
     pub(super) fn decides_rows(&self, event: Event) -> bool {
-        self.triggers.iter().any(|call| {
+        let decides = |call: &TriggerCall| {
             let trigger = &call.trigger;
             trigger.timing == Timing::Before && trigger.each_row && trigger.events.contains(&event)
-        })
+        };
+        self.triggers.iter().any(decides) || self.any_expr(Expr::calls_volatile_routine)
     }
 }
 
@@ -96,6 +97,10 @@ pub(super) async fn before_row(
     let is_assigned = |slot| assigned.has(target, slot, old, row.as_ref());
     let due: Vec<usize> = target.due(timing, event, true, &is_assigned).map(|(position, _)| position).collect();
     for position in due {
+        // They are computed after the triggers.
+        if let Some(row) = &mut row {
+            target.generated.iter().for_each(|(slot, _)| row[*slot] = Value::Null);
+        }
         let call = &target.triggers[position];
         let (before, now) = (old.map(|old| &old[..width]), row.as_ref().map(|row| &row[..width]));
         if !applies(call, target, before, now, run).await? {

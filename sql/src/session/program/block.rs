@@ -72,7 +72,7 @@ pub(super) async fn run_function(
     for ((variable, parameter), value) in inputs.zip(args) {
         if parameter.mode != Mode::Out {
             let ty = frame.slots[variable].ty;
-            frame.set(variable, Typed { value, ty })?;
+            frame.set(variable, Typed { value, ty }).await?;
         }
     }
     frame.call(&returning).await
@@ -82,7 +82,10 @@ impl Frame<'_> {
     /// Runs the whole body; what it gives back. Errors say where it was.
     pub async fn call(&mut self, returning: &Returning) -> Result<Vec<Value>> {
         let program = Arc::clone(&self.program);
+        let depth = self.session.programs.places.len();
+        self.session.programs.places.push((Arc::clone(&program), self.at));
         let flow = self.body(&program, returning).await;
+        self.session.programs.places.truncate(depth);
         let flow = match flow {
             Ok(flow) => flow,
             Err(error) if mem::take(&mut self.told) => return Err(error),
@@ -108,12 +111,15 @@ impl Frame<'_> {
 
     /// Where the function is, as the context of an error says it.
     pub fn place(&self) -> String {
-        let (line, what) = self.at;
-        match what {
-            "" => format!("PL/pgSQL function {}", self.program.name),
-            what if what.starts_with("during") => format!("PL/pgSQL function {} line {line} {what}", self.program.name),
-            what => format!("PL/pgSQL function {} line {line} at {what}", self.program.name),
+        self.program.place(self.at)
+    }
+
+    /// Notes the line and the kind of the statement that runs. Returns those before.
+    fn move_to(&mut self, at: (u32, &'static str)) -> (u32, &'static str) {
+        if let Some((_, place)) = self.session.programs.places.last_mut() {
+            *place = at;
         }
+        mem::replace(&mut self.at, at)
     }
 
     /// The results as the variables for them have them.
@@ -159,7 +165,7 @@ impl Frame<'_> {
             let message = format!("null value cannot be assigned to variable \"{}\" declared NOT NULL", declared.name);
             return Err(SqlError::new(SqlState("22004"), message));
         }
-        self.set(variable, typed)
+        self.set(variable, typed).await
     }
 
     /// Runs a block that handles exceptions: what it has done until then is undone.
@@ -189,8 +195,8 @@ impl Frame<'_> {
         let error = if mem::take(&mut self.told) { error } else { error.within(self.place()) };
         if let Some((state, message)) = block.error {
             let text = |text: &str| Typed { value: Value::text(text), ty: DataType::TEXT };
-            self.set(state, text(error.state().0))?;
-            self.set(message, text(&error.fields().message))?;
+            self.set(state, text(error.state().0)).await?;
+            self.set(message, text(&error.fields().message)).await?;
         }
         self.handled.push(error);
         let flow = self.statements(&handler.body, returning).await;
@@ -206,13 +212,11 @@ impl Frame<'_> {
         Box::pin(async move {
             for statement in statements {
                 self.step().await?;
-                let outer = mem::replace(&mut self.at, (statement.line, statement.action.name()));
-                match self.statement(&statement.action, returning).await? {
-                    Flow::Next => self.at = outer,
-                    flow => {
-                        self.at = outer;
-                        return Ok(flow);
-                    }
+                let outer = self.move_to((statement.line, statement.action.name()));
+                let flow = self.statement(&statement.action, returning).await?;
+                self.move_to(outer);
+                if flow != Flow::Next {
+                    return Ok(flow);
                 }
             }
             Ok(Flow::Next)
