@@ -14,6 +14,7 @@ use base::TableId;
 use crate::{
     catalog::{
         ColumnId, DatabaseInfo, Index, Relation, RelationKind, Snapshot, View,
+        role::predefined,
         system::{self, kind_word},
     },
     error::{Result, SqlError, SqlState},
@@ -152,7 +153,25 @@ impl Need {
 pub(crate) fn held(snapshot: &Snapshot, relation: &Relation, role: RoleId) -> Privileges {
     let roles = &snapshot.roles;
     let object = relation.privilege_object();
-    privilege::held(roles.facts(), role, object, roles.oid(&relation.owner), relation.acl.as_ref())
+    let granted = privilege::held(roles.facts(), role, object, roles.oid(&relation.owner), relation.acl.as_ref());
+    match relation.kind {
+        RelationKind::System { .. } if snapshot.get(relation.id).is_none() => granted,
+        _ => with_all_data(snapshot, role, object, granted),
+    }
+}
+
+/// Adds what `pg_read_all_data` and `pg_write_all_data` give their members on every relation and schema.
+fn with_all_data(snapshot: &Snapshot, role: RoleId, object: Object, granted: Privileges) -> Privileges {
+    if granted == object.all() {
+        return granted;
+    }
+    let groups = privilege::membership(snapshot.roles.facts(), role, true);
+    let (reading, writing) = match object {
+        Object::Schema => (Privileges::USAGE, Privileges::USAGE),
+        _ => (Privileges::SELECT, (Privileges::INSERT | Privileges::UPDATE | Privileges::DELETE) & object.all()),
+    };
+    let of = |group, given| if groups.contains(&group) { given } else { Privileges::NONE };
+    granted | of(predefined::READ_ALL_DATA, reading) | of(predefined::WRITE_ALL_DATA, writing)
 }
 
 /// What a role may do with one column besides.
@@ -174,7 +193,8 @@ pub(crate) fn may_read_keys(snapshot: &Snapshot, relation: &Relation, index: &In
 pub(crate) fn schema_held(snapshot: &Snapshot, role: RoleId, oid: u32) -> Privileges {
     let Some(schema) = snapshot.schema_by_oid(oid) else { return Privileges::USAGE };
     let roles = &snapshot.roles;
-    privilege::held(roles.facts(), role, Object::Schema, roles.oid(&schema.owner), schema.acl.as_ref())
+    let granted = privilege::held(roles.facts(), role, Object::Schema, roles.oid(&schema.owner), schema.acl.as_ref());
+    with_all_data(snapshot, role, Object::Schema, granted)
 }
 
 pub(crate) fn database_held(snapshot: &Snapshot, role: RoleId, database: &DatabaseInfo) -> Privileges {

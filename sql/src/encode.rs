@@ -28,6 +28,7 @@ use crate::{
     types::{DataType, Value, convert::IntoValue, described::Padded},
 };
 
+pub mod classes;
 pub mod inverted;
 pub mod key;
 mod value;

@@ -28,7 +28,20 @@ pub(crate) fn check_size(sizes: impl Iterator<Item = usize>) -> Result<()> {
 }
 
 /// What only superusers may set.
-const PROTECTED: &[&str] = &["session_replication_role", "temp_file_limit"];
+const PROTECTED: &[&str] = &[
+    "deadlock_timeout",
+    "log_duration",
+    "log_lock_waits",
+    "log_min_duration_statement",
+    "log_min_error_statement",
+    "log_min_messages",
+    "log_statement",
+    "session_replication_role",
+    "temp_file_limit",
+];
+
+/// What SHOW tells by name, and no list has.
+const UNLISTED: &[&str] = &["default_with_oids", "is_superuser", "role", "seed", "session_authorization"];
 
 /// What the protocol reports to the client whenever it changes.
 const REPORTED: &[&str] = &[
@@ -228,7 +241,12 @@ impl Settings {
             .collect()
     }
 
-    /// All known settings and custom ones, as `SHOW ALL` lists them: name, value, description.
+    /// Those that `SHOW ALL` and `pg_settings` list. Custom ones are not among them: applications keep secrets there.
+    pub fn listed(&self) -> impl Iterator<Item = (String, String, &'static str)> {
+        self.all().into_iter().filter(|(name, ..)| definition(name).is_some() && !UNLISTED.contains(&name.as_str()))
+    }
+
+    /// All known settings and custom ones: name, value, description.
     pub fn all(&self) -> Vec<(String, String, &'static str)> {
         let mut all: Vec<_> = DEFINITIONS
             .iter()
@@ -298,6 +316,12 @@ pub fn check_rights(name: &str, is_superuser: bool) -> Result<()> {
     }
 }
 
+/// Returns what SHOW would print after a setting was given this value, or the error of SET.
+pub fn shown_as(name: &str, value: &str, date_style: &str) -> Result<String> {
+    let (_, value) = validated(name, value, date_style)?;
+    Ok(definition(name).map_or(value.clone(), |known| display(known.kind, &value)))
+}
+
 fn known_key(name: &str) -> Result<String> {
     if name.eq_ignore_ascii_case(ONE_TIME_CODE) {
         let message = format!("parameter \"{ONE_TIME_CODE}\" cannot be set after connection start");
@@ -364,9 +388,15 @@ fn validated(name: &str, value: &str, date_style: &str) -> Result<(String, Strin
             let units = "Valid units for this parameter are \"B\", \"kB\", \"MB\", \"GB\", and \"TB\".";
             bounded(name, with_unit(value, KILOBYTES).ok_or_else(|| invalid().hint(units))?, low, high, " kB")?
         }
-        Kind::Enum(choices) => match choices.iter().find(|choice| choice.eq_ignore_ascii_case(value)) {
-            Some(choice) => (*choice).to_owned(),
-            None => return Err(invalid()),
+        Kind::Enum(choices) => {
+            // A list that has `on` or `off` takes their other spellings, too.
+            let switch = parse_bool(value).map(|on| if on { "on" } else { "off" });
+            let found = choices.iter().find(|choice| Some(**choice) == switch || choice.eq_ignore_ascii_case(value));
+            (*found.ok_or_else(invalid)?).to_owned()
+        }
+        Kind::Locale => match value.split('.').next() {
+            Some("" | "C" | "POSIX" | "en_US") => value.to_owned(),
+            _ => return Err(invalid().hint("Locus writes numbers, money and dates as C and en_US do.")),
         },
         Kind::Encoding => {
             let plain: String = value.chars().filter(char::is_ascii_alphanumeric).collect();

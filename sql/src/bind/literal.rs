@@ -36,7 +36,9 @@ impl Binder<'_> {
             [schema, name] => (Some(schema.as_str()), name),
             _ => return Ok(()),
         };
-        let is_there = self.catalog.relation(schema, name).is_some() || self.catalog.has_index(schema, name);
+        let is_there = self.catalog.relation(schema, name).is_some()
+            || self.catalog.has_index(schema, name)
+            || self.catalog.type_named(schema, name).is_some_and(|ty| ty.is_composite() && ty.relation().is_none());
         if is_there || schema.is_some_and(|schema| self.catalog.schemas().iter().all(|known| known.name != schema)) {
             return Ok(());
         }

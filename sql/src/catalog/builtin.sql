@@ -63,11 +63,30 @@ BEGIN
     CASE $1::regclass::text
     WHEN 'pg_class' THEN
         RETURN (SELECT concat((SELECT format('column %s of ', attname) FROM pg_catalog.pg_attribute WHERE attrelid = $2 AND attnum = $3),
-            CASE relkind WHEN 'v' THEN 'view ' WHEN 'm' THEN 'materialized view ' WHEN 'i' THEN 'index ' WHEN 'S' THEN 'sequence ' ELSE 'table ' END, oid::regclass)
+            CASE relkind WHEN 'v' THEN 'view ' WHEN 'm' THEN 'materialized view ' WHEN 'i' THEN 'index ' WHEN 'S' THEN 'sequence '
+                WHEN 'c' THEN 'composite type ' ELSE 'table ' END, oid::regclass)
             FROM pg_catalog.pg_class WHERE oid = $2);
     WHEN 'pg_type' THEN RETURN 'type ' || $2::regtype;
     WHEN 'pg_proc' THEN RETURN 'function ' || $2::regprocedure;
-    WHEN 'pg_namespace' THEN RETURN 'schema ' || $2::regnamespace;
+    WHEN 'pg_namespace' THEN RETURN (SELECT 'schema ' || nspname FROM pg_catalog.pg_namespace WHERE oid = $2);
+    WHEN 'pg_operator' THEN RETURN 'operator ' || $2::regoperator;
+    WHEN 'pg_authid' THEN RETURN (SELECT 'role ' || rolname FROM pg_catalog.pg_roles WHERE oid = $2);
+    WHEN 'pg_database' THEN RETURN (SELECT 'database ' || datname FROM pg_catalog.pg_database WHERE oid = $2);
+    WHEN 'pg_language' THEN RETURN (SELECT 'language ' || lanname FROM pg_catalog.pg_language WHERE oid = $2);
+    WHEN 'pg_am' THEN RETURN (SELECT 'access method ' || amname FROM pg_catalog.pg_am WHERE oid = $2);
+    WHEN 'pg_ts_config' THEN RETURN 'text search configuration ' || $2::regconfig;
+    WHEN 'pg_ts_dict' THEN RETURN 'text search dictionary ' || $2::regdictionary;
+    WHEN 'pg_cast' THEN
+        RETURN (SELECT format('cast from %s to %s', castsource::regtype, casttarget::regtype) FROM pg_catalog.pg_cast WHERE oid = $2);
+    WHEN 'pg_opclass', 'pg_opfamily' THEN
+        RETURN (SELECT format('operator %s %s%I for access method %s', CASE $1::regclass::text WHEN 'pg_opclass' THEN 'class' ELSE 'family' END,
+                CASE WHEN NOT pg_opclass_is_visible(c.oid) THEN opcnamespace::regnamespace || '.' END, opcname, amname)
+            FROM pg_catalog.pg_opclass c JOIN pg_catalog.pg_am m ON m.oid = opcmethod WHERE c.oid = $2);
+    WHEN 'pg_default_acl' THEN
+        RETURN (SELECT concat('default privileges on new ',
+                CASE defaclobjtype WHEN 'r' THEN 'relations' WHEN 'S' THEN 'sequences' WHEN 'f' THEN 'functions' WHEN 'T' THEN 'types' ELSE 'schemas' END,
+                ' belonging to role ', pg_get_userbyid(defaclrole), ' in ' || pg_describe_object(2615, defaclnamespace, 0))
+            FROM pg_catalog.pg_default_acl WHERE oid = $2);
     WHEN 'pg_extension' THEN RETURN (SELECT 'extension ' || extname FROM pg_catalog.pg_extension WHERE oid = $2);
     WHEN 'pg_constraint' THEN
         RETURN (SELECT concat('constraint ', conname, ' on ' || pg_describe_object(1259, conrelid, 0)) FROM pg_catalog.pg_constraint WHERE oid = $2);
@@ -147,3 +166,59 @@ CREATE FUNCTION pg_show_all_settings(OUT name text, OUT setting text, OUT unit t
     OUT context text, OUT vartype text, OUT source text) RETURNS SETOF record LANGUAGE sql AS $$
     SELECT s.name, s.setting, s.unit, s.category, s.short_desc, s.context, s.vartype, s.source FROM pg_catalog.pg_settings s
 $$;
+
+CREATE FUNCTION pg_tablespace_size(oid) RETURNS int8 LANGUAGE sql STRICT AS $$
+    SELECT pg_tablespace_size(spcname) FROM pg_catalog.pg_tablespace WHERE oid = $1
+$$;
+
+-- No table is partitioned, or a partition.
+CREATE FUNCTION pg_partition_tree(regclass, OUT relid regclass, OUT parentrelid regclass, OUT isleaf bool, OUT level int4)
+RETURNS SETOF record LANGUAGE sql STRICT AS $$ SELECT $1, $1, true, 0 WHERE false $$;
+
+CREATE FUNCTION pg_partition_root(regclass) RETURNS regclass LANGUAGE sql AS $$ SELECT NULL::regclass $$;
+
+CREATE FUNCTION ts_debug(config regconfig, document text, OUT alias text, OUT description text, OUT token text,
+    OUT dictionaries regdictionary[], OUT dictionary regdictionary, OUT lexemes text[]) RETURNS SETOF record LANGUAGE sql STRICT AS $$
+    SELECT kind.alias, kind.description, found.token, array_remove(ARRAY[mapdict::regdictionary], NULL), mapdict::regdictionary,
+        ts_lexize(mapdict::regdictionary, found.token)
+    FROM ts_parse('default', $2) WITH ORDINALITY found (tokid, token, place) JOIN ts_token_type('default') kind USING (tokid)
+        LEFT JOIN pg_catalog.pg_ts_config_map ON mapcfg = $1 AND maptokentype = tokid
+    ORDER BY place
+$$;
+
+CREATE FUNCTION ts_debug(document text, OUT alias text, OUT description text, OUT token text,
+    OUT dictionaries regdictionary[], OUT dictionary regdictionary, OUT lexemes text[]) RETURNS SETOF record LANGUAGE sql STRICT AS $$
+    SELECT * FROM ts_debug(get_current_ts_config(), $1)
+$$;
+
+CREATE FUNCTION pg_indexam_has_property(oid, text) RETURNS bool LANGUAGE sql STRICT AS $$
+    SELECT CASE WHEN lower($2) IN ('can_order', 'can_unique', 'can_include') THEN amname = 'btree'
+        WHEN lower($2) = 'can_multi_col' THEN amname <> 'hash' WHEN lower($2) = 'can_exclude' THEN amname IN ('btree', 'hash', 'gist') END
+    FROM pg_catalog.pg_am WHERE oid = $1 AND amtype = 'i'
+$$;
+
+-- Tools that copy the text of information_schema's views, such as PostgREST, call these.
+CREATE FUNCTION information_schema._pg_truetypid(record, record) RETURNS oid LANGUAGE sql STRICT AS $$
+    SELECT coalesce(nullif(to_jsonb($2) ->> 'typbasetype', '0'), to_jsonb($1) ->> 'atttypid')::oid
+$$;
+
+CREATE FUNCTION information_schema._pg_truetypmod(record, record) RETURNS int4 LANGUAGE sql STRICT AS $$
+    SELECT CASE to_jsonb($2) ->> 'typtype' WHEN 'd' THEN to_jsonb($2) ->> 'typtypmod' ELSE to_jsonb($1) ->> 'atttypmod' END::int4
+$$;
+
+CREATE FUNCTION information_schema._pg_datetime_precision(oid, int4) RETURNS int4 LANGUAGE sql STRICT AS $$
+    SELECT CASE WHEN $1 = 1082 THEN 0 WHEN $1 IN (1083, 1114, 1184, 1186, 1266) THEN coalesce(nullif($2 & 65535, 65535), 6) END
+$$;
+
+CREATE FUNCTION pg_sleep_for(interval) RETURNS void LANGUAGE plpgsql STRICT AS $$
+BEGIN
+    PERFORM pg_sleep(extract(epoch FROM now() + $1 - now())::float8);
+END $$;
+
+CREATE FUNCTION pg_sleep_until(timestamptz) RETURNS void LANGUAGE plpgsql STRICT AS $$
+BEGIN
+    PERFORM pg_sleep_for($1 - clock_timestamp());
+END $$;
+
+-- The views of statistics are computed anew for each statement.
+CREATE FUNCTION pg_stat_clear_snapshot() RETURNS void LANGUAGE plpgsql AS $$ BEGIN END $$;

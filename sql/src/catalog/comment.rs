@@ -45,6 +45,15 @@ pub mod class {
     pub const SCHEMA: u32 = 2615;
     pub const TRIGGER: u32 = 2620;
     pub const COLLATION: u32 = 3456;
+    pub const DEFAULT_PRIVILEGES: u32 = 826;
+    pub const CAST: u32 = 2605;
+    pub const OPERATOR_CLASS: u32 = 2616;
+    pub const OPERATOR: u32 = 2617;
+    pub const OPERATOR_FAMILY: u32 = 2753;
+    pub const SEARCH_DICTIONARY: u32 = 3600;
+    pub const SEARCH_PARSER: u32 = 3601;
+    pub const SEARCH_CONFIGURATION: u32 = 3602;
+    pub const SEARCH_TEMPLATE: u32 = 3764;
 
     /// Whether its objects belong to no single database: then their comments stand in `pg_shdescription`.
     pub fn is_shared(class: u32) -> bool {

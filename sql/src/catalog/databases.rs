@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     Schema, Snapshot,
     comment::{Comment, Subject, class},
-    role::{BOOTSTRAP_OID, BOOTSTRAP_ROLE},
+    role::{BOOTSTRAP_OID, BOOTSTRAP_ROLE, predefined},
     store::Stored,
 };
 use crate::error::{SqlError, SqlState};
@@ -148,9 +148,9 @@ pub fn founded() -> Vec<Stored> {
 /// The schema that a database begins with, and what is said of it.
 pub fn public_schema(oid: u32, comment: u32) -> [Stored; 2] {
     // Everybody may look into it, its owner alone may create in it (PostgreSQL 15).
-    let mut acl = Acl::standard(Object::Schema, BOOTSTRAP_OID);
-    acl.grant(BOOTSTRAP_OID, PUBLIC, Privileges::USAGE, false);
-    let owner = BOOTSTRAP_ROLE.to_owned();
+    let mut acl = Acl::standard(Object::Schema, predefined::DATABASE_OWNER);
+    acl.grant(predefined::DATABASE_OWNER, PUBLIC, Privileges::USAGE, false);
+    let owner = predefined::DATABASE_OWNER_NAME.to_owned();
     let subject = Subject::whole(class::SCHEMA, oid);
     [
         Stored::Schema(Schema { oid, name: "public".to_owned(), owner, acl: Some(acl) }),

@@ -10,6 +10,7 @@ use super::{
     Relation, RelationKind, Snapshot,
     comment::{Subject, class},
     databases,
+    role::predefined,
 };
 use crate::types::DataType;
 
@@ -53,7 +54,7 @@ impl Snapshot {
             found.rests_on.extend(self.droppable_home());
             found.rests_on.extend(owner_of(&schema.owner));
             found.acls(&schema.acl);
-        } else if let Some(role) = self.roles.get(oid) {
+        } else if let Some(role) = self.roles.get(oid).filter(|_| !predefined::contains(oid)) {
             found.names.insert((ROLES, role.name.clone()));
             found.rests_on.extend(role.memberships.iter().flat_map(|member| [member.role, member.grantor]));
         } else if let Some(default) = self.default_acls().find(|default| default.oid == oid) {

@@ -3,7 +3,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use auth::privilege::{Acl, Membership, Object, PUBLIC, RoleFacts, RoleId, Roles};
+use auth::privilege::{self, Acl, Membership, Object, PUBLIC, RoleFacts, RoleId, Roles};
 use serde::{Deserialize, Serialize};
 
 /// One role. Its password and its other factors are kept elsewhere (`security`): this much everybody may see.
@@ -80,24 +80,98 @@ pub struct DefaultAcl {
     pub acl: Acl,
 }
 
+/// The roles that every cluster has. They are not stored, nobody signs in as them, and they cannot be changed.
+pub mod predefined {
+    use auth::privilege::RoleId;
+
+    /// Its only member is the owner of the database that a session is in.
+    pub const DATABASE_OWNER: RoleId = 6171;
+    pub const DATABASE_OWNER_NAME: &str = "pg_database_owner";
+    pub const READ_ALL_DATA: RoleId = 6181;
+    pub const WRITE_ALL_DATA: RoleId = 6182;
+    pub const READ_ALL_STATS: RoleId = 3375;
+    pub const SIGNAL_BACKEND: RoleId = 4200;
+    /// No setting is hidden from anybody, so it adds nothing.
+    const READ_ALL_SETTINGS: RoleId = 3374;
+
+    /// Each with the roles that it is a member of.
+    pub(super) const ALL: [(RoleId, &str, &[RoleId]); 7] = [
+        (DATABASE_OWNER, DATABASE_OWNER_NAME, &[]),
+        (READ_ALL_DATA, "pg_read_all_data", &[]),
+        (WRITE_ALL_DATA, "pg_write_all_data", &[]),
+        (READ_ALL_STATS, "pg_read_all_stats", &[]),
+        (READ_ALL_SETTINGS, "pg_read_all_settings", &[]),
+        (SIGNAL_BACKEND, "pg_signal_backend", &[]),
+        (3373, "pg_monitor", &[READ_ALL_SETTINGS, READ_ALL_STATS]),
+    ];
+
+    pub fn contains(role: RoleId) -> bool {
+        ALL.iter().any(|(known, ..)| *known == role)
+    }
+}
+
 /// All roles of a snapshot.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub struct RoleSet {
-    by_oid: BTreeMap<RoleId, Arc<Role>>,
+    by_oid: Arc<BTreeMap<RoleId, Arc<Role>>>,
     facts: Roles,
+    /// Name of the owner of the snapshot's database. Its facts have a membership that is not stored.
+    database_owner: String,
+}
+
+impl Default for RoleSet {
+    fn default() -> RoleSet {
+        let mut roles =
+            RoleSet { by_oid: Arc::default(), facts: Roles::new(), database_owner: BOOTSTRAP_ROLE.to_owned() };
+        for (oid, name, groups) in predefined::ALL {
+            let memberships = groups.iter().copied().map(given_membership).collect();
+            roles.insert(Arc::new(Role { memberships, ..Role::new(oid, name) }));
+        }
+        roles
+    }
+}
+
+fn given_membership(role: RoleId) -> Membership {
+    Membership { role, grantor: BOOTSTRAP_OID, admin: false }
 }
 
 impl RoleSet {
     pub fn insert(&mut self, role: Arc<Role>) {
-        let facts =
-            RoleFacts { superuser: role.superuser, inherit: role.inherit, memberships: role.memberships.clone() };
-        self.facts.insert(role.oid, facts);
-        self.by_oid.insert(role.oid, role);
+        self.note_facts(&role);
+        Arc::make_mut(&mut self.by_oid).insert(role.oid, role);
+    }
+
+    fn note_facts(&mut self, role: &Role) {
+        let mut memberships = role.memberships.clone();
+        memberships.extend((role.name == self.database_owner).then(|| given_membership(predefined::DATABASE_OWNER)));
+        self.facts.insert(role.oid, RoleFacts { superuser: role.superuser, inherit: role.inherit, memberships });
+    }
+
+    /// Makes the role of this name the member of `pg_database_owner`.
+    pub(super) fn set_database_owner(self: &mut Arc<RoleSet>, owner: &str) {
+        if self.database_owner == owner {
+            return;
+        }
+        let roles = Arc::make_mut(self);
+        let former = std::mem::replace(&mut roles.database_owner, owner.to_owned());
+        for role in [roles.named(&former).cloned(), roles.named(owner).cloned()].into_iter().flatten() {
+            roles.note_facts(&role);
+        }
+    }
+
+    /// Whether no role was changed since both were one, as far as that can be told at once.
+    pub(super) fn has_roles_of(&self, other: &RoleSet) -> bool {
+        Arc::ptr_eq(&self.by_oid, &other.by_oid)
     }
 
     pub fn remove(&mut self, oid: RoleId) {
         self.facts.remove(&oid);
-        self.by_oid.remove(&oid);
+        Arc::make_mut(&mut self.by_oid).remove(&oid);
+    }
+
+    /// Whether `who` has the privileges of `group`, as a member or as a superuser.
+    pub fn acts_as(&self, who: RoleId, group: RoleId) -> bool {
+        privilege::acts_as(&self.facts, who, group)
     }
 
     pub fn get(&self, oid: RoleId) -> Option<&Arc<Role>> {

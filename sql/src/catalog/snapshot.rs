@@ -85,6 +85,7 @@ impl Snapshot {
     fn put_database(&mut self, database: Arc<DatabaseInfo>) {
         if database.oid == self.database.oid {
             self.database = Arc::clone(&database);
+            self.roles.set_database_owner(&database.owner);
         }
         self.databases.insert(database);
     }
@@ -158,6 +159,7 @@ impl Snapshot {
         there.database = Arc::clone(here.databases.get(database)?);
         there.databases = std::mem::take(&mut here.databases);
         there.roles = std::mem::take(&mut here.roles);
+        there.roles.set_database_owner(&there.database.owner);
         there.comments.take_shared(&mut here.comments);
         there.elsewhere = std::mem::take(&mut here.elsewhere);
         there.elsewhere.insert(here.database.oid, Arc::new(here));
@@ -243,7 +245,7 @@ impl Snapshot {
 
     /// Whether another catalog has the same roles, schemas and privileges on the database, as far as that can be told at once.
     pub fn has_rights_of(&self, other: &Snapshot) -> bool {
-        Arc::ptr_eq(&self.roles, &other.roles) && self.schemas.ptr_eq(&other.schemas) && self.database == other.database
+        self.roles.has_roles_of(&other.roles) && self.schemas.ptr_eq(&other.schemas) && self.database == other.database
     }
 
     /// Whether a relation, what refers to it and its triggers are the same in another catalog; or a type, or a function.

@@ -14,21 +14,17 @@ use super::{
 use crate::{
     catalog::{
         Column, DatabaseInfo, Relation, RelationKind, Schema, Snapshot,
+        databases::FIRST,
         records::index_prefix,
+        role::{BOOTSTRAP_ROLE, predefined},
         store::{self, Counter},
     },
     encode::index_span,
     error::{Result, SqlError, SqlState},
 };
 
-/// Copies all that a template has. The schema `public` becomes the new owner's, as PostgreSQL has it belong to whoever owns the
-/// database.
-pub(super) async fn copy_database(
-    change: &mut SchemaChange<'_>,
-    template: &DatabaseInfo,
-    to: u32,
-    owner: &str,
-) -> Result<()> {
+/// Copies all that a template has.
+pub(super) async fn copy_database(change: &mut SchemaChange<'_>, template: &DatabaseInfo, to: u32) -> Result<()> {
     let home = turn_to(change, template.oid)?;
     let source = Arc::clone(&change.catalog.snapshot);
     let tables: Vec<&Arc<Relation>> = source.relations().filter(|relation| relation.table().is_some()).collect();
@@ -42,9 +38,11 @@ pub(super) async fn copy_database(
         numbers.apply(&mut object);
         change.store(object)?;
     }
-    let public = change.catalog.snapshot.schema("public").filter(|schema| schema.owner == template.owner);
+    // Earlier versions founded templates whose `public` belongs to the owner of the system.
+    let is_early = |schema: &&Arc<Schema>| template.oid < FIRST && schema.owner == BOOTSTRAP_ROLE;
+    let public = change.catalog.snapshot.schema("public").filter(is_early);
     if let Some(public) = public.map(|schema| Schema::clone(schema)) {
-        give_schema(change, public, owner)?;
+        give_schema(change, public, predefined::DATABASE_OWNER_NAME)?;
     }
     for relation in source.relations() {
         match &relation.kind {

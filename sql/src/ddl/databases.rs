@@ -103,7 +103,7 @@ async fn create_database(change: &mut SchemaChange<'_>, name: &str, options: &[D
     }
     let oid = database.oid;
     change.store(Stored::Database(database))?;
-    copy_database(change, &template, oid, &owner).await?;
+    copy_database(change, &template, oid).await?;
     audit(change, "database", name, format!("created after {}", template.name));
     Ok(())
 }

@@ -75,8 +75,10 @@ pub(super) async fn change_privileges(change: &mut SchemaChange<'_>, statement: 
             for named in routines {
                 let routine = match find_routine(change, *kind, named) {
                     Ok(routine) => routine,
-                    // What is built in is open to everybody.
-                    Err(_) if function::exists(&object_name(&named.name)?.1) => continue,
+                    Err(_) if function::exists(&object_name(&named.name)?.1) => {
+                        must_stay_open(statement, "a built-in function")?;
+                        continue;
+                    }
                     Err(error) => return Err(error),
                 };
                 changed.push(routine.name.clone());
@@ -115,7 +117,8 @@ pub(super) async fn change_privileges(change: &mut SchemaChange<'_>, statement: 
             }
             names.iter().map(ast::ObjectName::to_string).collect()
         }
-        Objects::Kind(_) | Objects::Others => return Ok(()),
+        Objects::Others => return must_stay_open(statement, "a language"),
+        Objects::Kind(_) => return Ok(()),
     };
     let verb = if statement.revoke { "revoked" } else { "granted" };
     audit(change, "privilege", &changed.join(", "), format!("{} {verb}", shown(statement)));
@@ -366,4 +369,12 @@ fn shown(statement: &PrivilegeStatement) -> String {
         })
         .collect();
     format!("{names} for {}", grantees.join(", "))
+}
+
+/// What is built in is open to everybody. So a grant changes nothing, and nor does a revocation, but for one from everybody.
+fn must_stay_open(statement: &PrivilegeStatement, what: &str) -> Result<()> {
+    if statement.revoke && !statement.option && statement.grantees.iter().any(|name| matches!(name, RoleName::Public)) {
+        return Err(SqlError::unsupported(format!("REVOKE from PUBLIC on {what}")));
+    }
+    Ok(())
 }

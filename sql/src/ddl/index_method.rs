@@ -7,6 +7,7 @@ use sqlparser::ast;
 use super::constraint::refuse_unordered;
 use crate::{
     catalog::details::{IndexOptions, Method},
+    encode::classes,
     error::{Result, SqlError, SqlState},
     names::object_name,
     types::{DataType, registry},
@@ -61,6 +62,9 @@ pub(super) fn classes(method: Method, columns: &[ast::IndexColumn]) -> Result<BT
 
 /// The default class of a type has its name, in `btree_gist` behind `gist_`; definitions leave it out.
 fn is_default(method: Method, class: &str) -> bool {
+    if classes::all().any(|known| known.is_default && known.method == method && known.name == class) {
+        return true;
+    }
     let name = match method {
         Method::Gist if class == "inet_ops" => return false,
         Method::Gist => class.trim_start_matches("gist_"),

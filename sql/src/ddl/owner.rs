@@ -19,7 +19,9 @@ use super::{
 use crate::{
     access,
     catalog::{
-        DatabaseInfo, Relation, RelationKind, Role, Routine, Schema, Snapshot, role::BOOTSTRAP_OID, store::Stored,
+        DatabaseInfo, Relation, RelationKind, Role, Routine, Schema, Snapshot,
+        role::{BOOTSTRAP_OID, predefined},
+        store::Stored,
         system::kind_word,
     },
     error::{Result, SqlError, SqlState},
@@ -152,14 +154,6 @@ pub(super) async fn database_owner(change: &mut SchemaChange<'_>, names: &[Strin
         if !may_create_databases(change) {
             return Err(SqlError::new(DENIED, "permission denied to change owner of database"));
         }
-        // The schema `public` belongs to whoever owns the database.
-        let home = turn_to(change, database.oid)?;
-        let public = change.catalog.snapshot.schema("public").filter(|schema| schema.owner == database.owner);
-        if let Some(public) = public.map(|schema| Schema::clone(schema)) {
-            give_schema(change, public, &to)?;
-        }
-        change.settle().await?;
-        turn_to(change, home)?;
         give_database(change, database, &to, true)?;
         audit(change, "privilege", name, format!("owner is now {to}"));
     }
@@ -271,7 +265,7 @@ pub(super) async fn drop_owned(change: &mut SchemaChange<'_>, roles: &[RoleName]
         if !acts_as(change, &role.name) {
             return Err(SqlError::new(DENIED, "permission denied to drop objects"));
         }
-        if role.oid == BOOTSTRAP_OID {
+        if role.oid == BOOTSTRAP_OID || predefined::contains(role.oid) {
             let message = format!(
                 "cannot drop objects owned by role {} because they are required by the database system",
                 role.name

@@ -17,7 +17,12 @@ use super::{
     sign_in::{change_rules, create_ticket, drop_ticket, test_rules},
 };
 use crate::{
-    catalog::{Role, databases::DatabaseInfo, role::BOOTSTRAP_OID, store::Stored},
+    catalog::{
+        Role,
+        databases::DatabaseInfo,
+        role::{BOOTSTRAP_OID, predefined},
+        store::Stored,
+    },
     error::{Result, SqlError, SqlState},
     parse::roles::{FactorChange, Objects, RoleName, RoleOptions, RoleStatement},
     types::{Row, Value},
@@ -92,6 +97,16 @@ pub(super) fn find_role(change: &SchemaChange<'_>, name: &RoleName) -> Result<Ar
         RoleName::Public => (None, "public"),
     };
     found.cloned().ok_or_else(|| no_role(name))
+}
+
+/// A role that may be changed: 42939 for a predefined one.
+fn find_alterable(change: &SchemaChange<'_>, name: &RoleName) -> Result<Role> {
+    let role = find_role(change, name)?;
+    if predefined::contains(role.oid) {
+        return Err(SqlError::new(RESERVED_NAME, format!("role name \"{}\" is reserved", role.name))
+            .detail("Cannot alter reserved roles."));
+    }
+    Ok(Role::clone(&role))
 }
 
 fn put_role(change: &mut SchemaChange<'_>, role: Role) -> Result<()> {
@@ -226,7 +241,7 @@ async fn set_password(change: &mut SchemaChange<'_>, role: &Role, password: Opti
 }
 
 async fn alter_role(change: &mut SchemaChange<'_>, name: &RoleName, options: &RoleOptions) -> Result<()> {
-    let mut role = Role::clone(&*find_role(change, name)?);
+    let mut role = find_alterable(change, name)?;
     check_attributes(change, options, "must be superuser to alter superuser roles or change superuser attribute")?;
     let itself = role.oid == acting(change);
     let only_password = RoleOptions { password: options.password.clone(), ..RoleOptions::default() };
@@ -261,7 +276,7 @@ fn may_alter(change: &SchemaChange<'_>, role: &Role) -> Result<()> {
 
 async fn change_factor(change: &mut SchemaChange<'_>, name: &RoleName, alteration: &FactorChange) -> Result<Vec<Row>> {
     refuse_by_ticket(change)?;
-    let role = find_role(change, name)?;
+    let role = find_alterable(change, name)?;
     // What weakens is left to others than the role itself where the role is required to have it.
     let weakens = matches!(alteration, FactorChange::RequireOtp(false));
     let required = weakens || matches!(alteration, FactorChange::DisableOtp) && requires_otp(change, &role).await?;
@@ -289,7 +304,7 @@ async fn requires_otp(change: &mut SchemaChange<'_>, role: &Role) -> Result<bool
 }
 
 async fn rename_role(change: &mut SchemaChange<'_>, name: &RoleName, to: &str) -> Result<()> {
-    let mut role = Role::clone(&*find_role(change, name)?);
+    let mut role = find_alterable(change, name)?;
     may_alter(change, &role)?;
     if role.oid == change.environment.eval.session.session_role {
         return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "session user cannot be renamed"));
@@ -316,7 +331,7 @@ async fn set_role_setting(
     setting: Option<&str>,
     value: Option<&str>,
 ) -> Result<()> {
-    let mut role = Role::clone(&*find_role(change, name)?);
+    let mut role = find_alterable(change, name)?;
     if role.oid != acting(change) {
         may_alter(change, &role)?;
     }
@@ -359,7 +374,7 @@ async fn drop_roles(change: &mut SchemaChange<'_>, names: &[RoleName], if_exists
             let which = if role.oid == session.role { "current" } else { "session" };
             return Err(SqlError::new(OBJECT_IN_USE, format!("{which} user cannot be dropped")));
         }
-        if role.oid == BOOTSTRAP_OID {
+        if role.oid == BOOTSTRAP_OID || predefined::contains(role.oid) {
             let message = format!("cannot drop role {} because it is required by the database system", role.name);
             return Err(SqlError::new(SqlState::DEPENDENT_OBJECTS_STILL_EXIST, message));
         }
@@ -414,7 +429,7 @@ async fn grant_roles(
             return Err(SqlError::new(DENIED, message));
         }
         for member in members {
-            let member = Role::clone(&*find_role(change, member)?);
+            let member = find_alterable(change, member)?;
             match revoke {
                 true => revoke_membership(change, &group, member, admin).await?,
                 false => add_membership(change, &group, member, admin).await?,
@@ -425,6 +440,9 @@ async fn grant_roles(
 }
 
 async fn add_membership(change: &mut SchemaChange<'_>, group: &Role, mut member: Role, admin: bool) -> Result<()> {
+    if group.oid == predefined::DATABASE_OWNER {
+        return Err(SqlError::new(INVALID_GRANT, format!("role \"{}\" cannot have explicit members", group.name)));
+    }
     let facts = change.catalog.snapshot.roles.facts();
     if privilege::membership(facts, group.oid, false).contains(&member.oid) {
         let message = format!("role \"{}\" is a member of role \"{}\"", group.name, member.name);

@@ -50,8 +50,7 @@ pub fn can_cast(from: DataType, to: DataType, context: CastContext) -> bool {
 pub(crate) fn listed(from: DataType, to: DataType) -> Option<CastContext> {
     use CastContext::{Assignment, Explicit, Implicit};
     type T = DataType;
-    const REG: [DataType; 7] =
-        [T::REGPROC, T::REGPROCEDURE, T::REGCLASS, T::REGTYPE, T::REGNAMESPACE, T::REGCONFIG, DataType(4096)];
+    let is_reg = |ty: T| ty != T::OID && registry::is_oid_like(ty);
     let integer = |ty: T| match ty {
         T::INT2 => Some(2),
         T::INT4 => Some(4),
@@ -63,15 +62,16 @@ pub(crate) fn listed(from: DataType, to: DataType) -> Option<CastContext> {
     }
     match (from, to) {
         (T::INT2 | T::INT4 | T::INT8, T::FLOAT4 | T::FLOAT8 | T::NUMERIC | T::OID) => Some(Implicit),
-        (T::INT2 | T::INT4 | T::INT8, to) if REG.contains(&to) => Some(Implicit),
+        (T::INT2 | T::INT4 | T::INT8, to) if is_reg(to) => Some(Implicit),
         (T::INT4, T::BOOL | T::INTERNAL_CHAR) | (T::BOOL | T::INTERNAL_CHAR, T::INT4) => Some(Explicit),
         (T::FLOAT4, T::FLOAT8) | (T::NUMERIC, T::FLOAT4 | T::FLOAT8) => Some(Implicit),
         (T::FLOAT4 | T::FLOAT8 | T::NUMERIC, T::INT2 | T::INT4 | T::INT8) => Some(Assignment),
         (T::FLOAT4 | T::FLOAT8, T::NUMERIC) | (T::FLOAT8, T::FLOAT4) => Some(Assignment),
         (T::OID, T::INT4 | T::INT8) => Some(Assignment),
-        (T::OID, to) if REG.contains(&to) => Some(Implicit),
-        (from, T::OID) if REG.contains(&from) => Some(Implicit),
-        (from, T::INT4 | T::INT8) if REG.contains(&from) => Some(Assignment),
+        (T::OID, to) if is_reg(to) => Some(Implicit),
+        (from, T::OID) if is_reg(from) => Some(Implicit),
+        (from, T::INT4 | T::INT8) if is_reg(from) => Some(Assignment),
+        (T::REGPROC, T::REGPROCEDURE) | (T::REGPROCEDURE, T::REGPROC) => Some(Implicit),
         (T::TEXT | T::VARCHAR, T::REGCLASS) => Some(Implicit),
         (T::TEXT, T::BPCHAR | T::VARCHAR | T::NAME) => Some(Implicit),
         (T::VARCHAR, T::TEXT | T::BPCHAR | T::NAME) => Some(Implicit),
@@ -241,7 +241,7 @@ fn depends_on_session(text: &str, to: DataType) -> bool {
         DataType::TIMESTAMPTZ | DataType::REGCLASS | DataType::REGPROC | DataType::REGNAMESPACE | DataType(4096) => {
             true
         }
-        DataType::REGTYPE | DataType::REGPROCEDURE => true,
+        DataType::REGTYPE | DataType::REGPROCEDURE | DataType::REGOPERATOR | DataType::REGDICTIONARY => true,
         // A date that begins with its year is the same for everybody; others go by DateStyle.
         DataType::DATE | DataType::TIMESTAMP | DataType::TIME => {
             let year = text.bytes().take_while(u8::is_ascii_digit).count() >= 4;

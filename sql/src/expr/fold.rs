@@ -91,6 +91,8 @@ impl Expr {
             Expr::Or(parts) => connect(parts, false),
             Expr::Const { .. } | Expr::Column { .. } => self,
             Expr::Parameter { .. } | Expr::Outer { .. } if allowed < Volatility::Stable => self,
+            // It looks at the session, even if it may stand in an index.
+            Expr::Call { function, .. } if allowed < Volatility::Stable && function::get(function).local => self,
             // Nobody accounts for what is made while a statement is planned.
             Expr::Call { function, ref args, .. }
                 if allowed < Volatility::Stable && travel::may_grow(function::get(function), args) =>

@@ -38,6 +38,10 @@ const CLAUSES: &[&[&str]] = &[
     &["SECURITY", "LABEL"],
     &["ALL", "IN", "TABLESPACE"],
     &["PREPARE", "TRANSACTION"],
+    &["ALTER", "SYSTEM"],
+    &["FROM", "CURRENT"],
+    &["ON", "PARAMETER"],
+    &["PROCEDURAL", "LANGUAGE"],
 ];
 
 /// Replaces the syntax error of a statement that has one of these in it.
@@ -50,6 +54,10 @@ pub(super) fn refuse(statement: &[TokenWithSpan], error: SqlError) -> SqlError {
         && let Some(kind) = OBJECTS.iter().find(|kind| starts(&statement[1..], kind))
     {
         return SqlError::unsupported(format!("{verb} {}", kind.join(" ")));
+    }
+    let changes_members = |rest: &[TokenWithSpan]| starts(rest, &["ADD"]) || starts(rest, &["DROP"]);
+    if starts(statement, &["ALTER", "EXTENSION"]) && statement.get(3..).is_some_and(changes_members) {
+        return SqlError::unsupported("a change of the members of an extension");
     }
     let names_columns =
         |tokens: &[TokenWithSpan]| starts(tokens, &["ON", "DELETE", "SET"]) && tokens[4].token == Token::LParen;

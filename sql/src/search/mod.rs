@@ -17,7 +17,9 @@ pub use headline::{Style, headline};
 pub use matching::matches;
 pub use rank::rank;
 
-use token::{Kind, Token, tokens};
+pub use token::{Kind, tokens};
+
+use token::Token;
 
 /// What is done with words. There are two of PostgreSQL's configurations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,6 +32,13 @@ pub enum Config {
 
 /// With their `pg_ts_config.oid`.
 pub const CONFIGS: [(&str, u32, Config); 2] = [("simple", 3748, Config::Simple), ("english", 13164, Config::English)];
+
+/// The dictionaries, with their `pg_ts_dict.oid`. Each does to a word what the configuration beside it does.
+pub const DICTIONARIES: [(&str, u32, Config); 2] =
+    [("simple", 3765, Config::Simple), ("english_stem", 13163, Config::English)];
+
+/// `pg_ts_parser.oid` of the only parser, `default`.
+pub const PARSER_OID: u32 = 3722;
 
 /// Longer ones are not searched for, in bytes.
 pub const WORD_MAX: usize = 2046;
@@ -48,20 +57,25 @@ impl Config {
         CONFIGS.iter().find(|(known, ..)| *known == name).map(|found| found.1)
     }
 
+    /// The dictionary that makes words of such tokens, by its configuration.
+    pub fn dictionary(self, kind: Kind) -> Config {
+        let is_english = matches!(
+            kind,
+            Kind::AsciiWord | Kind::Word | Kind::HyphenatedAscii | Kind::Hyphenated | Kind::PartAscii | Kind::Part
+        );
+        if is_english { self } else { Config::Simple }
+    }
+
     /// `None`: a word that nobody searches for.
-    fn word(self, kind: Kind, text: &str) -> Option<String> {
+    pub fn word(self, kind: Kind, text: &str) -> Option<String> {
         let small = |c: char| {
             let mut small = c.to_lowercase();
             small.next().filter(|_| small.next().is_none()).unwrap_or(c)
         };
         let word: String = text.chars().map(small).collect();
-        let is_english = matches!(
-            kind,
-            Kind::AsciiWord | Kind::Word | Kind::HyphenatedAscii | Kind::Hyphenated | Kind::PartAscii | Kind::Part
-        );
-        match self {
-            Config::English if is_english && english::is_stop_word(&word) => None,
-            Config::English if is_english && word.len() <= STEMMED_MAX => Some(english::stem(&word)),
+        match self.dictionary(kind) {
+            Config::English if english::is_stop_word(&word) => None,
+            Config::English if word.len() <= STEMMED_MAX => Some(english::stem(&word)),
             _ => Some(word),
         }
     }

@@ -32,6 +32,33 @@ pub enum Kind {
 }
 
 impl Kind {
+    /// Each with its alias and what it is.
+    pub const ALL: [(Kind, &str, &str); 23] = [
+        (Kind::AsciiWord, "asciiword", "word of ASCII letters"),
+        (Kind::Word, "word", "word of any letters"),
+        (Kind::NumberedWord, "numword", "word with digits"),
+        (Kind::Email, "email", "address for mail"),
+        (Kind::Url, "url", "host with a path"),
+        (Kind::Host, "host", "name of a host"),
+        (Kind::Scientific, "sfloat", "number with an exponent"),
+        (Kind::Version, "version", "numbers joined by dots"),
+        (Kind::PartNumbered, "hword_numpart", "part of a compound, with digits"),
+        (Kind::Part, "hword_part", "part of a compound, of any letters"),
+        (Kind::PartAscii, "hword_asciipart", "part of a compound, of ASCII letters"),
+        (Kind::Blank, "blank", "what stands between tokens"),
+        (Kind::Tag, "tag", "tag of markup"),
+        (Kind::Protocol, "protocol", "scheme of a URL"),
+        (Kind::HyphenatedNumbered, "numhword", "compound with digits"),
+        (Kind::HyphenatedAscii, "asciihword", "compound of ASCII letters"),
+        (Kind::Hyphenated, "hword", "compound of any letters"),
+        (Kind::UrlPath, "url_path", "path of a URL"),
+        (Kind::File, "file", "name of a file"),
+        (Kind::Decimal, "float", "number with a fraction"),
+        (Kind::Signed, "int", "whole number with a sign"),
+        (Kind::Unsigned, "uint", "whole number"),
+        (Kind::Entity, "entity", "entity of markup"),
+    ];
+
     /// What no configuration makes words of.
     pub fn is_nothing(self) -> bool {
         matches!(self, Kind::Blank | Kind::Tag | Kind::Protocol | Kind::Entity)

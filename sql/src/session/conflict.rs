@@ -1,17 +1,10 @@
 //! Conflicts with other transactions in words: which table, index and key, and who.
 
-use base::{TableId, TxnId};
+use base::TxnId;
 use txn::{Error, RetryReason, WaitEdge};
 
 use super::Session;
-use crate::{
-    access,
-    catalog::{Relation, store::FIRST_USER_OID},
-    encode::{self, IndexLayout},
-    error::{Result, SqlError},
-    plan::table_of,
-    types::text,
-};
+use crate::{catalog::Relation, error::SqlError, views::keys};
 
 /// A key as its table has it.
 struct Place<'s> {
@@ -103,44 +96,15 @@ fn transaction_name(session: &Session, other: TxnId) -> String {
 
 /// What a key is; `None` for one that belongs to no table of a user.
 fn locate<'s>(session: &'s Session, key: &[u8]) -> Option<Place<'s>> {
-    let (table, index) = encode::locate(key)?;
     let catalog = session.variables.last_catalog()?;
-    let relation: &Relation = catalog.get(table).filter(|relation| is_table(relation))?;
-    let index = table_of(relation).indexes.iter().find(|known| known.id == index)?;
+    let (relation, index) = keys::index_of(catalog, key)?;
     let acting = session.variables.settings.identity().acting();
-    let shown = if index.hidden_row_id {
-        "A row without key".to_owned()
-    } else if table_of(relation).is_computed(index)
-        || table_of(relation).index_options(index).method.is_inverted()
-        || table_of(relation).index_columns(index).iter().any(|column| column.ty.is_composite())
-        || !access::may_read_keys(catalog, relation, index, acting)
-    {
-        // It may have come here through a view.
-        "A row".to_owned()
-    } else {
-        let layout = IndexLayout::new(table, table_of(relation), index).ok()?;
-        key_text(session, relation, &layout, key).ok()?
+    let shown = match keys::key_text(catalog, key, acting, &session.format_options()) {
+        Some(values) => format!("Key {values}"),
+        None if index.hidden_row_id => "A row without key".to_owned(),
+        None => "A row".to_owned(),
     };
     Some(Place { relation, index: index.name.clone(), key: shown })
-}
-
-fn key_text(session: &Session, relation: &Relation, layout: &IndexLayout, key: &[u8]) -> Result<String> {
-    let values = layout.decode_columns(key)?;
-    let columns = layout.columns().iter().map(|column| &relation.columns()[column.slot]);
-    let format = session.format_options();
-    let names: Vec<&str> = columns.clone().map(|column| column.name.as_str()).collect();
-    let shown: Vec<String> = columns
-        .zip(&values)
-        .map(|(column, value)| match value {
-            crate::types::Value::Null => "null".to_owned(),
-            value => text::to_text(value, column.ty, &format),
-        })
-        .collect();
-    Ok(format!("Key ({})=({})", names.join(", "), shown.join(", ")))
-}
-
-fn is_table(relation: &Relation) -> bool {
-    relation.id >= TableId(FIRST_USER_OID) && relation.table().is_some()
 }
 
 impl std::fmt::Display for Place<'_> {

@@ -101,7 +101,7 @@ pub(super) async fn control(session: &mut Session, body: &Body) -> Result<String
             let settings = session.variables.settings.mark();
             match &mut session.state {
                 State::Open(transaction) => {
-                    transaction.set_savepoint(&fold(name), settings);
+                    transaction.set_savepoint(&fold(name), settings, &session.activity);
                     session.note(|| Request::Savepoint(fold(name)));
                     Ok("SAVEPOINT".to_owned())
                 }
@@ -202,12 +202,12 @@ fn rollback_to(session: &mut Session, name: &str) -> Result<()> {
     let keep_writes = session.database.options.faults.drop_savepoint_undo;
     let settings = match std::mem::replace(&mut session.state, State::Idle) {
         State::Open(mut transaction) => {
-            let settings = transaction.rollback_to(name, keep_writes);
+            let settings = transaction.rollback_to(name, keep_writes, &session.activity);
             session.state = State::Open(transaction);
             settings
         }
         State::Failed(Failed { transaction: Some(mut transaction), settings: before, characteristics, is_lost }) => {
-            let settings = transaction.rollback_to(name, keep_writes);
+            let settings = transaction.rollback_to(name, keep_writes, &session.activity);
             // Only a return that succeeds ends the failure.
             session.state = match settings {
                 Some(_) => State::Open(transaction),

@@ -13,7 +13,7 @@ use sqlparser::ast::{self, ContextModifier, Set, SetSessionAuthorizationParamKin
 use super::Session;
 use crate::{
     access::DENIED,
-    catalog::RoleSet,
+    catalog::{RoleSet, Snapshot},
     error::{Result, SqlError, SqlState},
     names::fold,
     settings::Identity,
@@ -88,11 +88,32 @@ fn must_be_unrestricted(session: &Session, setting: &str) -> Result<()> {
 async fn set_role(session: &mut Session, name: Option<String>, local: bool) -> Result<()> {
     must_be_unrestricted(session, ROLE)?;
     let snapshot = session.snapshot().await?;
+    change_role(session, &snapshot, name.as_deref(), local)
+}
+
+/// `set_config` of `role` or `session_authorization`, by the catalog of the statement that called it. False for other settings.
+pub(super) fn set_identity_by_name(
+    session: &mut Session,
+    name: &str,
+    value: Option<&str>,
+    local: bool,
+) -> Result<bool> {
+    let change = match name {
+        ROLE => change_role,
+        SESSION => change_session_user,
+        _ => return Ok(false),
+    };
+    must_be_unrestricted(session, name)?;
+    let snapshot = session.variables.last_catalog().cloned().ok_or_else(|| SqlError::internal("no catalog"))?;
+    change(session, &snapshot, value.filter(|value| *value != "none"), local).map(|()| true)
+}
+
+fn change_role(session: &mut Session, snapshot: &Snapshot, name: Option<&str>, local: bool) -> Result<()> {
     let user = session.variables.settings.identity().session;
     let role = match name {
         None => None,
         Some(name) => {
-            let role = named(&snapshot.roles, &name)?;
+            let role = named(&snapshot.roles, name)?;
             let facts = snapshot.roles.facts();
             let member = privilege::membership(facts, user, false).contains(&role);
             if !member && !privilege::is_superuser(facts, user) {
@@ -107,9 +128,13 @@ async fn set_role(session: &mut Session, name: Option<String>, local: bool) -> R
 
 async fn set_session_user(session: &mut Session, name: Option<String>, local: bool) -> Result<()> {
     must_be_unrestricted(session, SESSION)?;
-    let own = session.activity.role;
     let snapshot = session.snapshot().await?;
-    let user = name.map_or(Ok(own), |name| named(&snapshot.roles, &name))?;
+    change_session_user(session, &snapshot, name.as_deref(), local)
+}
+
+fn change_session_user(session: &mut Session, snapshot: &Snapshot, name: Option<&str>, local: bool) -> Result<()> {
+    let own = session.activity.role;
+    let user = name.map_or(Ok(own), |name| named(&snapshot.roles, name))?;
     if user != own && !privilege::is_superuser(snapshot.roles.facts(), own) {
         return Err(SqlError::new(DENIED, "permission denied to set session authorization"));
     }

@@ -295,11 +295,12 @@ async fn ask_again(session: &mut Session, request: &Request, portals: &mut BTree
         Request::Savepoint(_) | Request::Release(_) | Request::RollbackTo(_) => {
             let settings = session.variables.settings.mark();
             let keep_writes = session.database.options.faults.drop_savepoint_undo;
+            let activity = Arc::clone(&session.activity);
             let transaction = session.transaction().ok_or_else(failed_block)?;
             match request {
-                Request::Savepoint(name) => transaction.set_savepoint(name, settings),
+                Request::Savepoint(name) => transaction.set_savepoint(name, settings, &activity),
                 Request::Release(name) => drop(transaction.release(name)),
-                Request::RollbackTo(name) => drop(transaction.rollback_to(name, keep_writes)),
+                Request::RollbackTo(name) => drop(transaction.rollback_to(name, keep_writes, &activity)),
                 _ => {}
             }
             Ok(NOTHING)

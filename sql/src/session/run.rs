@@ -317,7 +317,7 @@ pub(super) async fn advance_plan(session: &mut Session, portal: &mut Portal, max
         None => running.cursor.affected(),
     };
     let tag = ended.then(|| running.planned.statement.tag(counted));
-    session.variables.apply_pending_settings()?;
+    super::set::apply_pending_settings(session)?;
     if let Some(pins) = pins {
         session.answer_rows(&portal.prepared, &rows, tag.as_deref(), &pins)?;
     }

@@ -4,13 +4,15 @@ use sqlparser::ast::{self, ContextModifier, Set};
 
 use super::{
     Session,
+    identity::set_identity_by_name,
     modes::{mirror_characteristics, set_characteristic},
 };
 use crate::{
     error::{Result, SqlError, SqlState},
     names::{fold, quote_identifier},
     settings,
-    types::{Row, Value},
+    types::{DataType, FormatOptions, Row, Value, decode_text, timezone},
+    views::functions::PendingSetting,
 };
 
 pub(super) fn set_variable(session: &mut Session, set: &Set) -> Result<()> {
@@ -28,7 +30,10 @@ pub(super) fn set_variable(session: &mut Session, set: &Set) -> Result<()> {
             assign(session, &variable_name(&assignment.name), Some(&value), is_local(assignment.scope.as_ref()))
         }),
         Set::SetTimeZone { local, value } => {
-            let value = value_text(value)?;
+            let value = match value {
+                ast::Expr::Interval(offset) => zone_of_offset(offset)?,
+                other => value_text(other)?,
+            };
             assign(session, "TimeZone", Some(&value), *local)
         }
         Set::SetNames { charset_name, .. } => assign(session, "client_encoding", Some(&charset_name.value), false),
@@ -52,6 +57,20 @@ fn assign(session: &mut Session, name: &str, value: Option<&str>, local: bool) -
         session.notices.warn(SqlState::NO_ACTIVE_SQL_TRANSACTION, message);
         return Ok(());
     }
+    set_value(session, name, value, local)
+}
+
+/// Does what `set_config` has asked for.
+pub(super) fn apply_pending_settings(session: &mut Session) -> Result<()> {
+    for PendingSetting { name, value, local } in session.variables.take_pending_settings() {
+        if !set_identity_by_name(session, &name, value.as_deref(), local)? {
+            set_value(session, &name, value.as_deref(), local)?;
+        }
+    }
+    Ok(())
+}
+
+fn set_value(session: &mut Session, name: &str, value: Option<&str>, local: bool) -> Result<()> {
     if set_characteristic(session, &name.to_ascii_lowercase(), value)? {
         return Ok(());
     }
@@ -85,7 +104,7 @@ pub(super) fn show_all(session: &mut Session) -> Vec<Row> {
     let row = |(name, value, description): (String, String, &str)| {
         vec![Value::text(name), Value::text(value), Value::text(description)]
     };
-    session.variables.settings.all().into_iter().map(row).collect()
+    session.variables.settings.listed().map(row).collect()
 }
 
 /// `SET LOCAL …`.
@@ -127,6 +146,20 @@ pub(super) fn shown_name(variable: &[ast::Ident]) -> String {
             settings::definition(&name).map_or(name.to_ascii_lowercase(), |known| known.name.to_owned())
         }
     }
+}
+
+/// Returns the name of the zone that is so far east of Greenwich. As a name, the text of the interval would mean west.
+fn zone_of_offset(offset: &ast::Interval) -> Result<String> {
+    let mut text = value_text(&offset.value)?;
+    if let (Some(unit), false) = (&offset.leading_field, text.contains(':')) {
+        text = format!("{text} {unit}");
+    }
+    let seconds = match decode_text(&text, DataType::INTERVAL, -1, &FormatOptions::default())? {
+        Value::Interval(span) if span.months == 0 && span.days == 0 => i32::try_from(span.micros / 1_000_000).ok(),
+        _ => None,
+    };
+    let seconds = seconds.filter(|seconds| timezone::fixed(*seconds).is_some());
+    seconds.map(timezone::posix_name).ok_or_else(|| settings::invalid("TimeZone", &text))
 }
 
 /// An item of a search path, quoted where it has to be. A string is one name.

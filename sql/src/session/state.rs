@@ -13,6 +13,7 @@ use crate::{
     error::{Result, SqlError, SqlState},
     exec::{Deferral, Reservation, change::deferred::Modes},
     settings::{Characteristics, SettingsMark},
+    shared::activity::Activity,
     shared::{Database, signals::Signals},
 };
 
@@ -104,6 +105,7 @@ pub(super) struct SavepointMark {
     pub characteristics: Characteristics,
     pub constraints: Modes,
     pub signals: usize,
+    pub listed_locks: usize,
 }
 
 impl Transaction {
@@ -197,7 +199,7 @@ impl Transaction {
         self.catalog = None;
     }
 
-    pub(super) fn set_savepoint(&mut self, name: &str, settings: SettingsMark) {
+    pub(super) fn set_savepoint(&mut self, name: &str, settings: SettingsMark, activity: &Activity) {
         self.changes.depth = self.savepoints.len() + 1;
         let mark = SavepointMark {
             name: name.to_owned(),
@@ -207,6 +209,7 @@ impl Transaction {
             characteristics: self.characteristics,
             constraints: self.deferral.modes(),
             signals: self.signals.mark(),
+            listed_locks: activity.locks.lock().mark(),
         };
         self.savepoints.push(mark);
     }
@@ -225,7 +228,7 @@ impl Transaction {
     }
 
     /// ROLLBACK TO: undoes what came after; the savepoint stays. The settings to return to. `keep_writes` is a planted fault.
-    pub(super) fn rollback_to(&mut self, name: &str, keep_writes: bool) -> Option<SettingsMark> {
+    pub(super) fn rollback_to(&mut self, name: &str, keep_writes: bool, activity: &Activity) -> Option<SettingsMark> {
         let position = self.find_savepoint(name)?;
         self.savepoints.truncate(position + 1);
         let savepoint = &self.savepoints[position];
@@ -237,6 +240,7 @@ impl Transaction {
         self.characteristics = savepoint.characteristics;
         self.deferral.return_to(&savepoint.constraints);
         self.signals.return_to(savepoint.signals);
+        activity.locks.lock().return_to(savepoint.listed_locks);
         self.changes.return_to(&savepoint.changes);
         self.cursors.retain(|_, cursor| cursor.depth <= position);
         let settings = savepoint.settings.clone();

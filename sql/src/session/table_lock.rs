@@ -60,12 +60,9 @@ pub(super) async fn lock_tables(session: &mut Session, lock: &ast::Lock) -> Resu
     let locked = transaction.txn.lock_spans(&spans, mode, !lock.nowait);
     let locked = limits.guard(pin!(async { Ok(locked.await?) })).await;
     locked.map_err(|error| about_tables(error, &tables))?;
-    session
-        .activity
-        .locks
-        .lock()
-        .of_transaction
-        .extend(tables.keys().map(|id| (Locked::Table(id.0), format!("{mode:?}Lock"))));
+    for id in tables.keys() {
+        session.activity.locks.lock().add_to_transaction((Locked::Table(id.0), format!("{mode:?}Lock")));
+    }
     Ok(Advance::Finished(Vec::new(), "LOCK TABLE".to_owned()))
 }
 

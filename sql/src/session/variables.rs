@@ -170,13 +170,9 @@ impl Variables {
         (millis > 0).then(|| Duration::from_millis(millis))
     }
 
-    /// Applies what `set_config` asked for.
-    pub(super) fn apply_pending_settings(&mut self) -> Result<()> {
-        let pending = std::mem::take(&mut *self.pending_settings.lock());
-        for setting in pending {
-            self.settings.set(&setting.name, setting.value.as_deref(), setting.local)?;
-        }
-        Ok(())
+    /// What `set_config` has asked for since the last call.
+    pub(super) fn take_pending_settings(&self) -> Vec<PendingSetting> {
+        std::mem::take(&mut *self.pending_settings.lock())
     }
 
     pub(super) fn forget_pending_settings(&self) {

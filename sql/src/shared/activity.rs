@@ -1,7 +1,7 @@
 //! What others see of a session: `pg_stat_activity`, and the handle that cancels its statement.
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     future::Future,
     pin::Pin,
     sync::{
@@ -126,7 +126,30 @@ pub struct Activity {
 #[derive(Debug, Default)]
 pub struct ListedLocks {
     pub of_session: BTreeSet<(Locked, String)>,
-    pub of_transaction: BTreeSet<(Locked, String)>,
+    /// Each with the number of those that were there before it.
+    of_transaction: BTreeMap<(Locked, String), usize>,
+}
+
+impl ListedLocks {
+    pub fn all(&self) -> BTreeSet<&(Locked, String)> {
+        self.of_session.iter().chain(self.of_transaction.keys()).collect()
+    }
+
+    pub fn add_to_transaction(&mut self, lock: (Locked, String)) {
+        let place = self.mark();
+        self.of_transaction.entry(lock).or_insert(place);
+    }
+
+    /// A point in the transaction to return to; 0 is its beginning.
+    pub fn mark(&self) -> usize {
+        self.of_transaction.len()
+    }
+
+    pub fn return_to(&mut self, mark: usize) {
+        if mark < self.mark() {
+            self.of_transaction.retain(|_, place| *place < mark);
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -110,7 +110,9 @@ impl AdvisoryLocks {
         } else {
             false
         };
-        self.session.locks.lock().of_transaction.extend(is_granted.then(|| listed(lock, shared)));
+        if is_granted {
+            self.session.locks.lock().add_to_transaction(listed(lock, shared));
+        }
         Ok(is_granted)
     }
 
@@ -170,7 +172,7 @@ impl AdvisoryLocks {
 
     /// Notes that the session's transaction is over. No function runs at that time.
     pub fn end_transaction(&self) {
-        self.session.locks.lock().of_transaction.clear();
+        self.session.locks.lock().return_to(0);
         if let Some(mut held) = self.held.try_lock() {
             std::mem::take(&mut held.lent).into_keys().for_each(|lock| self.lower(&mut held, lock));
         }

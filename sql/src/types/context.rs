@@ -57,6 +57,9 @@ pub trait CatalogFunctions: Send + Sync {
     /// Output of the `reg*` types: qualified and quoted where needed; `None`: unknown, print the number.
     fn object_name(&self, ty: DataType, oid: u32) -> Option<String>;
 
+    /// The value that `set_config` has given a setting within the running statement; `name` is in lower case.
+    fn pending_setting(&self, name: &str) -> Option<String>;
+
     /// The types that users have made.
     fn types(&self) -> Arc<dyn UserTypes>;
 }

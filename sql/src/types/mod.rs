@@ -99,6 +99,8 @@ impl DataType {
     pub const CITEXT: DataType = DataType(9000);
     pub const HSTORE: DataType = DataType(9002);
     pub const REGCONFIG: DataType = DataType(3734);
+    pub const REGDICTIONARY: DataType = DataType(3769);
+    pub const REGOPERATOR: DataType = DataType(2204);
     pub const INT4RANGE: DataType = DataType(3904);
     pub const NUMRANGE: DataType = DataType(3906);
     pub const TSRANGE: DataType = DataType(3908);

@@ -61,6 +61,7 @@ const BASE: &[Line] = &[
     (1562, "varbit",      "bit varying",                'V', true,  -1, 1563),
     (1700, "numeric",     "numeric",                     'N', false, -1, 1231),
     (2202, "regprocedure", "regprocedure",               'N', false, 4, 2207),
+    (2204, "regoperator", "regoperator",                 'N', false,  4, 2209),
     (2205, "regclass",    "regclass",                    'N', false,  4, 2210),
     (2206, "regtype",     "regtype",                     'N', false,  4, 2211),
     (4089, "regnamespace","regnamespace",                'N', false,  4, 4090),
@@ -71,6 +72,7 @@ const BASE: &[Line] = &[
     (3614, "tsvector",    "tsvector",                   'U', false, -1, 3643),
     (3615, "tsquery",     "tsquery",                    'U', false, -1, 3645),
     (3734, "regconfig",   "regconfig",                  'N', false,  4, 3735),
+    (3769, "regdictionary", "regdictionary",            'N', false,  4, 3770),
     (3904, "int4range",   "int4range",                  'R', false, -1, 3905),
     (3906, "numrange",    "numrange",                   'R', false, -1, 3907),
     (3908, "tsrange",     "tsrange",                    'R', false, -1, 3909),
@@ -213,6 +215,8 @@ pub fn is_oid_like(ty: DataType) -> bool {
             | DataType::REGTYPE
             | DataType::REGNAMESPACE
             | DataType::REGCONFIG
+            | DataType::REGDICTIONARY
+            | DataType::REGOPERATOR
             | DataType(4096)
     )
 }

@@ -396,6 +396,10 @@ fn parse_object_id(text: &str, ty: DataType, options: &FormatOptions) -> Result<
         DataType::REGPROC | DataType::REGPROCEDURE => {
             (SqlState::UNDEFINED_FUNCTION, format!("function \"{text}\" does not exist"))
         }
+        DataType::REGOPERATOR => (SqlState::UNDEFINED_FUNCTION, format!("operator does not exist: {text}")),
+        DataType::REGDICTIONARY => {
+            (SqlState::UNDEFINED_OBJECT, format!("text search dictionary \"{text}\" does not exist"))
+        }
         DataType::REGNAMESPACE => (SqlState::INVALID_SCHEMA_NAME, format!("schema \"{text}\" does not exist")),
         _ => (SqlState::UNDEFINED_OBJECT, format!("role \"{text}\" does not exist")),
     };

@@ -1,104 +1,86 @@
-//! Operator classes: which order an index keeps. Each type has one, with PostgreSQL's names and numbers.
+//! Operator classes, their families, and the operators that an index of each can search by.
 
-use super::{Output, SystemViews, flag, oid, text};
+use super::{Output, SystemViews, flag, int2, letter, members::home, oid, text, types::function_oid};
 use crate::{
-    catalog::{
-        details::{IndexOptions, Method},
-        role::BOOTSTRAP_OID,
-        system::PG_CATALOG_OID,
+    catalog::details::Method,
+    encode::{
+        classes::{self, OperatorClass},
+        inverted::Part,
     },
-    types::{DataType, registry},
+    expr::{FunctionId, function},
+    types::DataType,
 };
 
-struct Class {
-    oid: u32,
-    name: &'static str,
-    family: u32,
-    /// The type that it is for; another type may go by the same class.
-    input: DataType,
-    is_default: bool,
-    method: Method,
-}
-
-const fn class(oid: u32, name: &'static str, family: u32, input: u32) -> Class {
-    Class { oid, name, family, input: DataType(input), is_default: true, method: Method::BTree }
-}
-
-const fn other(oid: u32, name: &'static str, family: u32, input: u32) -> Class {
-    Class { is_default: false, ..class(oid, name, family, input) }
-}
-
-const ARRAY: u32 = 10000;
-const ENUMERATION: u32 = 10069;
-const RECORD: u32 = 10034;
-
-const CLASSES: &[Class] = &[
-    class(1978, "int4_ops", 1976, 23),
-    class(1979, "int2_ops", 1976, 21),
-    class(1981, "oid_ops", 1989, 26),
-    class(3122, "date_ops", 434, 1082),
-    class(3123, "float8_ops", 1970, 701),
-    class(3124, "int8_ops", 1976, 20),
-    class(3125, "numeric_ops", 1988, 1700),
-    class(3126, "text_ops", 1994, 25),
-    class(3127, "timestamptz_ops", 434, 1184),
-    class(3128, "timestamp_ops", 434, 1114),
-    other(4217, "text_pattern_ops", 2095, 25),
-    other(4218, "varchar_pattern_ops", 2095, 25),
-    other(4219, "bpchar_pattern_ops", 2097, 1042),
-    class(ARRAY, "array_ops", 397, 2277),
-    class(10003, "bool_ops", 424, 16),
-    class(10004, "bpchar_ops", 426, 1042),
-    class(10006, "bytea_ops", 428, 17),
-    class(10007, "char_ops", 429, 18),
-    class(10012, "float4_ops", 1970, 700),
-    class(10022, "interval_ops", 1982, 1186),
-    class(10028, "name_ops", 1994, 19),
-    class(RECORD, "record_ops", 2994, 2249),
-    class(10038, "time_ops", 1996, 1083),
-    other(10044, "varchar_ops", 1994, 25),
-    class(10065, "uuid_ops", 2968, 2950),
-    class(ENUMERATION, "enum_ops", 3522, 3500),
-    class(10088, "jsonb_ops", 4033, 3802),
-    Class { method: Method::Gin, ..other(10091, "jsonb_path_ops", 4037, 3802) },
-    Class { method: Method::Gin, ..other(9010, "gin_trgm_ops", 9011, 25) },
-    Class { method: Method::Gist, ..other(9012, "gist_trgm_ops", 9013, 25) },
-];
-
-/// The classes of an index's columns, which are of these types.
-pub(super) fn classes_of(options: &IndexOptions, types: &[DataType]) -> impl Iterator<Item = u32> {
-    let named = |at| CLASSES.iter().find(|class| options.classes.get(&at).is_some_and(|name| name == class.name));
-    types.iter().enumerate().map(move |(at, ty)| named(at).map_or_else(|| class_of(*ty), |class| class.oid))
-}
-
-/// The default class of a type; 0 where it has none.
-fn class_of(ty: DataType) -> u32 {
-    let found = match registry::get(ty).map(|info| info.kind) {
-        Some('e') => Some(ENUMERATION),
-        Some('c') => Some(RECORD),
-        _ if ty.is_array() => Some(ARRAY),
-        _ => {
-            let ty = if ty == DataType::VARCHAR { DataType::TEXT } else { ty };
-            CLASSES.iter().find(|class| class.input == ty && class.is_default).map(|class| class.oid)
-        }
-    };
-    found.unwrap_or(0)
-}
+/// Rows of `pg_amop` are numbered from here.
+const FIRST_MEMBER_OID: u32 = 10_000;
 
 impl SystemViews {
     pub(super) fn pg_opclass(&self, output: &mut Output<'_>) {
-        for class in CLASSES {
+        for class in classes::all() {
+            let (schema, owner) = home(&self.catalog.snapshot, class.extension);
             output.row([
                 ("oid", oid(class.oid)),
                 ("opcmethod", oid(class.method.oid())),
-                ("opcname", text(class.name)),
-                ("opcnamespace", oid(PG_CATALOG_OID)),
-                ("opcowner", oid(BOOTSTRAP_OID)),
-                ("opcfamily", oid(class.family)),
+                ("opcname", text(class.name.as_str())),
+                ("opcnamespace", oid(schema)),
+                ("opcowner", oid(owner)),
+                ("opcfamily", oid(class.oid)),
                 ("opcintype", oid(class.input.0)),
                 ("opcdefault", flag(class.is_default)),
-                ("opckeytype", oid(0)),
+                ("opckeytype", oid(class.key.map_or(0, |key| key.0))),
             ]);
         }
     }
+
+    pub(super) fn pg_opfamily(&self, output: &mut Output<'_>) {
+        for class in classes::all() {
+            let (schema, owner) = home(&self.catalog.snapshot, class.extension);
+            output.row([
+                ("oid", oid(class.oid)),
+                ("opfmethod", oid(class.method.oid())),
+                ("opfname", text(class.name.as_str())),
+                ("opfnamespace", oid(schema)),
+                ("opfowner", oid(owner)),
+            ]);
+        }
+    }
+}
+
+pub(super) fn pg_amop(output: &mut Output<'_>) {
+    let members = classes::all().flat_map(|class| operators(class).into_iter().map(move |found| (class, found)));
+    for ((class, (strategy, operator)), id) in members.zip(FIRST_MEMBER_OID..) {
+        let [left, right] = function::get(operator).args[..] else { continue };
+        output.row([
+            ("oid", oid(id)),
+            ("amopfamily", oid(class.oid)),
+            ("amoplefttype", oid(left.0)),
+            ("amoprighttype", oid(right.0)),
+            ("amopstrategy", int2(strategy)),
+            ("amoppurpose", letter('s')),
+            ("amopopr", oid(function_oid(operator))),
+            ("amopmethod", oid(class.method.oid())),
+            ("amopsortfamily", oid(0)),
+        ]);
+    }
+}
+
+/// Returns the operators of a class, each with the number of its strategy.
+fn operators(class: &OperatorClass) -> Vec<(i64, FunctionId)> {
+    let names: &[&str] = match class.method {
+        Method::BTree | Method::Brin => &["<", "<=", "=", ">=", ">"],
+        Method::Hash => &["="],
+        Method::Gin | Method::Gist => &["=", "&&", "@>", "?", "?|", "?&", "@@", "~~", "~~*", "%", "%>", "%>>"],
+    };
+    // Any array stands for all.
+    let sample = |ty| if ty == DataType::ANYARRAY { DataType::TEXT_ARRAY } else { ty };
+    let part = Part { position: 0, slot: 0, ty: sample(class.input), by_trigrams: class.name.ends_with("_trgm_ops") };
+    let is_served = |name: &str, id: &FunctionId| match function::get(*id).args[..] {
+        [left, right] if class.method.is_inverted() => left == class.input && part.serves(name, sample(right)),
+        [left, right] => left == class.input && right == left,
+        _ => false,
+    };
+    let found = names.iter().zip(1..).filter_map(|(name, strategy)| {
+        Some((strategy, *function::candidates(name, true).iter().find(|id| is_served(name, id))?))
+    });
+    found.collect()
 }

@@ -41,7 +41,7 @@ impl SystemViews {
     }
 
     pub(super) fn pg_settings(&self, output: &mut Output<'_>) {
-        for (name, value, description) in self.settings.all() {
+        for (name, value, description) in self.settings.listed() {
             let known = settings::definition(&name);
             let (kind, unit) = match known.map(|known| known.kind) {
                 Some(Kind::Bool) => ("bool", None),
@@ -58,7 +58,11 @@ impl SystemViews {
                 }
                 _ => Value::Null,
             };
-            let read_only = matches!(known.map(|known| known.kind), Some(Kind::ReadOnly));
+            let context = match known.map(|known| known.kind) {
+                Some(Kind::ReadOnly) => "internal",
+                _ if settings::check_rights(&name, false).is_err() => "superuser",
+                _ => "user",
+            };
             let default = known.map_or(Value::Null, |known| text(known.default));
             // Here numbers are without their units.
             let value =
@@ -81,7 +85,7 @@ impl SystemViews {
                 ("unit", unit.map_or(Value::Null, text)),
                 ("category", text("Settings")),
                 ("short_desc", text(description)),
-                ("context", text(if read_only { "internal" } else { "user" })),
+                ("context", text(context)),
                 ("vartype", text(kind)),
                 ("source", text(source)),
                 ("min_val", min),

@@ -4,8 +4,9 @@ use super::{Output, SystemViews, int4, oid, text};
 use crate::catalog::{
     Snapshot,
     comment::{Subject, class},
+    details::Method,
     extension::{self, Available},
-    system::{LOCUS, PG_CATALOG, PG_CATALOG_OID},
+    system::{LOCUS, LOCUS_OID, PG_CATALOG, PG_CATALOG_OID},
 };
 
 /// What is said of things that are built in, by catalog and OID.
@@ -14,7 +15,12 @@ fn built_in() -> impl Iterator<Item = (u32, u32, &'static str)> {
     let extensions = extensions
         .into_iter()
         .filter_map(|(oid, name)| Available::named(name).map(|available| (extension::CLASS, oid, available.comment)));
-    extensions.chain([
+    let methods = Method::ALL.map(|(method, _, oid)| {
+        (class::ACCESS_METHOD, oid, if method.is_inverted() { "inverted index" } else { "ordered index" })
+    });
+    extensions.chain(methods).chain(super::text_search::descriptions()).chain([
+        (class::ACCESS_METHOD, super::objects::HEAP_OID, "rows in the order of their primary key"),
+        (class::SCHEMA, LOCUS_OID, "views of the cluster"),
         (class::SCHEMA, PG_CATALOG_OID, "system catalog schema"),
         (class::LANGUAGE, super::PLPGSQL_OID, "PL/pgSQL procedural language"),
     ])

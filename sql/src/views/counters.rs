@@ -3,9 +3,23 @@
 
 use super::{Output, SystemViews, flag, int4, int8, objects::shown_indexes, oid, text};
 use crate::{
-    catalog::Snapshot,
+    catalog::{Relation, RelationKind, Snapshot},
     types::{DataType, Value},
 };
+
+pub(super) fn list(views: &SystemViews, name: &str, output: &mut Output<'_>) {
+    let snapshot = &views.catalog.snapshot;
+    match name {
+        "pg_stat_ssl" | "pg_stat_gssapi" => of_connections(views, output),
+        "pg_stat_database" => of_databases(views, output),
+        "pg_stat_bgwriter" | "pg_stat_archiver" => uncounted(output, []),
+        _ if !name.starts_with("pg_stat") || name.contains("_sys_") => {}
+        _ if name.ends_with("_tables") => of_relations(snapshot, false, output),
+        _ if name.ends_with("_sequences") => of_relations(snapshot, true, output),
+        _ if name.ends_with("_indexes") => of_indexes(snapshot, output),
+        _ => {}
+    }
+}
 
 fn uncounted<const N: usize>(output: &mut Output<'_>, names: [(&'static str, Value); N]) {
     output.row(names);
@@ -19,8 +33,13 @@ fn uncounted<const N: usize>(output: &mut Output<'_>, names: [(&'static str, Val
     }
 }
 
-pub(super) fn of_tables(snapshot: &Snapshot, output: &mut Output<'_>) {
-    for relation in snapshot.relations().filter(|relation| relation.table().is_some()) {
+fn of_relations(snapshot: &Snapshot, of_sequences: bool, output: &mut Output<'_>) {
+    let is_meant = |relation: &Relation| match relation.kind {
+        RelationKind::Table(_) => !of_sequences,
+        RelationKind::Sequence(_) => of_sequences,
+        _ => false,
+    };
+    for relation in snapshot.relations().filter(|relation| is_meant(relation)) {
         uncounted(
             output,
             [
@@ -32,7 +51,7 @@ pub(super) fn of_tables(snapshot: &Snapshot, output: &mut Output<'_>) {
     }
 }
 
-pub(super) fn of_indexes(snapshot: &Snapshot, output: &mut Output<'_>) {
+fn of_indexes(snapshot: &Snapshot, output: &mut Output<'_>) {
     for relation in snapshot.relations() {
         for index in relation.table().into_iter().flat_map(shown_indexes) {
             uncounted(
@@ -50,7 +69,7 @@ pub(super) fn of_indexes(snapshot: &Snapshot, output: &mut Output<'_>) {
 }
 
 /// The sessions are those of this gateway.
-pub(super) fn of_databases(views: &SystemViews, output: &mut Output<'_>) {
+fn of_databases(views: &SystemViews, output: &mut Output<'_>) {
     let activities = views.database.activities();
     for database in views.catalog.snapshot.databases.iter() {
         let sessions = activities.iter().filter(|activity| activity.database.oid == database.oid).count();
@@ -66,7 +85,7 @@ pub(super) fn of_databases(views: &SystemViews, output: &mut Output<'_>) {
 }
 
 /// How the sessions of this gateway are encrypted: by TLS or not at all.
-pub(super) fn of_connections(views: &SystemViews, output: &mut Output<'_>) {
+fn of_connections(views: &SystemViews, output: &mut Output<'_>) {
     for activity in views.database.activities() {
         let how = match output.has("ssl") {
             true => vec![("ssl", views.reader().of_session(&activity, flag(activity.client.encrypted)))],

@@ -9,7 +9,8 @@ use crate::{
     bind::{self, Subject},
     catalog::{ColumnId, Relation, RelationKind, SessionCatalog, definition::view_definition},
     names::quote_identifier,
-    types::user::with_names,
+    parse::Event,
+    types::{DataType, Value, user::with_names},
 };
 
 pub(super) fn expression(catalog: &SessionCatalog, text: &str, subject: Subject<'_>, is_pretty: bool) -> String {
@@ -49,7 +50,8 @@ pub(super) fn with_shown_index(
 
 /// Returns the columns of its table that a kept expression reads.
 pub(super) fn columns_in(catalog: &SessionCatalog, relation: &Arc<Relation>, text: &str) -> Vec<ColumnId> {
-    let slots = bind::bind_expression(text, Some(relation), None, catalog).map_or(Vec::new(), |bound| bound.columns());
+    let slots = bind::bind_expression(text, Some(relation), Some((DataType::ANY, -1)), catalog)
+        .map_or(Vec::new(), |bound| bound.columns());
     slots.into_iter().filter_map(|slot| Some(relation.columns().get(slot)?.id)).collect()
 }
 
@@ -64,4 +66,29 @@ pub(super) fn rule(catalog: &SessionCatalog, oid: u32, is_pretty: bool) -> Optio
         "CREATE RULE \"_RETURN\" AS\n    ON SELECT TO {name} DO INSTEAD {}",
         view(catalog, relation, is_pretty)
     ))
+}
+
+/// `pg_relation_is_updatable(relation, with_triggers)`, which has a bit for each kind of change, and
+/// `pg_column_is_updatable(relation, column, with_triggers)`.
+pub(super) fn updatable(catalog: &SessionCatalog, args: &[Value]) -> Value {
+    let [Value::Oid(oid), column @ .., Value::Bool(with_triggers)] = args else { return Value::Null };
+    let relation = catalog.snapshot.get(TableId(*oid));
+    let allows = |event: Event, position: Option<usize>| {
+        let Some(relation) = relation.filter(|relation| relation.materialized().is_none()) else { return false };
+        let triggers = catalog.snapshot.routines.triggers_of(relation.id);
+        let by_itself = || match (bind::updatable_columns(relation, event, catalog), position) {
+            (Ok(columns), Some(position)) => columns.get(position) == Some(&true),
+            (Ok(columns), None) => event == Event::Delete || columns.contains(&true),
+            (Err(_), _) => false,
+        };
+        relation.table().is_some()
+            || *with_triggers && triggers.iter().any(|trigger| trigger.is_instead_of(event))
+            || relation.view().is_some() && by_itself()
+    };
+    if let [Value::Int2(number)] = column {
+        let position = usize::try_from(i32::from(*number) - 1).ok();
+        return Value::Bool(position.is_some() && allows(Event::Update, position));
+    }
+    let bits = [(Event::Update, 4), (Event::Insert, 8), (Event::Delete, 16)];
+    Value::Int4(bits.into_iter().filter(|(event, _)| allows(*event, None)).map(|(_, bit)| bit).sum())
 }

@@ -1,11 +1,13 @@
 //! `pg_depend`: what rests on what. `pg_dump` orders its output by it.
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
 use base::TableId;
 
 use super::{
-    Output, int4, letter,
+    Output,
+    definition::columns_in,
+    int4, key_triggers, letter, members,
     objects::{ATTRDEF_OID, REWRITE_OID, default_oid},
     oid,
 };
@@ -13,10 +15,10 @@ use crate::{
     bind,
     catalog::{
         ColumnId, Relation, RelationKind, Sequence, SessionCatalog, Snapshot, Table, comment::class, extension,
-        footprint, system,
+        footprint, types::row_type,
     },
     names::always_quoted,
-    types::DataType,
+    types::{DataType, registry},
 };
 
 /// The OID of a catalog, the OID of an object in it, and the number of a column or 0.
@@ -25,22 +27,38 @@ type Address = (u32, u32, u16);
 pub(super) fn pg_depend(catalog: &SessionCatalog, output: &mut Output<'_>) {
     let snapshot = &*catalog.snapshot;
     let mut found = Dependencies { snapshot, output };
-    let own = system::relations()
-        .filter(|relation| relation.schema == system::LOCUS)
-        .map(|relation| (class::RELATION, relation.id.0, 0));
-    for object in own.chain([(class::SCHEMA, system::LOCUS_OID, 0)]) {
-        found.add(object, (extension::CLASS, extension::LOCUS_OID, 0), 'e');
+    for (class, member, extension) in members::all(snapshot) {
+        found.add((class, member, 0), (extension::CLASS, extension, 0), 'e');
+    }
+    for created in snapshot.created_extensions.values() {
+        found.add((extension::CLASS, created.oid, 0), (class::SCHEMA, created.schema_oid, 0), 'n');
+    }
+    for info in registry::all().filter(|info| members::created(snapshot, registry::extension(info.oid)).is_some()) {
+        info.array
+            .into_iter()
+            .for_each(|array| found.add((class::TYPE, array.0, 0), (class::TYPE, info.oid.0, 0), 'i'));
+    }
+    for trigger in key_triggers::all(snapshot) {
+        found.add((class::TRIGGER, trigger.oid, 0), (class::CONSTRAINT, trigger.constraint, 0), 'i');
     }
     snapshot.relations().for_each(|relation| found.relation(relation, catalog));
     snapshot.routines.all().for_each(|routine| found.footprint((class::ROUTINE, routine.oid, 0)));
     for trigger in snapshot.routines.triggers() {
         found.add((class::TRIGGER, trigger.oid, 0), (class::RELATION, trigger.table.0, 0), 'a');
         found.add((class::TRIGGER, trigger.oid, 0), (class::ROUTINE, trigger.function, 0), 'n');
+        for column in &trigger.columns {
+            found.add((class::TRIGGER, trigger.oid, 0), (class::RELATION, trigger.table.0, column.0), 'n');
+        }
+        if trigger.options.is_constraint {
+            found.add((class::CONSTRAINT, trigger.oid, 0), (class::RELATION, trigger.table.0, 0), 'a');
+            found.add((class::CONSTRAINT, trigger.oid, 0), (class::TRIGGER, trigger.oid, 0), 'i');
+        }
     }
     for ty in snapshot.types() {
         let address = (class::TYPE, ty.oid.0, 0);
         found.footprint(address);
         ty.oid.array().into_iter().for_each(|array| found.add((class::TYPE, array.0, 0), address, 'i'));
+        ty.attributes().into_iter().for_each(|_| found.add((class::RELATION, ty.oid.0, 0), address, 'i'));
         let Some(domain) = ty.domain() else { continue };
         domain.default.iter().for_each(|default| found.text(address, default));
         for check in &domain.checks {
@@ -97,6 +115,10 @@ impl Dependencies<'_, '_> {
     fn relation(&mut self, relation: &Arc<Relation>, catalog: &SessionCatalog) {
         let whole = (class::RELATION, relation.id.0, 0);
         self.add(whole, (class::SCHEMA, relation.schema_oid, 0), 'n');
+        if let Some(ty) = row_type(relation) {
+            self.add((class::TYPE, ty.0, 0), whole, 'i');
+            ty.array().into_iter().for_each(|array| self.add((class::TYPE, array.0, 0), (class::TYPE, ty.0, 0), 'i'));
+        }
         if let Some((query, meanings)) = relation.query() {
             let rule = (REWRITE_OID, relation.id.0 ^ REWRITE_OID, 0);
             self.add(rule, whole, 'i');
@@ -123,9 +145,9 @@ impl Dependencies<'_, '_> {
         }
         for column in relation.columns() {
             let (address, default) =
-                ((class::RELATION, relation.id.0, column.id.0), (ATTRDEF_OID, default_oid(relation, column), 0));
+                ((class::RELATION, relation.id.0, column.id.0), (ATTRDEF_OID, default_oid(relation, column.id), 0));
             let ty = relation.domain_of(column.id).unwrap_or(column.ty);
-            if ty.user_kind().is_some() {
+            if ty.user_kind().is_some() || members::created(self.snapshot, registry::extension(ty)).is_some() {
                 self.add(address, (class::TYPE, ty.0, 0), 'n');
             }
 
@@ -134,21 +156,46 @@ impl Dependencies<'_, '_> {
                 self.text(default, text);
             }
         }
-        relation.table().into_iter().for_each(|table| self.constraints(relation.id, table));
+        relation.table().into_iter().for_each(|table| self.table(relation, table, catalog));
     }
 
-    fn constraints(&mut self, id: TableId, table: &Table) {
+    /// Adds generated columns, indexes and constraints.
+    fn table(&mut self, relation: &Arc<Relation>, table: &Table, catalog: &SessionCatalog) {
+        let id = relation.id;
         let column = |table: TableId, column: ColumnId| (class::RELATION, table.0, column.0);
+        let read = |text: &str| BTreeSet::from_iter(columns_in(catalog, relation, text));
+        for (generated, text) in &table.details.generated {
+            let default = (ATTRDEF_OID, default_oid(relation, *generated), 0);
+            self.add(default, column(id, *generated), 'i');
+            read(text).into_iter().for_each(|other| self.add(default, column(id, other), 'n'));
+            self.text(default, text);
+        }
         for index in table.indexes.iter().filter(|index| !index.hidden_row_id && index.is_whole()) {
             let owner = (if index.constraint { class::CONSTRAINT } else { class::RELATION }, index.oid, 0);
-            index.columns.iter().for_each(|key| self.add(owner, column(id, key.column), 'a'));
+            let keys = index.columns.iter().map(|key| key.column).chain(index.include.iter().copied());
+            let mut columns: BTreeSet<ColumnId> = keys.filter(|key| *key != ColumnId::EXPRESSION).collect();
+            if columns.is_empty() {
+                self.add(owner, (class::RELATION, id.0, 0), 'a');
+            }
+            let expressions = table.details.expressions.get(&index.oid).into_iter().flatten();
+            for text in expressions.map(|key| &key.text).chain(table.details.predicates.get(&index.oid)) {
+                columns.extend(read(text));
+                self.text((class::RELATION, index.oid, 0), text);
+            }
+            columns.into_iter().for_each(|key| self.add(owner, column(id, key), 'a'));
             if index.constraint {
                 self.add((class::RELATION, index.oid, 0), owner, 'i');
             }
         }
         for check in &table.checks {
-            self.add((class::CONSTRAINT, check.oid, 0), (class::RELATION, id.0, 0), 'a');
-            self.text((class::CONSTRAINT, check.oid, 0), &check.expression);
+            let (constraint, columns) = ((class::CONSTRAINT, check.oid, 0), read(&check.expression));
+            if columns.is_empty() {
+                self.add(constraint, (class::RELATION, id.0, 0), 'a');
+            }
+            for own in columns {
+                ['a', 'n'].into_iter().for_each(|kind| self.add(constraint, column(id, own), kind));
+            }
+            self.text(constraint, &check.expression);
         }
         for key in &table.foreign_keys {
             let constraint = (class::CONSTRAINT, key.oid, 0);

@@ -9,18 +9,20 @@ use parking_lot::Mutex;
 use super::{
     comments, definition,
     index_text::{column_list, deferral_text, index_definition, key_definition, timing_text},
+    members, operators,
     privileges::{self, Privileged},
-    routine_text,
-    types::{INPUT_FUNCTIONS, function_oid},
+    routine_text, support,
 };
 use crate::{
     bind::Subject,
     catalog::{
-        CatalogView, Column, ForeignKey, ForeignKeyAction, Relation, SessionCatalog, Snapshot, Table, snapshot::Named,
-        types,
+        CatalogView, Column, ForeignKey, ForeignKeyAction, Relation, SessionCatalog, Snapshot, Table, role::predefined,
+        snapshot::Named, types,
     },
+    encode::classes,
     error::{Result, SqlError, SqlState},
     names::{is_temporary, quote_all, quote_identifier},
+    search::DICTIONARIES,
     settings,
     shared::Database,
     types::{
@@ -91,7 +93,8 @@ impl SessionFunctions {
 
     fn table_is_visible(&self, oid: u32) -> Value {
         if let Some(relation) = self.catalog.relation_by_id(TableId(oid)) {
-            return Value::Bool(self.is_visible(&relation));
+            let extension = members::extension_of_relation(&relation);
+            return Value::Bool(self.is_visible(&relation) && members::is_visible(&self.catalog, extension));
         }
         match self.snapshot().index_by_oid(oid) {
             Some((_, index)) => {
@@ -99,16 +102,10 @@ impl SessionFunctions {
                 Value::Bool(matches!(found, Some(Named::Index { oid: other, .. }) if other == oid))
             }
             None if self.snapshot().user_type(DataType(oid)).is_some() => {
-                Value::Bool(self.type_is_visible(DataType(oid)))
+                Value::Bool(is_visible(&self.catalog, "pg_type_is_visible", oid))
             }
             None => Value::Null,
         }
-    }
-
-    fn type_is_visible(&self, ty: DataType) -> bool {
-        let ty = ty.element().filter(|_| ty.user_kind().is_some()).unwrap_or(ty);
-        let found = self.snapshot().user_type(ty);
-        found.is_none_or(|found| self.catalog.type_named(None, &found.name) == Some(ty))
     }
 
     fn constraint_def(&self, args: &[Value]) -> Value {
@@ -251,7 +248,8 @@ impl SessionFunctions {
             };
             let superuser = privilege::is_superuser(roles.facts(), acting);
             let allowed = superuser
-                || !privilege::is_superuser(roles.facts(), user) && privilege::acts_as(roles.facts(), acting, user);
+                || !privilege::is_superuser(roles.facts(), user)
+                    && [user, predefined::SIGNAL_BACKEND].into_iter().any(|group| roles.acts_as(acting, group));
             if !allowed {
                 return Err(SqlError::new(SqlState("42501"), message));
             }
@@ -265,23 +263,20 @@ impl SessionFunctions {
         Ok(Value::Bool(true))
     }
 
-    fn set_config(&self, args: &[Value]) -> Result<Value> {
-        let (Some(Value::Text(name)), value, Some(Value::Bool(local))) = (args.first(), args.get(1), args.get(2))
-        else {
-            return Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, "SET requires parameter name"));
+    fn set_config(&self, args: &[Value], session: &SessionView) -> Result<Value> {
+        let Some(Value::Text(name)) = args.first() else {
+            return Err(SqlError::new(SqlState("22004"), "SET requires parameter name"));
         };
+        let (name, local) = (name.to_ascii_lowercase(), matches!(args.get(2), Some(Value::Bool(true))));
+        let date_style = || self.pending_setting("datestyle").or(session.settings.get("datestyle").cloned());
         // NULL: back to the default.
-        let value = match value {
-            Some(Value::Text(value)) => Some(value.to_string()),
+        let value = match args.get(1) {
+            // The session decides on these.
+            Some(Value::Text(value)) if matches!(&*name, "role" | "session_authorization") => Some(value.to_string()),
+            Some(Value::Text(value)) => Some(settings::shown_as(&name, value, &date_style().unwrap_or_default())?),
             _ => None,
         };
-        if matches!(name.to_ascii_lowercase().as_str(), "role" | "session_authorization") {
-            return Err(SqlError::unsupported(format!("set_config of \"{name}\"")));
-        }
-        if settings::definition(name).is_none() && !name.contains('.') {
-            return Err(settings::unknown(name));
-        }
-        let pending = PendingSetting { name: name.to_string(), value: value.clone(), local: *local };
+        let pending = PendingSetting { name, value: value.clone(), local };
         let mut all = self.pending.lock();
         all.retain(|earlier| (&earlier.name, earlier.local) != (&pending.name, pending.local));
         let size = |setting: &PendingSetting| setting.name.len() + setting.value.as_ref().map_or(0, String::len);
@@ -306,15 +301,7 @@ impl SessionFunctions {
             "pg_get_serial_sequence" => return self.serial_sequence(args),
             "pg_get_userbyid" => self.user_by_oid(oid.unwrap_or(0)),
             "pg_table_is_visible" => self.table_is_visible(oid.unwrap_or(0)),
-            "pg_type_is_visible" => Value::Bool(self.type_is_visible(DataType(oid.unwrap_or(0)))),
-            "pg_function_is_visible" => Value::Bool(
-                self.snapshot()
-                    .routines
-                    .get(oid.unwrap_or(0))
-                    .is_none_or(|routine| routine_text::is_visible(&self.catalog, routine)),
-            ),
-            // Of the other kinds there are built-in ones only.
-            name if name.ends_with("_is_visible") => Value::Bool(true),
+            name if name.ends_with("_is_visible") => Value::Bool(is_visible(&self.catalog, name, oid.unwrap_or(0))),
             name if name.starts_with("has_") && name.ends_with("_privilege") => {
                 return Privileged { catalog: &self.catalog, session }.has(name, args);
             }
@@ -325,6 +312,7 @@ impl SessionFunctions {
                 let schema = oid.filter(|_| oid != own_temporary()).and_then(|oid| self.snapshot().schema_by_oid(oid));
                 Value::Bool(schema.is_some_and(|schema| is_temporary(&schema.name)))
             }
+            "pg_relation_is_updatable" | "pg_column_is_updatable" => definition::updatable(&self.catalog, args),
             "row_security_active" => Value::Bool(false),
 
             "pg_relation_is_publishable" => {
@@ -345,13 +333,18 @@ impl SessionFunctions {
                 self.database.statistics.reset();
                 Value::text("")
             }
-            "set_config" => return self.set_config(args),
+            "set_config" => return self.set_config(args, session),
             name if name.starts_with("to_reg") => match args.first() {
                 Some(Value::Text(object)) => self
                     .object_id(crate::types::parse_type_name(&name["to_".len()..])?.0, object, session)
                     .map_or(Value::Null, Value::Oid),
                 _ => Value::Null,
             },
+            "pg_get_function_arg_default" => {
+                let position = args.get(1).and_then(integer).and_then(|at| usize::try_from(at - 1).ok());
+                let parameter = || routine_text::routine(&self.catalog, oid?)?.parameters.get(position?);
+                parameter().and_then(|found| found.default.as_deref()).map_or(Value::Null, Value::text)
+            }
             name if name.starts_with("pg_get_function") || name == "pg_get_triggerdef" => {
                 let pretty = is_pretty(args);
                 routine_text::call(&self.catalog, name, oid.unwrap_or(0), pretty)
@@ -397,9 +390,10 @@ impl CatalogFunctions for SessionFunctions {
                     [schema, name] => (Some(schema.as_str()), name),
                     _ => return None,
                 };
-                match self.catalog.named(schema, name)? {
-                    Named::Index { oid, .. } => Some(oid),
-                    Named::Relation(id) => Some(id.0),
+                match self.catalog.named(schema, name) {
+                    Some(Named::Index { oid, .. }) => Some(oid),
+                    Some(Named::Relation(id)) => Some(id.0),
+                    None => self.catalog.type_named(schema, name).filter(|ty| ty.is_composite()).map(|ty| ty.0),
                 }
             }
             DataType::REGTYPE => types::data_type(name, &self.catalog).ok().map(|(ty, _)| ty.0),
@@ -408,18 +402,20 @@ impl CatalogFunctions for SessionFunctions {
                 self.catalog.schemas().iter().find(|schema| schema.name == *name).map(|schema| schema.oid)
             }
             DataType::REGPROCEDURE => {
-                let input = INPUT_FUNCTIONS.iter().find(|(known, _)| name.split('(').next() == Some(known));
-                routine_text::by_signature(&self.catalog, name).or(input.map(|(_, oid)| *oid))
+                let supporting = || support::all().find(|function| name.split('(').next() == Some(&function.name));
+                routine_text::by_signature(&self.catalog, name).or_else(|| Some(supporting()?.oid))
             }
             DataType::REGPROC => {
-                let name = parts.last()?;
-                let input = INPUT_FUNCTIONS.iter().find(|(known, _)| *known == *name).map(|(_, oid)| *oid);
                 let built_in = match &parts[..] {
-                    [schema, _] if schema != "pg_catalog" => None,
-                    _ => crate::expr::function::candidates(name, false).first(),
+                    [schema, _] if schema != "pg_catalog" && !self.catalog.holds_extension(schema) => None,
+                    _ => support::named(parts.last()?),
                 };
-                let built_in = built_in.map(|id| function_oid(*id));
-                input.or(built_in).or_else(|| routine_text::named(&self.catalog, &parts))
+                built_in.or_else(|| routine_text::named(&self.catalog, &parts))
+            }
+            DataType::REGOPERATOR => operators::by_signature(&self.catalog, name),
+            DataType::REGDICTIONARY => {
+                let name = parts.last().filter(|_| parts.len() == 1 || parts[0] == "pg_catalog")?;
+                DICTIONARIES.iter().find(|(known, ..)| known == name).map(|(_, oid, _)| *oid)
             }
             REGROLE => {
                 let name = parts.first()?;
@@ -433,6 +429,7 @@ impl CatalogFunctions for SessionFunctions {
         let name = match ty {
             DataType::REGCLASS => match self.catalog.relation_by_id(TableId(oid)) {
                 Some(relation) => Some(self.catalog.shown_name(&relation)),
+                None if self.snapshot().user_type(DataType(oid)).is_some() => self.catalog.type_name(DataType(oid)),
                 None => {
                     let (relation, index) = self.snapshot().index_by_oid(oid)?;
                     let name = quote_identifier(&index.name);
@@ -448,24 +445,48 @@ impl CatalogFunctions for SessionFunctions {
                 schemas.iter().find(|schema| schema.oid == oid).map(|schema| quote_identifier(&schema.name))
             }
             REGROLE => self.snapshot().roles.get(oid).map(|role| quote_identifier(&role.name)),
-            DataType::REGPROC => match INPUT_FUNCTIONS.iter().find(|(_, known)| *known == oid) {
-                Some((name, _)) => Some((*name).to_owned()),
-                None => {
-                    self.snapshot().routines.get(oid).map(|routine| routine_text::shown_name(&self.catalog, routine))
-                }
-            },
-            DataType::REGPROCEDURE => self.snapshot().routines.get(oid).map(|routine| {
-                routine_text::shown_name(&self.catalog, routine)
-                    + &with_names(&routine.signature()[routine.name.len()..], &self.catalog)
-            }),
+            DataType::REGPROC | DataType::REGPROCEDURE => {
+                routine_text::reference(&self.catalog, oid, ty == DataType::REGPROCEDURE)
+            }
+            DataType::REGOPERATOR => operators::signature(&self.catalog, oid),
+            DataType::REGDICTIONARY => {
+                DICTIONARIES.iter().find(|(_, known, _)| *known == oid).map(|(name, ..)| (*name).to_owned())
+            }
             _ => None,
         };
         name.map(|name| if self.quotes_all { quote_all(&name) } else { name })
     }
 
+    fn pending_setting(&self, name: &str) -> Option<String> {
+        self.pending.lock().iter().rfind(|pending| pending.name == name)?.value.clone()
+    }
+
     fn types(&self) -> Arc<dyn UserTypes> {
         Arc::new(self.catalog.clone())
     }
+}
+
+/// Answers the `pg_…_is_visible` of this name for an object that is no relation.
+fn is_visible(catalog: &SessionCatalog, function: &str, oid: u32) -> bool {
+    let extension = match function {
+        "pg_type_is_visible" => {
+            let ty = DataType(oid).element().filter(|_| DataType(oid).user_kind().is_some()).unwrap_or(DataType(oid));
+            let relation = ty.relation().and_then(|id| catalog.snapshot.get(id));
+            match catalog.snapshot.user_type(ty).map(|found| &found.name).or(relation.map(|found| &found.name)) {
+                Some(name) => return catalog.type_named(None, name) == Some(ty),
+                None => registry::extension(ty),
+            }
+        }
+        "pg_function_is_visible" | "pg_operator_is_visible" => match routine_text::routine(catalog, oid) {
+            Some(routine) => return routine_text::is_visible(catalog, routine),
+            None => routine_text::built_in(oid).and_then(|found| found.extension),
+        },
+        "pg_opclass_is_visible" | "pg_opfamily_is_visible" => {
+            classes::all().find(|class| class.oid == oid).and_then(|class| class.extension)
+        }
+        _ => None,
+    };
+    members::is_visible(catalog, extension)
 }
 
 /// A default as it is shown: relations and types by their names of today, qualified only where the search path does not find them.

@@ -5,9 +5,9 @@ use std::{collections::BTreeSet, sync::Arc};
 use super::{
     Output, SystemViews, definition,
     functions::shown_default,
-    int4,
+    int4, members,
     objects::{collation_of, shown_indexes},
-    text, usage, yes_no,
+    standard, text, usage, yes_no,
 };
 use crate::{
     bind::{self, Subject},
@@ -23,10 +23,11 @@ use crate::{
     types::{DataType, Value, format_type, registry, user::with_names},
 };
 
-/// Whether a relation is listed here. The standard knows no materialized views, and no session the temporary tables of another.
-pub(super) fn is_standard(catalog: &SessionCatalog, relation: &Relation) -> bool {
+/// Whether a relation is listed here. The standard knows no materialized views, and shows nobody what is of no use to them.
+pub(super) fn is_standard(views: &SystemViews, relation: &Relation) -> bool {
     relation.materialized().is_none()
-        && (!is_temporary(&relation.schema) || catalog.meant(TEMPORARY) == relation.schema)
+        && (!is_temporary(&relation.schema) || views.catalog.meant(TEMPORARY) == relation.schema)
+        && views.reader().may_use(relation)
 }
 
 fn number(value: i64) -> Value {
@@ -38,7 +39,7 @@ impl SystemViews {
         match name {
             "information_schema_catalog_name" => output.row([("catalog_name", output.catalog())]),
             "schemata" => {
-                for schema in self.catalog.schemas() {
+                for schema in self.catalog.schemas().iter().filter(|schema| self.reader().may_use_schema(schema)) {
                     output.row([
                         ("catalog_name", output.catalog()),
                         ("schema_name", text(schema.name.as_str())),
@@ -67,7 +68,7 @@ impl SystemViews {
             "constraint_table_usage" => usage::constraint_table_usage(self, output),
             "view_column_usage" => usage::view_column_usage(self, output),
             "element_types" => usage::element_types(self, output),
-            _ => {}
+            name => standard::list(self, name, output),
         }
     }
 
@@ -87,7 +88,7 @@ impl SystemViews {
     }
 
     fn information_tables(&self, output: &mut Output<'_>) {
-        for relation in self.catalog.relations().into_iter().filter(|relation| is_standard(&self.catalog, relation)) {
+        for relation in self.catalog.relations().into_iter().filter(|relation| is_standard(self, relation)) {
             let kind = match relation.kind {
                 RelationKind::Table(_) if is_temporary(&relation.schema) => "LOCAL TEMPORARY",
                 RelationKind::Table(_) => "BASE TABLE",
@@ -107,9 +108,10 @@ impl SystemViews {
     }
 
     fn information_columns(&self, output: &mut Output<'_>) {
-        for relation in self.catalog.relations().into_iter().filter(|relation| is_standard(&self.catalog, relation)) {
+        for relation in self.catalog.relations().into_iter().filter(|relation| is_standard(self, relation)) {
             let updatable = self.updatable_columns(&relation);
-            for (position, column) in relation.columns().iter().enumerate() {
+            let columns = relation.columns().iter().enumerate();
+            for (position, column) in columns.filter(|(_, column)| self.reader().may_use_column(&relation, column.id)) {
                 let mut row = column_row(output.catalog(), &relation, column);
                 row.extend(identity_fields(&self.catalog, column));
                 row.extend(collation_fields(output, collation_of(&self.catalog, &relation, column)));
@@ -164,15 +166,19 @@ impl SystemViews {
     /// The type of a column and where it is.
     pub(super) fn type_columns(&self, column: &Column) -> [(&'static str, Value); 3] {
         let made_by = self.catalog.snapshot.user_type(column.ty.element().unwrap_or(column.ty));
+        let snapshot = &self.catalog.snapshot;
+        let home = snapshot.schema_by_oid(members::home(snapshot, registry::extension(column.ty)).0);
+        let of_rows = column.ty.element().unwrap_or(column.ty).relation().and_then(|id| snapshot.get(id));
+        let made_by = made_by.map(|ty| (&ty.schema, &ty.name)).or(of_rows.map(|table| (&table.schema, &table.name)));
         let (schema, name) = match (made_by, registry::get(column.ty)) {
-            (Some(ty), _) if column.ty.is_array() => (ty.schema.as_str(), format!("_{}", ty.name)),
-            (Some(ty), _) => (ty.schema.as_str(), ty.name.clone()),
-            (None, info) => (PG_CATALOG, info.map_or(String::new(), |info| info.name.to_owned())),
+            (Some((schema, name)), _) if column.ty.is_array() => (schema.as_str(), format!("_{name}")),
+            (Some((schema, name)), _) => (schema.as_str(), name.clone()),
+            (None, info) => (home.map_or(PG_CATALOG, |home| &home.name), info.map_or("", |info| info.name).to_owned()),
         };
-        let data_type = match made_by {
+        let data_type = match schema {
             _ if column.ty.is_array() => "ARRAY".to_owned(),
-            Some(_) => "USER-DEFINED".to_owned(),
-            None => format_type(column.ty, -1),
+            PG_CATALOG => format_type(column.ty, -1),
+            _ => "USER-DEFINED".to_owned(),
         };
         [("data_type", text(data_type)), ("udt_schema", text(schema)), ("udt_name", text(name))]
     }
@@ -183,7 +189,7 @@ impl SystemViews {
     }
 
     fn information_views(&self, output: &mut Output<'_>) {
-        for relation in self.catalog.snapshot.relations() {
+        for relation in usage::listed(self) {
             if let RelationKind::View(view) = &relation.kind {
                 output.row([
                     ("table_catalog", output.catalog()),
@@ -209,7 +215,7 @@ impl SystemViews {
     }
 
     fn information_sequences(&self, output: &mut Output<'_>) {
-        for relation in self.catalog.snapshot.relations() {
+        for relation in usage::listed(self) {
             let RelationKind::Sequence(sequence) = &relation.kind else { continue };
             let mut columns = sequence
                 .owned_by
@@ -242,8 +248,7 @@ impl SystemViews {
     }
 
     fn each_table(&self) -> impl Iterator<Item = (&Arc<Relation>, &Table)> {
-        let relations = self.catalog.snapshot.relations().filter(|relation| is_standard(&self.catalog, relation));
-        relations.filter_map(|relation| Some((relation, relation.table()?)))
+        usage::listed(self).filter_map(|relation| Some((relation, relation.table()?)))
     }
 
     fn table_constraints(&self, output: &mut Output<'_>) {
@@ -494,7 +499,7 @@ fn action_rule(action: ForeignKeyAction) -> &'static str {
 }
 
 /// Lengths and precisions of a column's type.
-fn type_figures(column: &Column) -> [(&'static str, Value); 7] {
+pub(super) fn type_figures(column: &Column) -> [(&'static str, Value); 7] {
     let precision = match column.ty {
         DataType::INT2 => Some((16, 2, Some(0))),
         DataType::INT4 => Some((32, 2, Some(0))),

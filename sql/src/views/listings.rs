@@ -11,6 +11,7 @@ use crate::{
     catalog::{
         CatalogView, Relation, RelationKind, Sequence, Table,
         store::{self, SequenceState},
+        system,
     },
     error::Result,
     types::Value,
@@ -74,13 +75,17 @@ impl SystemViews {
     }
 
     pub(super) fn pg_views(&self, output: &mut Output<'_>) {
-        for relation in self.catalog.snapshot.relations() {
-            if relation.view().is_some() {
+        for relation in &self.catalog.relations() {
+            let is_system = matches!(relation.kind, RelationKind::System { .. });
+            if relation.view().is_some() || is_system && !system::is_table(relation) {
                 output.row([
                     ("schemaname", text(relation.schema.as_str())),
                     ("viewname", text(relation.name.as_str())),
                     ("viewowner", text(relation.owner.as_str())),
-                    ("definition", text(definition::view(&self.catalog, relation, false))),
+                    (
+                        "definition",
+                        if is_system { Value::Null } else { text(definition::view(&self.catalog, relation, false)) },
+                    ),
                 ]);
             }
         }

@@ -11,19 +11,25 @@ pub(crate) mod exclusion;
 pub(crate) mod functions;
 pub(crate) mod index_text;
 mod information;
+mod key_triggers;
+pub(crate) mod keys;
 mod listings;
+mod members;
 mod named;
 mod objects;
 mod observe;
 mod operators;
 mod privileges;
 mod reader;
+mod role_dependencies;
 mod roles;
 mod routine_text;
 mod routines;
 mod security;
 pub(crate) mod session_objects;
-
+mod standard;
+mod support;
+mod text_search;
 mod types;
 mod usage;
 mod zones;
@@ -96,13 +102,21 @@ impl SystemViews {
             "pg_type" => self.pg_type(output),
             "pg_enum" => self.pg_enum(output),
             "pg_range" => self.pg_range(output),
-            "pg_ts_config" => self.pg_ts_config(output),
+            name if name.starts_with("pg_ts_") => text_search::list(name, output),
+            "pg_shdepend" => role_dependencies::pg_shdepend(&self.catalog.snapshot, output),
+            "pg_aggregate" => types::pg_aggregate(output),
+            "pg_opfamily" => self.pg_opfamily(output),
+            "pg_amop" => classes::pg_amop(output),
+            "pg_group" => self.pg_group(output),
             "pg_proc" => {
                 self.pg_proc(output);
                 self.pg_proc_of_users(output);
             }
-            "pg_trigger" => self.pg_trigger(output),
-            "pg_operator" => operators::pg_operator(output),
+            "pg_trigger" => {
+                self.pg_trigger(output);
+                key_triggers::pg_trigger(&self.catalog.snapshot, output);
+            }
+            "pg_operator" => operators::pg_operator(&self.catalog.snapshot, output),
             "pg_cast" => operators::pg_cast(output),
             "pg_am" => self.pg_am(output),
             "pg_opclass" => self.pg_opclass(output),
@@ -111,17 +125,8 @@ impl SystemViews {
             "pg_tables" => self.pg_tables(output),
             "pg_indexes" => self.pg_indexes(output),
             "pg_views" => self.pg_views(output),
-            "pg_stat_ssl" | "pg_stat_gssapi" => counters::of_connections(self, output),
             "pg_available_extension_versions" => self.pg_available_extensions(output),
             "pg_matviews" => self.pg_matviews(output),
-            "pg_stat_user_tables" | "pg_stat_all_tables" | "pg_statio_user_tables" | "pg_statio_all_tables" => {
-                counters::of_tables(&self.catalog.snapshot, output)
-            }
-            "pg_stat_user_indexes" | "pg_stat_all_indexes" | "pg_statio_user_indexes" => {
-                counters::of_indexes(&self.catalog.snapshot, output)
-            }
-            "pg_stat_database" => counters::of_databases(self, output),
-
             "pg_database" => self.pg_database(output),
             "pg_roles" | "pg_authid" => self.pg_roles(output),
             "pg_user" | "pg_shadow" => self.pg_user(output),
@@ -134,7 +139,7 @@ impl SystemViews {
             "pg_locks" => self.pg_locks(output),
             "pg_prepared_statements" => self.pg_prepared_statements(output),
             "pg_cursors" => self.pg_cursors(output),
-            _ => {}
+            name => counters::list(self, name, output),
         }
     }
 }
@@ -197,8 +202,8 @@ impl SystemRows for SystemViews {
             (LOCUS, "events") => self.locus_events(&mut output).await?,
             (LOCUS, "metrics") => self.locus_metrics(&mut output).await?,
             (LOCUS, "statement_stats") | (PG_CATALOG, "pg_stat_statements") => self.locus_statement_stats(&mut output),
-            (LOCUS, "lock_waits") => self.locus_lock_waits(&mut output),
-            (LOCUS, "conflicts") => self.locus_conflicts(&mut output),
+            (LOCUS, "lock_waits") => self.locus_lock_waits(&mut output, eval.format()),
+            (LOCUS, "conflicts") => self.locus_conflicts(&mut output, eval.format()),
             (LOCUS, "settings") => self.locus_settings(&mut output),
             (LOCUS, "role_factors") => self.locus_factors(&mut output, txn).await?,
             (LOCUS, "tickets") => self.locus_tickets(&mut output, txn).await?,

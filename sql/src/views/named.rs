@@ -39,10 +39,10 @@ impl SystemViews {
             let version = Available::named(&extension.name).map_or("", |available| available.version);
             output.row([
                 ("oid", oid(extension.oid)),
-                ("extname", text(extension.name)),
+                ("extname", text(extension.name.as_str())),
                 ("extowner", oid(extension.owner)),
                 ("extnamespace", oid(extension.schema_oid)),
-                ("extrelocatable", flag(false)),
+                ("extrelocatable", flag(is_relocatable(&extension.name))),
                 ("extversion", text(version)),
             ]);
         }
@@ -55,8 +55,14 @@ impl SystemViews {
             let version = text(available.version);
             // `pg_available_extension_versions` says the same in other columns.
             let versions = match output.has("installed") {
-                true => [("version", version), ("installed", flag(is_created))],
-                false => [
+                true => vec![
+                    ("version", version),
+                    ("installed", flag(is_created)),
+                    ("superuser", flag(true)),
+                    ("trusted", flag(true)),
+                    ("relocatable", flag(is_relocatable(available.name))),
+                ],
+                false => vec![
                     ("default_version", version.clone()),
                     ("installed_version", if is_created { version } else { Value::Null }),
                 ],
@@ -66,4 +72,8 @@ impl SystemViews {
             );
         }
     }
+}
+
+fn is_relocatable(extension: &str) -> bool {
+    !matches!(extension, "locus" | "plpgsql")
 }

@@ -1,20 +1,22 @@
 //! Relations, columns, indexes, constraints: what `\d` is made of.
 
 use super::{
-    Output, SystemViews, array, classes::classes_of, definition::columns_in, flag, int2, int4, int8, letter, oid, text,
+    Output, SystemViews, array, definition::columns_in, flag, int2, int4, int8, letter, members, oid, text,
+    types::alignment,
 };
 use crate::{
     catalog::{
         CatalogView, Column, ColumnId, ForeignKeyAction, Index, Relation, RelationKind, SessionCatalog, Table,
         descriptor::Identity,
         remarks::{DEFAULT_COLLATION, Options},
-        types::row_type,
+        types::{base_type, row_type},
     },
+    encode::classes,
     names::is_temporary,
     types::{Array, DataType, Value, registry},
 };
 
-const HEAP_OID: u32 = 2;
+pub(super) const HEAP_OID: u32 = 2;
 pub(super) const ATTRDEF_OID: u32 = 2604;
 pub(super) const REWRITE_OID: u32 = 2618;
 
@@ -40,11 +42,11 @@ fn index_columns(index: &Index) -> Vec<u16> {
     index.columns.iter().map(|column| column.column.0).chain(index.include.iter().map(|id| id.0)).collect()
 }
 
-fn int2vector(values: impl Iterator<Item = i64>) -> Value {
+pub(super) fn int2vector(values: impl Iterator<Item = i64>) -> Value {
     Value::Array(Box::new(Array { element: DataType::INT2, values: values.map(int2).collect() }))
 }
 
-fn oidvector(values: impl Iterator<Item = u32>) -> Value {
+pub(super) fn oidvector(values: impl Iterator<Item = u32>) -> Value {
     Value::Array(Box::new(Array { element: DataType::OID, values: values.map(oid).collect() }))
 }
 
@@ -72,7 +74,8 @@ impl SystemViews {
         for relation in self.catalog.relations() {
             let table = relation.table();
             let am = if matches!(relation.kind, RelationKind::Table(_)) { HEAP_OID } else { 0 };
-            let columns = relation.columns().len() as i64;
+            // Dropped columns keep their numbers.
+            let columns = table.map_or(relation.columns().len() as i64, |table| i64::from(table.next_column_id) - 1);
             let kind = relation_letter(&relation);
 
             let mut row = class_row(ClassRow {
@@ -89,6 +92,10 @@ impl SystemViews {
                 has_rules: matches!(kind, 'v' | 'm'),
                 has_triggers: self.has_triggers(&relation),
             });
+            if let Some(extension) = members::created(&self.catalog.snapshot, members::extension_of_relation(&relation))
+            {
+                row.extend([("relnamespace", oid(extension.schema_oid)), ("relowner", oid(extension.owner))]);
+            }
             row.extend(relation.materialized().map(|view| ("relispopulated", flag(view.is_populated))));
             row.push(("relacl", self.acl(relation.acl.as_ref())));
             row.extend(self.persistence(&relation));
@@ -171,6 +178,11 @@ impl SystemViews {
                 }
                 output.row(row);
             }
+            if let RelationKind::Sequence(_) = relation.kind {
+                for column in crate::catalog::system::sequence_relation(&relation).columns() {
+                    output.row(attribute(relation.id.0, &Column { not_null: true, ..column.clone() }, column.id.0));
+                }
+            }
             let Some(table) = relation.table() else { continue };
             // `pg_dump` insists on numbers without gaps.
             for id in (1..table.next_column_id).map(ColumnId).filter(|id| table.column(*id).is_none()) {
@@ -182,7 +194,11 @@ impl SystemViews {
                     let plain = Column { not_null: false, default: None, identity: None, ..column };
                     let collation =
                         ("attcollation", oid(key_collation(&self.catalog, &relation, index, position, &plain)));
-                    output.row(attribute(index.oid, &plain, position as u16 + 1).into_iter().chain([collation]));
+                    let shown = index_column(&relation, index, position, plain);
+                    // Values of a domain are stored as those of its base type.
+                    let stored = Column { ty: base_type((shown.ty, -1), &self.catalog).0, ..shown.clone() };
+                    let row = attribute(index.oid, &stored, position as u16 + 1);
+                    output.row(row.into_iter().chain([collation, ("atttypid", oid(shown.ty.0))]));
                 }
             }
         }
@@ -193,7 +209,7 @@ impl SystemViews {
             let generated = relation.table().into_iter().flat_map(|table| &table.details.generated);
             for (id, expression) in generated {
                 output.row([
-                    ("oid", oid(0x4000_0000 | (relation.id.0 << 8) ^ u32::from(id.0))),
+                    ("oid", oid(default_oid(relation, *id))),
                     ("adrelid", oid(relation.id.0)),
                     ("adnum", int2(i64::from(id.0))),
                     ("adbin", text(expression.as_str())),
@@ -202,7 +218,7 @@ impl SystemViews {
             for column in relation.columns().iter().filter(|column| column.identity.is_none()) {
                 if let Some(default) = &column.default {
                     output.row([
-                        ("oid", oid(default_oid(relation, column))),
+                        ("oid", oid(default_oid(relation, column.id))),
                         ("adrelid", oid(relation.id.0)),
                         ("adnum", int2(i64::from(column.id.0))),
                         ("adbin", text(default.as_str())),
@@ -219,7 +235,9 @@ impl SystemViews {
                 let columns = index_columns(index);
                 let mut keys = table.index_columns(index);
                 keys.truncate(index.columns.len());
-                let types: Vec<DataType> = keys.iter().map(|column| column.ty).collect();
+                let method = table.index_options(index);
+                let class =
+                    |(at, key): (usize, &Column)| classes::of_key(&method, at, key.ty).map_or(0, |class| class.oid);
                 let collations =
                     keys.iter().enumerate().map(|(at, key)| key_collation(&self.catalog, relation, index, at, key));
                 let expressions = table
@@ -250,7 +268,7 @@ impl SystemViews {
                     ("indisreplident", flag(table.details.replica_identity == Some(('i', Some(index.oid))))),
                     ("indkey", int2vector(columns.iter().map(|id| i64::from(*id)))),
                     ("indcollation", oidvector(collations)),
-                    ("indclass", oidvector(classes_of(&table.index_options(index), &types))),
+                    ("indclass", oidvector(keys.iter().enumerate().map(class))),
                     ("indoption", int2vector(options)),
                     ("indexprs", expressions.unwrap_or(Value::Null)),
                     ("indpred", predicate.unwrap_or(Value::Null)),
@@ -363,6 +381,16 @@ impl SystemViews {
     }
 }
 
+/// Returns a column of an index with the type that its operator class keeps, or else with its domain.
+fn index_column(relation: &Relation, index: &Index, position: usize, column: Column) -> Column {
+    let options = relation.table().map(|table| table.index_options(index)).filter(|_| position < index.columns.len());
+    let kept = match options.and_then(|options| classes::of_key(&options, position, column.ty)?.key) {
+        Some(DataType::ANYELEMENT) => column.ty.element(),
+        key => key.or(relation.domain_of(column.id)),
+    };
+    kept.map_or(column.clone(), |ty| Column { ty, typmod: -1, ..column })
+}
+
 /// What only some columns have.
 fn describe_column(relation: &Relation, column: &Column, row: &mut Vec<(&'static str, Value)>) {
     let Some(details) = relation.table().map(|table| &table.details) else { return };
@@ -472,7 +500,7 @@ fn attribute(relation: u32, column: &Column, number: u16) -> Vec<(&'static str, 
         ("attcacheoff", int4(-1)),
         ("atttypmod", int4(i64::from(column.typmod))),
         ("attbyval", flag((1..=8).contains(&len))),
-        ("attalign", letter('i')),
+        ("attalign", letter(alignment(column.ty))),
         ("attstorage", letter(storage_letter(column.ty))),
         ("attcompression", Value::Char(0)),
         ("attnotnull", flag(column.not_null)),
@@ -491,14 +519,15 @@ fn attribute(relation: u32, column: &Column, number: u16) -> Vec<(&'static str, 
 pub(super) fn storage_letter(ty: DataType) -> char {
     match ty {
         DataType::NUMERIC | DataType::INET | DataType::CIDR => 'm',
+        DataType::TSQUERY => 'p',
         _ if registry::get(ty).is_some_and(|info| info.len == -1) => 'x',
         _ => 'p',
     }
 }
 
 /// Defaults have no OIDs of their own: made from the table's and the column's.
-pub(super) fn default_oid(relation: &Relation, column: &Column) -> u32 {
-    0x4000_0000 | (relation.id.0 << 8) ^ u32::from(column.id.0)
+pub(super) fn default_oid(relation: &Relation, column: ColumnId) -> u32 {
+    0x4000_0000 | (relation.id.0 << 8) ^ u32::from(column.0)
 }
 
 /// Whether the check of a constraint may be put off, and is.

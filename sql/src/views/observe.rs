@@ -11,6 +11,7 @@ use crate::{
     encode,
     error::Result,
     shared::{activity::Activity, statistics::Caller},
+    types::FormatOptions,
     types::Value,
 };
 
@@ -306,7 +307,7 @@ impl SystemViews {
         }
     }
 
-    pub(super) fn locus_lock_waits(&self, output: &mut Output<'_>) {
+    pub(super) fn locus_lock_waits(&self, output: &mut Output<'_>, format: &FormatOptions) {
         let (sessions, reader) = (self.database.activities(), self.reader());
         for wait in self.waits() {
             let (table, index) = self.names_at(&wait.key);
@@ -317,7 +318,7 @@ impl SystemViews {
                 ("holder_transaction", text(name(wait.holder))),
                 ("table_name", or_null(table, text)),
                 ("index_name", or_null(index, text)),
-                ("key", reader.key(&wait.key)),
+                ("key", reader.row_key(&wait.key, format)),
                 ("mode", or_null(wait.mode, |mode| text(mode_name(mode)))),
                 ("since", instant(Some(wait.since))),
                 ("gateway", text(self.gateway())),
@@ -325,7 +326,7 @@ impl SystemViews {
         }
     }
 
-    pub(super) fn locus_conflicts(&self, output: &mut Output<'_>) {
+    pub(super) fn locus_conflicts(&self, output: &mut Output<'_>, format: &FormatOptions) {
         let reader = self.reader();
         for (kind, conflicts) in self.database.conflicts.list() {
             let (table, index) = kind.key.as_ref().map_or((None, None), |key| self.names_at(key));
@@ -336,7 +337,7 @@ impl SystemViews {
                 ("other_user_name", or_null(kind.other, name)),
                 ("table_name", or_null(table, text)),
                 ("index_name", or_null(index, text)),
-                ("key", or_null(kind.key, |key| reader.key(&key))),
+                ("key", or_null(kind.key, |key| reader.row_key(&key, format))),
                 ("reason", text(kind.reason)),
                 ("avoided", count(conflicts.avoided)),
                 ("shown", count(conflicts.shown)),

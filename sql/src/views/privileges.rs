@@ -1,13 +1,18 @@
 //! `has_table_privilege` and its kin.
 
+use std::sync::Arc;
+
 use auth::privilege::{self, Acl, Object, PUBLIC, Privileges, RoleId};
 use base::TableId;
 
 use crate::{
     access,
-    catalog::{CatalogView, Relation, SessionCatalog, Snapshot, databases::no_database, types::data_type},
+    catalog::{
+        CatalogView, Column, DatabaseInfo, Relation, RelationKind, Routine, Schema, SessionCatalog, Snapshot,
+        databases::no_database, role::BOOTSTRAP_ROLE, system, types::data_type,
+    },
     error::{Result, SqlError, SqlState},
-    types::{Array, DataType, SessionView, Value, name::split_qualified},
+    types::{Array, DataType, SessionView, UserType, Value, name::split_qualified},
 };
 
 /// The catalog as one session asks about privileges.
@@ -27,45 +32,30 @@ impl Privileged<'_> {
         };
         let Some(Value::Text(wanted)) = rest.last() else { return Ok(Value::Null) };
         let object = &rest[0];
-        let held = match kind {
-            "table" | "any_column" | "column" | "sequence" => {
-                let Some(relation) = self.relation(object)? else { return Ok(Value::Null) };
-                let mut held = access::held(&self.catalog.snapshot, &relation, role);
-                if matches!(relation.kind, crate::catalog::RelationKind::System { .. })
-                    && !crate::catalog::system::is_restricted(&relation)
-                {
-                    held = held | Privileges::SELECT;
-                }
-                for column in relation.columns() {
-                    let chosen = match (kind, rest.get(1)) {
-                        ("any_column", _) => true,
-                        ("column", Some(Value::Text(name))) => column.name == **name,
-                        ("column", Some(Value::Int2(number))) => i64::from(column.id.0) == i64::from(*number),
-                        _ => false,
-                    };
-                    if chosen {
-                        held = held | access::column_held(&self.catalog.snapshot, &relation, column.id, role);
-                    }
-                }
-                held
-            }
-            "schema" => match self.schema(object)? {
-                Some(oid) => access::schema_held(&self.catalog.snapshot, role, oid),
-                None => return Ok(Value::Null),
-            },
-            "database" => match self.database(object, role)? {
-                Some(held) => held,
-                None => return Ok(Value::Null),
-            },
-            "type" => self.ty(object, role)?,
-            "function" => {
-                let oid = self.routine(object)?;
-                let allowed = oid.is_none_or(|oid| access::check_routine(&self.catalog.snapshot, role, oid).is_ok());
-                return Ok(Value::Bool(allowed));
-            }
+        let snapshot = &self.catalog.snapshot;
+        let found = match kind {
+            "table" | "any_column" | "column" | "sequence" => self
+                .relation(object)?
+                .map(|relation| self.of_relation(&relation, kind, rest.get(1), role))
+                .transpose()?,
+            "schema" => self.schema(object)?.map(|schema| {
+                (access::schema_held(snapshot, role, schema.oid), self.grantable(role, &schema.owner, &schema.acl))
+            }),
+            "database" => self.database(object)?.map(|found| {
+                (access::database_held(snapshot, role, found), self.grantable(role, &found.owner, &found.acl))
+            }),
+            "type" => Some(match self.ty(object)? {
+                Some(ty) => self.by_list(role, Object::Type, &ty.owner, &ty.acl),
+                None => self.by_list(role, Object::Type, BOOTSTRAP_ROLE, &None),
+            }),
+            "function" => Some(match self.routine(object)? {
+                Some(routine) => self.by_list(role, Object::Routine, &routine.owner, &routine.acl),
+                None => self.by_list(role, Object::Routine, BOOTSTRAP_ROLE, &None),
+            }),
             // Languages, tablespaces: all are open to everybody.
             _ => return Ok(Value::Bool(true)),
         };
+        let Some((held, grantable)) = found else { return Ok(Value::Null) };
         let mut any = false;
         for word in wanted.split(',') {
             let word = word.trim().to_ascii_uppercase();
@@ -74,9 +64,54 @@ impl Privileged<'_> {
                 let message = format!("unrecognized privilege type: \"{word}\"");
                 SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message)
             })?;
-            any |= held.contains(privilege);
+            any |= if plain == word { held } else { grantable }.contains(privilege);
         }
         Ok(Value::Bool(any))
+    }
+
+    /// Returns what a role may do by one list, and what of it it may pass on.
+    fn by_list(&self, role: RoleId, object: Object, owner: &str, acl: &Option<Acl>) -> (Privileges, Privileges) {
+        let roles = &self.catalog.snapshot.roles;
+        (privilege::held(roles.facts(), role, object, roles.oid(owner), acl.as_ref()), self.grantable(role, owner, acl))
+    }
+
+    fn grantable<'l>(&self, role: RoleId, owner: &str, lists: impl IntoIterator<Item = &'l Acl>) -> Privileges {
+        let roles = &self.catalog.snapshot.roles;
+        if roles.acts_as(role, roles.oid(owner)) {
+            return !Privileges::NONE;
+        }
+        let own = lists.into_iter().flat_map(|acl| &acl.0).filter(|item| roles.acts_as(role, item.grantee));
+        own.fold(Privileges::NONE, |all, item| all | item.grantable)
+    }
+
+    /// The same of a relation, together with the columns that a function of this `kind` asks about.
+    fn of_relation(
+        &self,
+        relation: &Relation,
+        kind: &str,
+        column: Option<&Value>,
+        role: RoleId,
+    ) -> Result<(Privileges, Privileges)> {
+        let snapshot = &self.catalog.snapshot;
+        let mut held = access::held(snapshot, relation, role);
+        if matches!(relation.kind, RelationKind::System { .. }) && !system::is_restricted(relation) {
+            held = held | Privileges::SELECT;
+        }
+        let is_chosen = |known: &&Column| match (kind, column) {
+            ("any_column", _) => true,
+            ("column", Some(Value::Text(name))) => known.name == **name,
+            ("column", Some(Value::Int2(number))) => i64::from(known.id.0) == i64::from(*number),
+            _ => false,
+        };
+        let chosen: Vec<&Column> = relation.columns().iter().filter(is_chosen).collect();
+        if let ("column", Some(Value::Text(name)), []) = (kind, column, &chosen[..]) {
+            let message = format!("column \"{name}\" of relation \"{}\" does not exist", relation.name);
+            return Err(SqlError::new(SqlState::UNDEFINED_COLUMN, message));
+        }
+        let held =
+            chosen.iter().fold(held, |held, known| held | access::column_held(snapshot, relation, known.id, role));
+        let lists = chosen.iter().filter_map(|known| relation.column_acls.get(&known.id)).chain(&relation.acl);
+        Ok((held, self.grantable(role, &relation.owner, lists)))
     }
 
     /// `pg_has_role([member,] role, 'MEMBER' | 'USAGE')`
@@ -88,6 +123,9 @@ impl Privileged<'_> {
         let role = self.role(&rest[0])?;
         let Some(Value::Text(how)) = rest.get(1) else { return Ok(Value::Null) };
         let facts = self.catalog.snapshot.roles.facts();
+        if how.to_ascii_uppercase().ends_with(" OPTION") {
+            return Ok(Value::Bool(privilege::may_admit(facts, member, role)));
+        }
         let inherited = how.to_ascii_uppercase().starts_with("USAGE");
         let found = privilege::membership(facts, member, inherited).contains(&role);
         Ok(Value::Bool(found || privilege::is_superuser(facts, member)))
@@ -105,7 +143,7 @@ impl Privileged<'_> {
         }
     }
 
-    fn relation(&self, value: &Value) -> Result<Option<std::sync::Arc<Relation>>> {
+    fn relation(&self, value: &Value) -> Result<Option<Arc<Relation>>> {
         match value {
             Value::Text(name) => {
                 let parts = split_qualified(name);
@@ -123,56 +161,46 @@ impl Privileged<'_> {
         }
     }
 
-    fn ty(&self, value: &Value, role: RoleId) -> Result<Privileges> {
+    /// A type of a user; `None`: one that is built in, or that of a relation.
+    fn ty(&self, value: &Value) -> Result<Option<&Arc<UserType>>> {
         let ty = match value {
             Value::Text(name) => data_type(name, self.catalog)?.0,
             Value::Oid(oid) => DataType(*oid),
-            _ => return Ok(Privileges::NONE),
+            _ => return Ok(None),
         };
-        let snapshot = &self.catalog.snapshot;
-        // What is built in is open to everybody.
-        let Some(found) = snapshot.user_type(ty.element().unwrap_or(ty)) else { return Ok(Privileges::USAGE) };
-        let owner = snapshot.roles.oid(&found.owner);
-        Ok(privilege::held(snapshot.roles.facts(), role, Object::Type, owner, found.acl.as_ref()))
+        Ok(self.catalog.snapshot.user_type(ty.element().unwrap_or(ty)))
     }
 
     /// A function of a user; `None`: one that is built in.
-    fn routine(&self, value: &Value) -> Result<Option<u32>> {
-        Ok(match value {
-            Value::Oid(oid) => self.catalog.snapshot.routines.get(*oid).map(|routine| routine.oid),
-            Value::Text(text) => {
-                let parts = split_qualified(text.split('(').next().unwrap_or_default());
-                let found = super::routine_text::named(self.catalog, &parts);
-                if found.is_none() && !parts.last().is_some_and(|name| crate::expr::function::exists(name)) {
-                    let message = format!("function \"{text}\" does not exist");
-                    return Err(SqlError::new(SqlState::UNDEFINED_FUNCTION, message));
-                }
-                found
-            }
-            _ => None,
-        })
+    fn routine(&self, value: &Value) -> Result<Option<&Arc<Routine>>> {
+        let oid = match value {
+            Value::Oid(oid) => *oid,
+            Value::Text(text) => super::routine_text::by_signature(self.catalog, text).ok_or_else(|| {
+                SqlError::new(SqlState::UNDEFINED_FUNCTION, format!("function \"{text}\" does not exist"))
+            })?,
+            _ => return Ok(None),
+        };
+        Ok(self.catalog.snapshot.routines.get(oid))
     }
 
-    fn schema(&self, value: &Value) -> Result<Option<u32>> {
-        let schemas = self.catalog.schemas();
+    fn schema(&self, value: &Value) -> Result<Option<Arc<Schema>>> {
+        let mut schemas = self.catalog.schemas().into_iter();
         match value {
-            Value::Text(name) => match schemas.iter().find(|schema| *schema.name == **name) {
-                Some(schema) => Ok(Some(schema.oid)),
-                None => Err(SqlError::new(SqlState::INVALID_SCHEMA_NAME, format!("schema \"{name}\" does not exist"))),
-            },
-            Value::Oid(oid) => Ok(schemas.iter().find(|schema| schema.oid == *oid).map(|schema| schema.oid)),
+            Value::Text(name) => schemas.find(|schema| *schema.name == **name).map(Some).ok_or_else(|| {
+                SqlError::new(SqlState::INVALID_SCHEMA_NAME, format!("schema \"{name}\" does not exist"))
+            }),
+            Value::Oid(oid) => Ok(schemas.find(|schema| schema.oid == *oid)),
             _ => Ok(None),
         }
     }
 
-    fn database(&self, value: &Value, role: RoleId) -> Result<Option<Privileges>> {
+    fn database(&self, value: &Value) -> Result<Option<&Arc<DatabaseInfo>>> {
         let databases = &self.catalog.snapshot.databases;
-        let found = match value {
+        Ok(match value {
             Value::Text(name) => Some(databases.named(name).ok_or_else(|| no_database(name))?),
             Value::Oid(oid) => databases.get(*oid),
             _ => None,
-        };
-        Ok(found.map(|database| access::database_held(&self.catalog.snapshot, role, database)))
+        })
     }
 }
 

@@ -5,15 +5,15 @@
 
 use std::sync::Arc;
 
-use auth::privilege::{self, Privileges, RoleId};
+use auth::privilege::{self, Object, Privileges, RoleId};
 
-use super::{SystemViews, text};
+use super::{SystemViews, keys, text};
 use crate::{
     access,
-    catalog::{Relation, Snapshot},
+    catalog::{ColumnId, Relation, RelationKind, Routine, Schema, Snapshot, role::predefined, system},
     encode,
     shared::{activity::Activity, statistics::without_secrets},
-    types::Value,
+    types::{FormatOptions, Value},
 };
 
 const HIDDEN: &str = "<insufficient privilege>";
@@ -44,14 +44,50 @@ impl Reader<'_> {
         self.knows(self.snapshot.roles.oid(owner))
     }
 
+    /// Whether what the sessions of this role do is for the reader.
+    pub fn watches(&self, role: RoleId) -> bool {
+        self.knows(role) || self.knows(predefined::READ_ALL_STATS)
+    }
+
+    /// Whether the reader owns a relation, or may do anything with it or with one of its columns.
+    pub fn may_use(&self, relation: &Relation) -> bool {
+        let of_column =
+            |column: &ColumnId| !access::column_held(self.snapshot, relation, *column, self.role).is_empty();
+        match relation.kind {
+            RelationKind::System { .. } if !system::is_restricted(relation) => true,
+            _ => {
+                self.knows_owner(&relation.owner)
+                    || !access::held(self.snapshot, relation, self.role).is_empty()
+                    || relation.column_acls.keys().any(of_column)
+            }
+        }
+    }
+
+    /// The same for one column.
+    pub fn may_use_column(&self, relation: &Relation, column: ColumnId) -> bool {
+        let of_column = access::column_held(self.snapshot, relation, column, self.role);
+        let held = access::held(self.snapshot, relation, self.role) | of_column;
+        held.intersects(Object::Column.all())
+            || self.knows_owner(&relation.owner)
+            || matches!(relation.kind, RelationKind::System { .. }) && self.may_use(relation)
+    }
+
+    pub fn may_use_schema(&self, schema: &Schema) -> bool {
+        self.knows_owner(&schema.owner) || !access::schema_held(self.snapshot, self.role, schema.oid).is_empty()
+    }
+
+    pub fn may_use_routine(&self, routine: &Routine) -> bool {
+        self.knows_owner(&routine.owner) || access::check_routine(self.snapshot, self.role, routine.oid).is_ok()
+    }
+
     /// A value of a session that is nobody else's business.
     pub fn of_session(&self, session: &Activity, value: Value) -> Value {
-        if self.knows(session.role) { value } else { Value::Null }
+        if self.watches(session.role) { value } else { Value::Null }
     }
 
     /// The text of a statement of this role; secrets in it are for nobody.
     pub fn statement(&self, role: RoleId, statement: &Arc<str>) -> Value {
-        if self.knows(role) { Value::Text(without_secrets(statement)) } else { text(HIDDEN) }
+        if self.watches(role) { Value::Text(without_secrets(statement)) } else { text(HIDDEN) }
     }
 
     /// A key, or a bound between keys. It holds values of a row: whoever may not read them sees of which index it is.
@@ -61,6 +97,11 @@ impl Reader<'_> {
             return text(key.escape_ascii().to_string());
         }
         text(format!("{}…", prefix.escape_ascii()))
+    }
+
+    /// The key of a row as `(a, b)=(1, x)`; NULL where it has no such values, or they are not for the reader.
+    pub fn row_key(&self, key: &[u8], format: &FormatOptions) -> Value {
+        keys::key_text(self.snapshot, key, self.role, format).map_or(Value::Null, text)
     }
 
     fn may_read_key(&self, key: &[u8]) -> bool {

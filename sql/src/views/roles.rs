@@ -61,6 +61,18 @@ impl SystemViews {
         }
     }
 
+    pub(super) fn pg_group(&self, output: &mut Output<'_>) {
+        let roles = &self.catalog.snapshot.roles;
+        for group in roles.iter().filter(|role| !role.login) {
+            let members = roles.iter().filter(|role| role.memberships.iter().any(|of| of.role == group.oid));
+            output.row([
+                ("groname", text(group.name.as_str())),
+                ("grosysid", oid(group.oid)),
+                ("grolist", array(DataType::OID, members.map(|role| oid(role.oid)).collect())),
+            ]);
+        }
+    }
+
     pub(super) fn pg_auth_members(&self, output: &mut Output<'_>) {
         for role in self.catalog.snapshot.roles.iter() {
             for membership in &role.memberships {
@@ -99,6 +111,7 @@ impl SystemViews {
                 Object::Sequence => 'S',
                 Object::Schema => 'n',
                 Object::Routine => 'f',
+                Object::Type => 'T',
                 _ => 'r',
             };
             output.row([

@@ -1,15 +1,17 @@
 //! Functions and triggers as statements that make them again: `pg_get_functiondef` and its kin.
 
-use super::{definition, types::function_oid};
+use std::sync::Arc;
+
+use super::{definition, key_triggers, members, support, types::function_oid};
 use crate::{
-    bind::Subject,
+    bind::{Subject, extension_of},
     catalog::{
-        CatalogView, Routine, SessionCatalog, Trigger,
+        CatalogView, Routine, SessionCatalog, Trigger, builtin,
         routine::{Event, Language, Mode, Parameter, declared_type},
     },
     expr::function::{self, Volatility},
     names::quote_identifier,
-    types::{DataType, UserTypes, Value, format_type, name::split_qualified, user::with_names},
+    types::{DataType, UserTypes, Value, format_type, name::split_qualified, registry, user::with_names},
 };
 
 /// The functions that give texts, by name.
@@ -17,9 +19,12 @@ pub(crate) fn call(catalog: &SessionCatalog, name: &str, oid: u32, pretty: bool)
     let text = |text: Option<String>| text.map_or(Value::Null, Value::text);
     if name == "pg_get_triggerdef" {
         let trigger = catalog.snapshot.routines.triggers().find(|trigger| trigger.oid == oid);
-        return text(trigger.and_then(|trigger| trigger_definition(catalog, trigger, pretty)));
+        return text(match trigger {
+            Some(trigger) => trigger_definition(catalog, trigger, pretty),
+            None => key_triggers::definition(catalog, oid, pretty),
+        });
     }
-    let Some(routine) = catalog.snapshot.routines.get(oid) else { return text(of_built_in(catalog, name, oid)) };
+    let Some(routine) = routine(catalog, oid) else { return text(of_built_in(catalog, name, oid)) };
     match name {
         "pg_get_functiondef" => Value::text(definition(catalog, routine)),
         "pg_get_function_arguments" => Value::text(arguments(catalog, routine, true)),
@@ -30,6 +35,11 @@ pub(crate) fn call(catalog: &SessionCatalog, name: &str, oid: u32, pretty: bool)
     }
 }
 
+/// A routine that is written in SQL or PL/pgSQL, by a user or in `builtin.sql`.
+pub(super) fn routine(catalog: &SessionCatalog, oid: u32) -> Option<&Arc<Routine>> {
+    catalog.snapshot.routines.get(oid).or_else(|| builtin::all().find(|routine| routine.oid == oid))
+}
+
 fn standard_body(catalog: &SessionCatalog, routine: &Routine) -> String {
     match crate::bind::show_body(routine, catalog) {
         Some(shown) => with_names(&shown, catalog).into_owned(),
@@ -37,9 +47,9 @@ fn standard_body(catalog: &SessionCatalog, routine: &Routine) -> String {
     }
 }
 
-fn type_name(catalog: &SessionCatalog, ty: DataType) -> String {
-    let made_by_user = if ty.user_kind().is_some() { catalog.type_name(ty) } else { None };
-    made_by_user.unwrap_or_else(|| format_type(ty, -1))
+pub(super) fn type_name(catalog: &SessionCatalog, ty: DataType) -> String {
+    let has_schema = ty.user_kind().is_some() || registry::extension(ty).is_some();
+    has_schema.then(|| catalog.type_name(ty)).flatten().unwrap_or_else(|| format_type(ty, -1))
 }
 
 fn parameter(catalog: &SessionCatalog, parameter: &Parameter, is_procedure: bool) -> String {
@@ -245,7 +255,7 @@ pub(super) fn by_signature(catalog: &SessionCatalog, signature: &str) -> Option<
     let name = parts.pop()?;
     let built_in = function::candidates(&name, false).iter().find(|id| function::get(**id).args == types);
     if let Some(id) = built_in
-        && parts.iter().all(|schema| schema == "pg_catalog")
+        && parts.iter().all(|schema| schema == "pg_catalog" || catalog.holds_extension(schema))
     {
         return Some(function_oid(*id));
     }
@@ -256,9 +266,48 @@ pub(super) fn by_signature(catalog: &SessionCatalog, signature: &str) -> Option<
         .map(|routine| routine.oid)
 }
 
+/// What is told of a function that is written in Rust.
+pub(super) struct BuiltIn {
+    name: &'static str,
+    args: &'static [DataType],
+    returns: DataType,
+    returns_set: bool,
+    pub extension: Option<&'static str>,
+}
+
+/// Returns the function or operator with this OID.
+pub(super) fn built_in(oid: u32) -> Option<BuiltIn> {
+    if let Some((_, found)) = function::all().find(|(id, _)| function_oid(*id) == oid) {
+        let (returns, returns_set) = (found.returns, found.returns_set);
+        return Some(BuiltIn {
+            name: found.name,
+            args: &found.args,
+            returns,
+            returns_set,
+            extension: extension_of(found),
+        });
+    }
+    let found = support::all().find(|function| function.oid == oid)?;
+    let (returns, extension) = (found.returns, found.extension());
+    Some(BuiltIn { name: &found.name, args: &found.args, returns, returns_set: false, extension })
+}
+
+/// Returns a function as `regproc` writes it, or with the types of its arguments as `regprocedure` does.
+pub(super) fn reference(catalog: &SessionCatalog, oid: u32, with_types: bool) -> Option<String> {
+    let (name, types) = match routine(catalog, oid) {
+        Some(routine) => (shown_name(catalog, routine), routine.input_types()),
+        None => {
+            let found = built_in(oid)?;
+            (members::shown_name(catalog, found.extension, &quote_identifier(found.name)), found.args.to_vec())
+        }
+    };
+    let types = Vec::from_iter(types.into_iter().map(|ty| type_name(catalog, ty))).join(",");
+    Some(if with_types { format!("{name}({types})") } else { name })
+}
+
 /// The answer of the function `name` about the built-in function with this OID.
 fn of_built_in(catalog: &SessionCatalog, name: &str, oid: u32) -> Option<String> {
-    let (_, function) = function::all().find(|(id, _)| function_oid(*id) == oid)?;
+    let function = built_in(oid)?;
     match name {
         "pg_get_function_arguments" | "pg_get_function_identity_arguments" => {
             Some(Vec::from_iter(function.args.iter().map(|ty| type_name(catalog, *ty))).join(", "))

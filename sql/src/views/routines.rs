@@ -1,13 +1,15 @@
 //! Functions and triggers of users, in `pg_proc`, `pg_trigger` and `information_schema`.
 
+use std::sync::Arc;
+
 use super::{Output, SystemViews, array, flag, int2, int4, letter, oid, routine_text, text, yes_no};
 use crate::{
     catalog::{
-        Column, ColumnId, builtin,
+        Column, ColumnId, Trigger, builtin,
         routine::{Event, Language, Mode, Timing},
     },
     expr::function::Volatility,
-    types::{Array, DataType, Value, format_type},
+    types::{Array, DataType, Value},
 };
 
 /// `pg_language.oid` of PL/pgSQL.
@@ -23,6 +25,7 @@ impl SystemViews {
             let has_names = parameters.iter().any(|parameter| !parameter.name.is_empty());
             let list =
                 |there: bool, element, values: Vec<Value>| if there { array(element, values) } else { Value::Null };
+            let defaults: Vec<&str> = parameters.iter().filter_map(|one| one.default.as_deref()).collect();
             let settings = routine.settings.iter().map(|(name, value)| text(format!("{name}={value}"))).collect();
             output.row([
                 ("oid", oid(routine.oid)),
@@ -42,7 +45,7 @@ impl SystemViews {
                 ("provolatile", letter(volatility(routine.volatility))),
                 ("proparallel", letter(routine.parallel)),
                 ("pronargs", int2(types.len() as i64)),
-                ("pronargdefaults", int2(parameters.iter().filter(|one| one.default.is_some()).count() as i64)),
+                ("pronargdefaults", int2(defaults.len() as i64)),
                 ("prorettype", oid(routine.returns.0)),
                 ("proargtypes", Value::Array(Box::new(Array { element: DataType::OID, values: types }))),
                 (
@@ -61,6 +64,7 @@ impl SystemViews {
                     "proargnames",
                     list(has_names, DataType::TEXT, parameters.iter().map(|one| text(one.name.as_str())).collect()),
                 ),
+                ("proargdefaults", if defaults.is_empty() { Value::Null } else { text(defaults.join(", ")) }),
                 ("prosrc", text(if routine.is_standard_body { "" } else { &routine.body })),
                 ("prosqlbody", if routine.is_standard_body { text(routine.body.as_str()) } else { Value::Null }),
                 ("proconfig", list(!routine.settings.is_empty(), DataType::TEXT, settings)),
@@ -71,18 +75,12 @@ impl SystemViews {
 
     pub(super) fn pg_trigger(&self, output: &mut Output<'_>) {
         for trigger in self.catalog.snapshot.routines.triggers() {
-            let bit = |event: &Event| match event {
-                Event::Insert => 4,
-                Event::Delete => 8,
-                Event::Update => 16,
-                Event::Truncate => 32,
-            };
             let timing = match trigger.timing {
                 Timing::Before => 2,
                 Timing::After => 0,
                 Timing::InsteadOf => 64,
             };
-            let kind = trigger.events.iter().map(bit).sum::<i64>() + timing + i64::from(trigger.each_row);
+            let kind = trigger.events.iter().map(event_bit).sum::<i64>() + timing + i64::from(trigger.each_row);
             let columns = trigger.columns.iter().map(|column| int2(i64::from(column.0))).collect();
             let arguments: Vec<u8> =
                 trigger.arguments.iter().flat_map(|argument| argument.bytes().chain([0])).collect();
@@ -112,9 +110,21 @@ impl SystemViews {
     }
 
     pub(super) fn information_routines(&self, output: &mut Output<'_>) {
-        for routine in self.catalog.snapshot.routines.all() {
-            let returns = if routine.is_procedure { Value::Null } else { text(format_type(routine.returns, -1)) };
-            output.row([
+        let reader = self.reader();
+        for routine in self.catalog.snapshot.routines.all().filter(|routine| reader.may_use_routine(routine)) {
+            let mut result = Vec::new();
+            if !routine.is_procedure {
+                let [ty, (_, schema), (_, name)] =
+                    self.type_columns(&Column::plain(ColumnId(0), String::new(), routine.returns, -1));
+                result = vec![
+                    ty,
+                    ("type_udt_catalog", output.catalog()),
+                    ("type_udt_schema", schema),
+                    ("type_udt_name", name),
+                ];
+                result.extend([("dtd_identifier", text("0")), ("is_null_call", yes_no(routine.strict))]);
+            }
+            output.row(result.into_iter().chain([
                 ("specific_catalog", output.catalog()),
                 ("specific_schema", text(routine.schema.as_str())),
                 ("specific_name", text(format!("{}_{}", routine.name, routine.oid))),
@@ -122,19 +132,26 @@ impl SystemViews {
                 ("routine_schema", text(routine.schema.as_str())),
                 ("routine_name", text(routine.name.as_str())),
                 ("routine_type", text(if routine.is_procedure { "PROCEDURE" } else { "FUNCTION" })),
-                ("data_type", returns),
                 ("routine_body", text(if routine.language == Language::Sql { "SQL" } else { "EXTERNAL" })),
-                ("routine_definition", text(routine.body.as_str())),
+                (
+                    "routine_definition",
+                    if reader.knows_owner(&routine.owner) { text(routine.body.as_str()) } else { Value::Null },
+                ),
                 ("external_language", text(if routine.language == Language::Sql { "SQL" } else { "PLPGSQL" })),
                 ("is_deterministic", yes_no(routine.volatility == Volatility::Immutable)),
-                ("is_null_call", yes_no(routine.strict)),
+                ("parameter_style", text("GENERAL")),
+                ("sql_data_access", text("MODIFIES")),
+                ("schema_level_routine", yes_no(true)),
+                ("max_dynamic_result_sets", int4(0)),
+                ("as_locator", yes_no(false)),
+                ("is_udt_dependent", yes_no(false)),
                 ("security_type", text(if routine.security_definer { "DEFINER" } else { "INVOKER" })),
-            ]);
+            ]));
         }
     }
 
     pub(super) fn information_parameters(&self, output: &mut Output<'_>) {
-        for routine in self.catalog.snapshot.routines.all() {
+        for routine in self.catalog.snapshot.routines.all().filter(|routine| self.reader().may_use_routine(routine)) {
             for (parameter, position) in routine.parameters.iter().zip(1..) {
                 let mode = match parameter.mode {
                     Mode::In | Mode::Variadic => "IN",
@@ -154,6 +171,7 @@ impl SystemViews {
                         if parameter.name.is_empty() { Value::Null } else { text(parameter.name.as_str()) },
                     ),
                     ("udt_catalog", output.catalog()),
+                    ("dtd_identifier", text(position.to_string())),
                     ("parameter_default", parameter.default.as_deref().map_or(Value::Null, text)),
                 ];
                 row.extend(self.type_columns(&Column::plain(ColumnId(0), String::new(), parameter.ty, -1)));
@@ -166,6 +184,12 @@ impl SystemViews {
         for trigger in self.catalog.snapshot.routines.triggers() {
             let Some(table) = self.catalog.snapshot.get(trigger.table) else { continue };
             for event in trigger.events.iter().filter(|event| **event != Event::Truncate) {
+                let is_earlier = |other: &&Arc<Trigger>| {
+                    (other.timing, other.each_row) == (trigger.timing, trigger.each_row)
+                        && other.events.contains(event)
+                        && other.name <= trigger.name
+                };
+                let order = self.catalog.snapshot.routines.triggers_of(table.id).iter().filter(is_earlier).count();
                 output.row([
                     ("trigger_catalog", output.catalog()),
                     ("trigger_schema", text(table.schema.as_str())),
@@ -174,7 +198,7 @@ impl SystemViews {
                     ("event_object_catalog", output.catalog()),
                     ("event_object_schema", text(table.schema.as_str())),
                     ("event_object_table", text(table.name.as_str())),
-                    ("action_order", int4(1)),
+                    ("action_order", int4(order as i64)),
                     ("action_condition", trigger.condition.as_ref().map_or(Value::Null, |one| text(one.as_str()))),
                     ("action_statement", text(routine_text::action(&self.catalog, trigger))),
                     ("action_orientation", text(if trigger.each_row { "ROW" } else { "STATEMENT" })),
@@ -184,6 +208,16 @@ impl SystemViews {
                 ]);
             }
         }
+    }
+}
+
+/// The bit of an event in `pg_trigger.tgtype`.
+pub(super) fn event_bit(event: &Event) -> i64 {
+    match event {
+        Event::Insert => 4,
+        Event::Delete => 8,
+        Event::Update => 16,
+        Event::Truncate => 32,
     }
 }
 

@@ -4,6 +4,7 @@ use txn::Txn;
 
 use super::{Output, SystemViews, array, flag, int8, text};
 use crate::{
+    catalog::role::predefined,
     error::{Result, SqlError, SqlState},
     security::{all_tickets, audit, credential},
     types::{DataType, Value, datetime::POSTGRES_EPOCH_MICROS},
@@ -21,7 +22,9 @@ impl SystemViews {
     /// Which factors each role has.
     pub(super) async fn locus_factors(&self, output: &mut Output<'_>, txn: &mut Txn) -> Result<()> {
         let reader = self.reader();
-        for role in self.catalog.snapshot.roles.iter().filter(|role| reader.is(role.oid)) {
+        for role in
+            self.catalog.snapshot.roles.iter().filter(|role| reader.is(role.oid) && !predefined::contains(role.oid))
+        {
             let found = credential(txn, role.oid).await?;
             let otp = match &found.otp {
                 None => "none",

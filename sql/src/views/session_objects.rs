@@ -50,7 +50,7 @@ pub(super) fn list_locks(session: &Activity, output: &mut Output<'_>) {
         ]
     };
     let locks = session.locks.lock();
-    for (locked, mode) in locks.of_session.union(&locks.of_transaction) {
+    for (locked, mode) in locks.all() {
         let mut row = match *locked {
             Locked::Table(table) => vec![("locktype", text("relation")), ("relation", oid(table))],
             Locked::Advisory(Lock::Number(number)) => advisory((number >> 32) as u32, number as u32, 1),

@@ -1,36 +1,39 @@
 //! Types; and functions, access methods, collations, which are the same in every cluster.
 
-use super::{Output, SystemViews, flag, int2, int4, letter, objects::collation, oid, text};
+use super::{Output, SystemViews, flag, int2, int4, letter, members, objects::collation, oid, support, text};
 use crate::{
+    bind::extension_of,
     catalog::{details::Method, remarks::COLLATIONS, role::BOOTSTRAP_OID, system::PG_CATALOG_OID, types::row_type},
     expr::function::{self, Volatility},
-    search::CONFIGS,
     types::{
-        Array, DataType, Value,
+        DataType, Value,
         described::range,
         registry,
         user::{Domain, with_names},
     },
 };
 
-/// Input functions that clients ask for to tell types apart (the driver for JDBC does): name and OID as in PostgreSQL. Nobody can call
-/// them.
-pub(crate) const INPUT_FUNCTIONS: [(&str, u32); 4] =
-    [("array_in", 750), ("record_in", 2290), ("domain_in", 2597), ("enum_in", 3504)];
+/// Returns the OID of the function of a type whose name ends so: `in`, `out`, `recv` or `send`.
+fn type_function(ty: DataType, suffix: &str) -> Value {
+    oid(support::named(&(support::stem(ty) + suffix)).unwrap_or(0))
+}
 
-fn input_function(ty: DataType) -> u32 {
-    let name = match registry::get(ty).map(|info| info.kind) {
-        Some('e') => "enum_in",
-        Some('d') => "domain_in",
-        Some('c') => "record_in",
-        _ if ty.is_array() && !matches!(ty, DataType::INT2VECTOR | DataType::OIDVECTOR) => "array_in",
-        _ => return 0,
-    };
-    INPUT_FUNCTIONS.iter().find(|(known, _)| *known == name).map_or(0, |(_, oid)| *oid)
+/// `typalign`: nothing is aligned here, but clients of the binary formats expect PostgreSQL's letters.
+pub(super) fn alignment(ty: DataType) -> char {
+    let len = |ty| registry::get(ty).map_or(-1, |info| info.len);
+    match (ty, len(ty)) {
+        (DataType::NAME | DataType::UUID | DataType::UNKNOWN, _) | (_, 1) => 'c',
+        (DataType::MACADDR8, _) => 'i',
+        (_, 2) => 's',
+        (_, 8..) => 'd',
+        _ if ty.is_composite() || ty == DataType::RECORD => 'd',
+        _ if ty.element().or(ty.range_values()).is_some_and(|inner| alignment(inner) == 'd') => 'd',
+        _ => 'i',
+    }
 }
 
 /// What a domain has from its base type, and what it has of its own.
-fn domain_columns(domain: &Domain) -> [(&'static str, Value); 8] {
+fn domain_columns(domain: &Domain) -> [(&'static str, Value); 11] {
     let len = registry::get(domain.base).map_or(-1, |info| i64::from(info.len));
     [
         ("typlen", int2(len)),
@@ -38,6 +41,9 @@ fn domain_columns(domain: &Domain) -> [(&'static str, Value); 8] {
         ("typcategory", letter(registry::category(domain.base))),
         ("typcollation", oid(collation(domain.base))),
         ("typnotnull", flag(domain.not_null)),
+        ("typalign", letter(alignment(domain.base))),
+        ("typoutput", type_function(domain.base, "out")),
+        ("typsend", type_function(domain.base, "send")),
         ("typstorage", letter(super::objects::storage_letter(domain.base))),
         ("typbasetype", oid(domain.over.unwrap_or(domain.base).0)),
         ("typtypmod", int4(i64::from(if domain.over.is_some() { -1 } else { domain.typmod }))),
@@ -64,14 +70,14 @@ fn type_row(ty: DataType, name: &str, schema: u32, owner: u32) -> Vec<(&'static 
         ("typsubscript", oid(0)),
         ("typelem", oid(ty.element().map_or(0, |element| element.0))),
         ("typarray", oid(ty.array().map_or(0, |array| array.0))),
-        ("typinput", oid(input_function(ty))),
-        ("typoutput", oid(0)),
-        ("typreceive", oid(0)),
-        ("typsend", oid(0)),
+        ("typinput", type_function(ty, "in")),
+        ("typoutput", type_function(ty, "out")),
+        ("typreceive", type_function(ty, "recv")),
+        ("typsend", type_function(ty, "send")),
         ("typmodin", oid(0)),
         ("typmodout", oid(0)),
         ("typanalyze", oid(0)),
-        ("typalign", letter('i')),
+        ("typalign", letter(alignment(ty))),
         ("typstorage", letter(super::objects::storage_letter(ty))),
         ("typnotnull", flag(false)),
         ("typbasetype", oid(0)),
@@ -81,8 +87,8 @@ fn type_row(ty: DataType, name: &str, schema: u32, owner: u32) -> Vec<(&'static 
     ]
 }
 
-/// OIDs of functions begin here, in order of the registry.
-const FIRST_FUNCTION_OID: u32 = 20_000_000;
+/// OIDs of functions begin here, in order of the registry: below those of users, by which tools tell what is built in.
+const FIRST_FUNCTION_OID: u32 = 4_000;
 
 pub(crate) fn function_oid(id: crate::expr::FunctionId) -> u32 {
     FIRST_FUNCTION_OID + id.0
@@ -91,7 +97,8 @@ pub(crate) fn function_oid(id: crate::expr::FunctionId) -> u32 {
 impl SystemViews {
     pub(super) fn pg_type(&self, output: &mut Output<'_>) {
         for info in registry::all() {
-            output.row(type_row(info.oid, info.name, PG_CATALOG_OID, BOOTSTRAP_OID));
+            let (schema, owner) = members::home(&self.catalog.snapshot, registry::extension(info.oid));
+            output.row(type_row(info.oid, info.name, schema, owner));
         }
         self.row_types(output);
         for ty in self.catalog.snapshot.types() {
@@ -157,49 +164,30 @@ impl SystemViews {
         }
     }
 
-    pub(super) fn pg_ts_config(&self, output: &mut Output<'_>) {
-        for (name, id, _) in CONFIGS {
-            output.row([
-                ("oid", oid(id)),
-                ("cfgname", text(name)),
-                ("cfgnamespace", oid(PG_CATALOG_OID)),
-                ("cfgowner", oid(BOOTSTRAP_OID)),
-                ("cfgparser", oid(3722)),
-            ]);
-        }
-    }
-
     pub(super) fn pg_proc(&self, output: &mut Output<'_>) {
+        let snapshot = &self.catalog.snapshot;
         for (id, function) in function::all().filter(|(_, function)| !function.operator) {
-            let args = function.args.iter().map(|ty| oid(ty.0)).collect();
             let volatility = match function.volatility {
                 Volatility::Immutable => 'i',
                 Volatility::Stable => 's',
                 Volatility::Volatile => 'v',
             };
-            output.row([
-                ("oid", oid(function_oid(id))),
-                ("proname", text(function.name)),
-                ("pronamespace", oid(PG_CATALOG_OID)),
-                ("proowner", oid(BOOTSTRAP_OID)),
-                ("prolang", oid(12)),
-                ("procost", Value::Float4(1.0)),
+            let home = members::home(snapshot, extension_of(function));
+            let mut row = function_row(function_oid(id), function.name, &function.args, function.returns, home);
+            row.extend([
                 ("prorows", Value::Float4(if function.returns_set { 1000.0 } else { 0.0 })),
-                ("provariadic", oid(0)),
-                ("prosupport", oid(0)),
+                ("provariadic", oid(function.args.last().filter(|_| function.variadic).map_or(0, |ty| ty.0))),
                 ("prokind", letter(if matches!(function.body, function::Body::Aggregate(_)) { 'a' } else { 'f' })),
-                ("prosecdef", flag(false)),
-                ("proleakproof", flag(false)),
                 ("proisstrict", flag(function.strict)),
                 ("proretset", flag(function.returns_set)),
                 ("provolatile", letter(volatility)),
-                ("proparallel", letter('s')),
-                ("pronargs", int2(function.args.len() as i64)),
-                ("pronargdefaults", int2(0)),
-                ("prorettype", oid(function.returns.0)),
-                ("proargtypes", Value::Array(Box::new(Array { element: DataType::OID, values: args }))),
-                ("prosrc", text(function.name)),
             ]);
+            output.row(row);
+        }
+        for function in support::all() {
+            let home = members::home(snapshot, function.extension());
+            let row = function_row(function.oid, &function.name, &function.args, function.returns, home);
+            output.row(row.into_iter().chain([("prokind", letter(function.kind))]));
         }
     }
 
@@ -240,10 +228,49 @@ impl SystemViews {
                 ("lanispl", flag(name == "plpgsql")),
                 ("lanpltrusted", flag(name != "internal")),
                 // `\dL` lists the languages that have a handler.
-                ("lanplcallfoid", oid(if name == "plpgsql" { id - 3 } else { 0 })),
+                ("lanplcallfoid", oid(support::named(&format!("{name}_call_handler")).unwrap_or(0))),
                 ("laninline", oid(0)),
                 ("lanvalidator", oid(0)),
             ]);
         }
+    }
+}
+
+/// A row of `pg_proc` for a plain function that is built in. `home`: the OIDs of its schema and its owner.
+fn function_row(
+    id: u32,
+    name: &str,
+    args: &[DataType],
+    returns: DataType,
+    home: (u32, u32),
+) -> Vec<(&'static str, Value)> {
+    vec![
+        ("oid", oid(id)),
+        ("proname", text(name)),
+        ("pronamespace", oid(home.0)),
+        ("proowner", oid(home.1)),
+        ("prolang", oid(12)),
+        ("procost", Value::Float4(1.0)),
+        ("prorows", Value::Float4(0.0)),
+        ("provariadic", oid(0)),
+        ("prosupport", oid(0)),
+        ("prosecdef", flag(false)),
+        ("proleakproof", flag(false)),
+        ("proisstrict", flag(true)),
+        ("proretset", flag(false)),
+        ("provolatile", letter('i')),
+        ("proparallel", letter('s')),
+        ("pronargs", int2(args.len() as i64)),
+        ("pronargdefaults", int2(0)),
+        ("prorettype", oid(returns.0)),
+        ("proargtypes", super::objects::oidvector(args.iter().map(|ty| ty.0))),
+        ("prosrc", text(name)),
+    ]
+}
+
+/// Aggregates are not made of other functions here, so only their own OIDs are told.
+pub(super) fn pg_aggregate(output: &mut Output<'_>) {
+    for (id, _) in function::all().filter(|(_, function)| matches!(function.body, function::Body::Aggregate(_))) {
+        output.row([("aggfnoid", oid(function_oid(id)))]);
     }
 }

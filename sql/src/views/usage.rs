@@ -13,7 +13,7 @@ use crate::{
 
 type Fields = Vec<(&'static str, Value)>;
 
-fn table_fields(output: &Output<'_>, relation: &Relation) -> Fields {
+pub(super) fn table_fields(output: &Output<'_>, relation: &Relation) -> Fields {
     vec![
         ("table_catalog", output.catalog()),
         ("table_schema", text(relation.schema.as_str())),
@@ -21,19 +21,23 @@ fn table_fields(output: &Output<'_>, relation: &Relation) -> Fields {
     ]
 }
 
-fn relations(views: &SystemViews) -> impl Iterator<Item = &Arc<Relation>> {
-    let relations = views.catalog.snapshot.relations();
-    relations
-        .filter(|relation| is_standard(&views.catalog, relation) && !matches!(relation.kind, RelationKind::Sequence(_)))
+/// Returns the relations of users that the reader is shown.
+pub(super) fn listed(views: &SystemViews) -> impl Iterator<Item = &Arc<Relation>> {
+    views.catalog.snapshot.relations().filter(|relation| is_standard(views, relation))
+}
+
+/// The same without sequences.
+pub(super) fn relations(views: &SystemViews) -> impl Iterator<Item = &Arc<Relation>> {
+    listed(views).filter(|relation| !matches!(relation.kind, RelationKind::Sequence(_)))
 }
 
 /// Returns the fields of a row for each privilege of an item, if it is the reader's business.
-fn grants(views: &SystemViews, relation: &Relation, item: &AclItem) -> Vec<(&'static str, Fields)> {
+pub(super) fn grants(views: &SystemViews, owner: &str, item: &AclItem) -> Vec<(&'static str, Fields)> {
     let (roles, reader) = (&views.catalog.snapshot.roles, views.reader());
     let is_known = item.grantee == PUBLIC || reader.knows(item.grantee) || reader.knows(item.grantor);
     let grantee = if item.grantee == PUBLIC { "PUBLIC".to_owned() } else { roles.name(item.grantee) };
     let names = item.privileges.names().filter(|_| is_known).map(|(privilege, name)| {
-        let is_grantable = item.grantable.contains(privilege) || item.grantee == roles.oid(&relation.owner);
+        let is_grantable = item.grantable.contains(privilege) || roles.acts_as(item.grantee, roles.oid(owner));
         (
             name,
             vec![
@@ -56,7 +60,7 @@ fn acl_of(views: &SystemViews, relation: &Relation) -> Acl {
 
 pub(super) fn table_privileges(views: &SystemViews, output: &mut Output<'_>) {
     for relation in relations(views) {
-        for (name, grant) in acl_of(views, relation).0.iter().flat_map(|item| grants(views, relation, item)) {
+        for (name, grant) in acl_of(views, relation).0.iter().flat_map(|item| grants(views, &relation.owner, item)) {
             output.row(
                 [table_fields(output, relation), grant, vec![("with_hierarchy", yes_no(name == "SELECT"))]].concat(),
             );
@@ -70,7 +74,7 @@ pub(super) fn column_privileges(views: &SystemViews, output: &mut Output<'_>) {
         for column in relation.columns() {
             let items =
                 of_table.0.iter().chain(relation.column_acls.get(&column.id).into_iter().flat_map(|acl| &acl.0));
-            for (name, grant) in items.flat_map(|item| grants(views, relation, item)) {
+            for (name, grant) in items.flat_map(|item| grants(views, &relation.owner, item)) {
                 if matches!(name, "SELECT" | "INSERT" | "UPDATE" | "REFERENCES") {
                     output.row(
                         [table_fields(output, relation), grant, vec![("column_name", text(column.name.as_str()))]]

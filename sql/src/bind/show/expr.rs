@@ -125,6 +125,7 @@ impl<'p> ExprPrinter<'p> {
     /// Prints an expression in the parser's words, and its parts in ours.
     fn as_written(&mut self, syntax: &Syntax) -> Option<()> {
         let (open, close) = match syntax {
+            Syntax::Identifier(_) | Syntax::QualifiedWildcard(..) if !self.out.renamed.is_empty() => return None,
             Syntax::Identifier(table) if self.expressions.is_table(syntax) => {
                 return self.word(&quote_identifier(&fold(table)));
             }
@@ -241,7 +242,9 @@ impl<'p> ExprPrinter<'p> {
             levels().take(depth + 1).flat_map(|scope| &scope.tables).filter(|other| other.alias == table.alias).count();
         let twins =
             scope.columns.iter().filter(|other| (other.table, &other.name) == (found.table, &found.name)).count();
-        self.out.push(&match (self.out.is_qualified, table.alias.as_str()) {
+        let alias =
+            self.out.renamed.get(&table.alias).filter(|_| table.schema.is_some()).unwrap_or(&table.alias).clone();
+        self.out.push(&match (self.out.is_qualified, alias.as_str()) {
             (false, "") => "VALUE".to_owned(),
             (false, _) => quote_identifier(name),
             (true, alias) if alias.is_empty() || namesakes > 1 || twins > 1 => return None,

@@ -10,6 +10,7 @@ pub fn extension_of(function: &Function) -> Option<&'static str> {
     let of_type = function.args.iter().chain([&function.returns]).find_map(|ty| registry::extension(*ty));
     of_type.or(match function.name {
         "digest" | "hmac" | "gen_random_bytes" | "crypt" | "gen_salt" => Some("pgcrypto"),
+        "pg_stat_statements_reset" => Some("pg_stat_statements"),
         "unaccent" => Some("unaccent"),
         name if name.starts_with("uuid_") => Some("uuid-ossp"),
         name if name.ends_with("similarity") || ["show_trgm", "show_limit", "set_limit"].contains(&name) => {

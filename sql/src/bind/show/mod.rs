@@ -6,15 +6,14 @@
 //! and the caller shows the text as it is kept, which means the same.
 
 mod call;
+mod change;
 mod expr;
 mod extension;
 mod query;
 
 pub use extension::extension_of;
 
-use std::sync::Arc;
-
-use sqlparser::ast;
+use std::{collections::BTreeMap, sync::Arc};
 
 use self::{expr::ExprPrinter, query::QueryPrinter};
 use super::{
@@ -23,7 +22,7 @@ use super::{
     view::query_of,
 };
 use crate::{
-    catalog::{Relation, Routine, SessionCatalog},
+    catalog::{Relation, Routine, SessionCatalog, descriptor::NamedRelation},
     names::quote_identifier,
     parse,
     plan::OutputColumn,
@@ -68,7 +67,30 @@ pub fn show_expression(text: &str, subject: Subject<'_>, is_pretty: bool, catalo
 /// Returns the query of a view as it is shown, without the semicolon.
 pub fn show_view(view: &Arc<Relation>, is_pretty: bool, catalog: &SessionCatalog) -> Option<String> {
     view.query().filter(|(query, _)| query.len() <= TEXT_BYTES_MAX)?;
-    let mut out = Text::new(catalog, is_pretty, true);
+    let renamed = renamed_relations(view, catalog);
+    let print = |renamed| view_text(view, Text { renamed, ..Text::new(catalog, is_pretty, true) });
+    // Where the new names cannot be put everywhere, the old ones stay as aliases.
+    (!renamed.is_empty()).then(|| print(renamed)).flatten().or_else(|| print(BTreeMap::new()))
+}
+
+/// Returns the present names of the relations that a view knows by others, unless such a name means something else in it.
+fn renamed_relations(view: &Relation, catalog: &SessionCatalog) -> BTreeMap<String, String> {
+    let Some((query, meanings)) = view.query() else { return BTreeMap::new() };
+    let words: Vec<String> = query.split(|c: char| !c.is_alphanumeric() && c != '_').map(str::to_lowercase).collect();
+    let named: Vec<(&NamedRelation, &String)> =
+        meanings.relations.iter().filter_map(|then| Some((then, &catalog.snapshot.get(then.id)?.name))).collect();
+    let is_free = |(then, now): &&(&NamedRelation, &String)| {
+        let is_word = now.chars().all(|c| c.is_alphanumeric() || c == '_');
+        let is_used = if is_word { words.contains(&now.to_lowercase()) } else { query.contains(*now) };
+        let has_namesake =
+            named.iter().any(|(other, name)| other.id != then.id && (other.name == then.name || name == now));
+        then.name != **now && !is_used && !has_namesake
+    };
+    named.iter().filter(is_free).map(|(then, now)| (then.name.clone(), (*now).clone())).collect()
+}
+
+fn view_text(view: &Arc<Relation>, mut out: Text) -> Option<String> {
+    let catalog = &out.catalog.clone();
     let outputs: Vec<_> = view.columns().iter().map(|column| (column.name.clone(), column.ty)).collect();
     stack::with_all(|| {
         let binder = Binder::new(catalog, "", Vec::new());
@@ -80,7 +102,7 @@ pub fn show_view(view: &Arc<Relation>, is_pretty: bool, catalog: &SessionCatalog
     Some(out.text)
 }
 
-/// Returns a body in SQL's own form as it is shown, if it is an expression or consists of queries.
+/// Returns a body in SQL's own form as it is shown, if it is an expression or consists of statements of the usual forms.
 pub fn show_body(routine: &Routine, catalog: &SessionCatalog) -> Option<String> {
     let (text, types) =
         (Some(body_text(routine)).filter(|text| text.len() <= TEXT_BYTES_MAX)?, routine.argument_types(catalog));
@@ -104,9 +126,8 @@ pub fn show_body(routine: &Routine, catalog: &SessionCatalog) -> Option<String> 
         out.indent = 1;
         for parsed in parse::parse(&text).ok()? {
             let parse::Body::Sql(syntax) = &parsed.body else { continue };
-            let ast::Statement::Query(query) = &**syntax else { return None };
             QueryPrinter { binder: &binder, up: None, ctes: None, out: &mut out, shows_names: true }
-                .query(query, None)?;
+                .statement(syntax)?;
             out.push(";\n");
         }
         out.push("END");
@@ -128,6 +149,8 @@ struct Text {
     is_qualified: bool,
     /// Those of a routine, as they are shown.
     parameters: Vec<String>,
+    /// The names that relations without an alias go by now, by those in the text.
+    renamed: BTreeMap<String, String>,
 }
 
 impl Text {
@@ -143,6 +166,7 @@ impl Text {
             is_pretty,
             is_qualified,
             parameters: Vec::new(),
+            renamed: BTreeMap::new(),
         }
     }
 

@@ -68,11 +68,11 @@ impl QueryPrinter<'_> {
         Some(())
     }
 
-    fn printer<'s>(&'s mut self, scope: &'s Scope) -> ExprPrinter<'s> {
+    pub fn printer<'s>(&'s mut self, scope: &'s Scope) -> ExprPrinter<'s> {
         ExprPrinter::new(self.binder, Names { scope, up: self.up }, &self.ctes, self.out)
     }
 
-    fn scope(&self, from: &[ast::TableWithJoins]) -> Option<Scope> {
+    pub fn scope(&self, from: &[ast::TableWithJoins]) -> Option<Scope> {
         Some(
             self.binder
                 .from(from, Surroundings { up: self.up, ctes: &self.ctes, locks: &[], identifies: false })
@@ -157,15 +157,7 @@ impl QueryPrinter<'_> {
         }
         list.print(&mut printer, outputs, shows_names)?;
         drop(printer);
-        for (position, table) in select.from.iter().enumerate() {
-            if position == 0 {
-                self.out.line(-6, " FROM ");
-            } else {
-                self.out.push(",");
-                self.out.line(-4, "");
-            }
-            self.joins(table, &scope)?;
-        }
+        self.tables(" FROM ", &select.from, &scope)?;
         let mut printer = self.printer(&scope);
         printer.expressions.windows = &select.named_window;
         if let Some(selection) = &select.selection {
@@ -197,6 +189,20 @@ impl QueryPrinter<'_> {
             &order.iter().map(|key| Some((&key.expr, direction(&key.options)?))).collect::<Option<Vec<_>>>()?,
             true,
         )
+    }
+
+    /// Prints the list behind FROM or USING.
+    pub fn tables(&mut self, word: &str, tables: &[ast::TableWithJoins], all: &Scope) -> Option<()> {
+        for (position, table) in tables.iter().enumerate() {
+            if position == 0 {
+                self.out.line(-6, word);
+            } else {
+                self.out.push(",");
+                self.out.line(-4, "");
+            }
+            self.joins(table, all)?;
+        }
+        Some(())
     }
 
     fn joins(&mut self, table: &ast::TableWithJoins, all: &Scope) -> Option<()> {
@@ -250,7 +256,7 @@ impl QueryPrinter<'_> {
         Some(())
     }
 
-    fn factor(&mut self, factor: &TableFactor, all: &Scope) -> Option<()> {
+    pub fn factor(&mut self, factor: &TableFactor, all: &Scope) -> Option<()> {
         let (call, alias, has_ordinality) = match factor {
             TableFactor::Table { name, alias, args: None, .. } => return self.table(name, alias.as_ref()),
             TableFactor::NestedJoin { table_with_joins, alias: None } => return self.joins(table_with_joins, all),
@@ -305,16 +311,19 @@ impl QueryPrinter<'_> {
     }
 
     /// Prints a relation by the name that it has now. The one that the view knows it by becomes an alias.
-    fn table(&mut self, written: &ast::ObjectName, alias: Option<&ast::TableAlias>) -> Option<()> {
+    pub fn table(&mut self, written: &ast::ObjectName, alias: Option<&ast::TableAlias>) -> Option<()> {
         if alias.is_some_and(|alias| !alias.columns.is_empty()) {
             return None;
         }
         let (schema, mut name) = qualified(written).ok()?;
-        let known_as = alias.map_or(name.clone(), |alias| fold(&alias.name));
+        let mut known_as = alias.map_or(name.clone(), |alias| fold(&alias.name));
         let is_cte =
             |name: &str| std::iter::successors(self.ctes.as_ref(), |cte| cte.up.as_ref()).any(|cte| cte.name == name);
         if schema.is_some() || !is_cte(&name) {
             let relation = self.binder.relation(written).ok()?;
+            if alias.is_none() && self.out.renamed.contains_key(&name) {
+                known_as.clone_from(&relation.name);
+            }
             name.clone_from(&relation.name);
             if is_cte(&name) || self.binder.catalog.relation(None, &name).is_none_or(|found| found.id != relation.id) {
                 self.out.push(&format!("{}.", quote_identifier(&relation.schema)));
@@ -329,12 +338,12 @@ impl QueryPrinter<'_> {
 }
 
 /// The output columns, each with its expression unless it is a plain column.
-struct SelectList {
-    items: Vec<(output::SelectItem, Option<Syntax>)>,
+pub(super) struct SelectList {
+    pub items: Vec<(output::SelectItem, Option<Syntax>)>,
 }
 
 impl SelectList {
-    fn new(printer: &mut ExprPrinter<'_>, projection: &[SelectItem]) -> Option<SelectList> {
+    pub fn new(printer: &mut ExprPrinter<'_>, projection: &[SelectItem]) -> Option<SelectList> {
         let mut items = Vec::new();
         for written in projection {
             for item in printer.expressions.select_items(std::slice::from_ref(written)).ok()? {
@@ -380,7 +389,7 @@ impl SelectList {
         printer.word(")")
     }
 
-    fn print(&self, printer: &mut ExprPrinter<'_>, outputs: &Outputs, shows_names: bool) -> Option<()> {
+    pub fn print(&self, printer: &mut ExprPrinter<'_>, outputs: &Outputs, shows_names: bool) -> Option<()> {
         for (position, ((item, syntax), (name, ty))) in self.items.iter().zip(outputs).enumerate() {
             printer.word(if position == 0 { " " } else { "," })?;
             if position > 0 && !matches!(syntax, Some(Syntax::Case { .. })) {
@@ -425,7 +434,7 @@ impl SelectList {
 }
 
 /// Prints an output column. Only a literal is shown with the type that it gets there.
-fn output(printer: &mut ExprPrinter<'_>, syntax: &Syntax, ty: DataType) -> Option<()> {
+pub(super) fn output(printer: &mut ExprPrinter<'_>, syntax: &Syntax, ty: DataType) -> Option<()> {
     let is_unknown = printer.type_of(syntax)? == DataType::UNKNOWN;
     printer.operand(syntax, if is_unknown { ty } else { DataType::ANY }, Binding::Loosest)
 }

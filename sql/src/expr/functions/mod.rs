@@ -32,6 +32,7 @@ mod range;
 pub mod record;
 mod search;
 mod search_json;
+mod search_steps;
 mod size;
 mod spelling;
 pub mod system;
@@ -75,6 +76,7 @@ pub(super) fn register(registry: &mut Registry) {
     encoding::register(registry);
     spelling::register(registry);
     search_json::register(registry);
+    search_steps::register(registry);
     internal::register(registry);
     ordered::register(registry);
     aggregate::register(registry);

@@ -126,8 +126,9 @@ fn types_and_settings(registry: &mut Registry) {
 fn setting(call: &Call<'_>, name: &str, missing_ok: bool) -> Result<Option<String>> {
     let session = &call.context.session;
     let lower = name.to_ascii_lowercase();
-    if let Some(value) = session.settings.get(&lower) {
-        return Ok(Some(value.clone()));
+    let pending = call.context.catalog.as_ref().and_then(|catalog| catalog.pending_setting(&lower));
+    if let Some(value) = pending.or_else(|| session.settings.get(&lower).cloned()) {
+        return Ok(Some(value));
     }
     match lower.as_str() {
         "timezone" => Ok(Some(session.time_zone.clone())),
@@ -172,6 +173,7 @@ pub const CATALOG_FUNCTIONS: &[&str] = &[
     "pg_get_functiondef(oid) text",
     "pg_get_function_arguments(oid) text",
     "pg_get_function_identity_arguments(oid) text",
+    "pg_get_function_arg_default(oid, int4) text",
     "pg_get_function_result(oid) text",
     "pg_get_function_sqlbody(oid) text",
     "pg_get_triggerdef(oid) text",
@@ -181,6 +183,8 @@ pub const CATALOG_FUNCTIONS: &[&str] = &[
     "pg_get_partkeydef(oid) text",
     "pg_get_statisticsobjdef_columns(oid) text",
     "pg_get_serial_sequence(text, text) text",
+    "pg_relation_is_updatable(regclass, bool) int4",
+    "pg_column_is_updatable(regclass, int2, bool) bool",
     "pg_relation_is_publishable(regclass) bool",
     "pg_relation_size(regclass) int8",
     "pg_relation_size(regclass, text) int8",
@@ -197,6 +201,7 @@ pub const CATALOG_FUNCTIONS: &[&str] = &[
     "to_regclass(text) regclass",
     "to_regproc(text) regproc",
     "to_regprocedure(text) regprocedure",
+    "to_regoperator(text) regoperator",
     "to_regrole(text) regrole",
     "to_regnamespace(text) regnamespace",
 ];

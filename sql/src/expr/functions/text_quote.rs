@@ -9,7 +9,8 @@ use crate::{
 };
 
 pub(super) fn register(registry: &mut Registry) {
-    define!(registry, "quote_ident(text) text", |_, s: &str| quote_identifier(s));
+    define!(registry, "quote_ident(text) text", |call, s: &str| call.context.session.quoted(quote_identifier(s)))
+        .local();
     define!(registry, "quote_literal(text) text", |_, s: &str| quote_literal(s));
     registry
         .add(

@@ -233,8 +233,9 @@ impl Condition {
 /// Sets a savepoint of the session's own, in whatever transaction there is.
 fn set_mark(session: &mut Session, name: &str) -> Result<()> {
     let settings = session.variables.settings.mark();
+    let activity = session.activity.clone();
     let transaction = session.transaction().ok_or_else(super::failed_block)?;
-    transaction.set_savepoint(name, settings);
+    transaction.set_savepoint(name, settings, &activity);
     Ok(())
 }
 
@@ -247,7 +248,9 @@ fn release_mark(session: &mut Session, name: &str) {
 fn return_to_mark(session: &mut Session, name: &str) {
     session.programs.generation += 1;
     let keep_writes = session.database.options.faults.drop_savepoint_undo;
-    let settings = session.transaction().and_then(|transaction| transaction.rollback_to(name, keep_writes));
+    let activity = session.activity.clone();
+    session.variables.forget_pending_settings();
+    let settings = session.transaction().and_then(|transaction| transaction.rollback_to(name, keep_writes, &activity));
     if let Some(settings) = settings {
         session.variables.settings.return_to(settings);
         mirror_characteristics(session);

@@ -325,7 +325,7 @@ impl<'s> Frame<'s> {
             value => value?,
         };
         // `set_config`
-        self.session.variables.apply_pending_settings()?;
+        crate::session::set::apply_pending_settings(self.session)?;
         Ok(Typed { value, ty: expr.ty() })
     }
 

@@ -21,6 +21,7 @@ const ROLES: &str = "SELECT r.rolname AS role, r.rolcanlogin, r.rolsuper, r.rolc
         WHERE m.member = r.oid) AS member_of,
        f.password, f.otp, r.rolname = current_user AS own
 FROM pg_catalog.pg_roles r LEFT JOIN locus.role_factors f ON f.role = r.rolname
+WHERE r.rolname !~ '^pg_'
 ORDER BY r.rolname";
 
 const COLUMNS: [Column; 7] = [
