@@ -14,6 +14,7 @@ use crate::{
     exec::{Deferral, Reservation, change::deferred::Modes},
     plan::Writing,
     settings::{Characteristics, SettingsMark},
+    shared::activity::Activity,
     shared::{Database, signals::Signals},
 };
 
@@ -105,6 +106,7 @@ pub(super) struct SavepointMark {
     pub characteristics: Characteristics,
     pub constraints: Modes,
     pub signals: usize,
+    pub listed_locks: usize,
 }
 
 impl Transaction {
@@ -204,7 +206,7 @@ impl Transaction {
         self.catalog = None;
     }
 
-    pub(super) fn set_savepoint(&mut self, name: &str, settings: SettingsMark) {
+    pub(super) fn set_savepoint(&mut self, name: &str, settings: SettingsMark, activity: &Activity) {
         self.changes.depth = self.savepoints.len() + 1;
         let mark = SavepointMark {
             name: name.to_owned(),
@@ -214,6 +216,7 @@ impl Transaction {
             characteristics: self.characteristics,
             constraints: self.deferral.modes(),
             signals: self.signals.mark(),
+            listed_locks: activity.locks.lock().mark(),
         };
         self.savepoints.push(mark);
     }
@@ -232,7 +235,7 @@ impl Transaction {
     }
 
     /// ROLLBACK TO: undoes what came after; the savepoint stays. The settings to return to. `keep_writes` is a planted fault.
-    pub(super) fn rollback_to(&mut self, name: &str, keep_writes: bool) -> Option<SettingsMark> {
+    pub(super) fn rollback_to(&mut self, name: &str, keep_writes: bool, activity: &Activity) -> Option<SettingsMark> {
         let position = self.find_savepoint(name)?;
         self.savepoints.truncate(position + 1);
         let savepoint = &self.savepoints[position];
@@ -244,6 +247,7 @@ impl Transaction {
         self.characteristics = savepoint.characteristics;
         self.deferral.return_to(&savepoint.constraints);
         self.signals.return_to(savepoint.signals);
+        activity.locks.lock().return_to(savepoint.listed_locks);
         self.changes.return_to(&savepoint.changes);
         self.cursors.retain(|_, cursor| cursor.depth <= position);
         let settings = savepoint.settings.clone();

@@ -1,8 +1,6 @@
 //! The functions of types, as `pg_type` and `pg_range` name them. Drivers tell by these names how a type is sent (Npgsql, Postgrex) and
 //! whether it is an array (JDBC). They are in `pg_proc`, but nobody can call them.
 
-use std::{collections::BTreeMap, sync::LazyLock};
-
 use crate::types::{DataType, registry, user::Kind};
 
 /// The columns that name a function, each with the types of its first argument and of its result; `None` stands for the type itself.
@@ -23,21 +21,10 @@ const CSTRING: DataType = DataType(2275);
 const CSTRING_ARRAY: DataType = DataType(1263);
 const INTERNAL: DataType = DataType(2281);
 
-/// Clients know these OIDs by heart; the others begin at `FIRST_OID`.
-const FIXED_OIDS: [(&str, u32); 4] = [("array_in", 750), ("record_in", 2290), ("domain_in", 2597), ("enum_in", 3504)];
-const FIRST_OID: u32 = 19_000_000;
-
-pub(super) struct TypeFunction {
-    pub oid: u32,
-    pub argument: DataType,
-    pub result: DataType,
-}
-
-/// All of them, by name.
-pub(super) static FUNCTIONS: LazyLock<BTreeMap<String, TypeFunction>> = LazyLock::new(|| {
+/// Returns the name, the type of the first argument and that of the result of each; a name may come several times.
+pub(super) fn all() -> impl Iterator<Item = (String, DataType, DataType)> {
     let of_users = [Kind::Enum, Kind::Domain].into_iter().filter_map(|kind| kind.oid(0));
-    let mut functions = BTreeMap::new();
-    for ty in registry::all().map(|info| info.oid).chain(of_users) {
+    registry::all().map(|info| info.oid).chain(of_users).flat_map(|ty| {
         let general = match registry::get(ty).map(|info| info.kind) {
             Some('e') => DataType::ANYENUM,
             Some('d') => DataType::ANY,
@@ -46,26 +33,14 @@ pub(super) static FUNCTIONS: LazyLock<BTreeMap<String, TypeFunction>> = LazyLock
             _ if ty.is_array() && !ty.is_vector() => DataType::ANYARRAY,
             _ => ty,
         };
-        for (column, argument, result) in ROLES {
-            let Some(name) = name_of(ty, column) else { continue };
-            let fixed = FIXED_OIDS.iter().find(|(known, _)| *known == name);
-            let oid = fixed.map_or(FIRST_OID + functions.len() as u32, |(_, oid)| *oid);
-            functions.entry(name).or_insert(TypeFunction {
-                oid,
-                argument: argument.unwrap_or(general),
-                result: result.unwrap_or(general),
-            });
-        }
-    }
-    functions
-});
-
-/// Returns the OID that a column of `pg_type` or `pg_range` has for a type; 0 where it has no such function.
-pub(super) fn oid_of(ty: DataType, column: &str) -> u32 {
-    name_of(ty, column).and_then(|name| FUNCTIONS.get(&name)).map_or(0, |function| function.oid)
+        ROLES.into_iter().filter_map(move |(column, argument, result)| {
+            Some((name_of(ty, column)?, argument.unwrap_or(general), result.unwrap_or(general)))
+        })
+    })
 }
 
-fn name_of(ty: DataType, column: &str) -> Option<String> {
+/// Returns the function that a column of `pg_type` or `pg_range` names for a type, if it has one.
+pub(super) fn name_of(ty: DataType, column: &str) -> Option<String> {
     const WITH_MODIFIER: [&str; 10] =
         ["bpchar", "varchar", "numeric", "bit", "varbit", "time", "timetz", "timestamp", "timestamptz", "interval"];
     let info = registry::get(ty)?;

@@ -1,12 +1,12 @@
 //! Types; and functions, access methods, collations, which are the same in every cluster.
 
-use super::{Output, SystemViews, flag, int2, int4, letter, objects::collation, oid, text, type_functions};
+use super::{Output, SystemViews, flag, int2, int4, letter, members, objects::collation, oid, support, text, type_functions};
 use crate::{
+    bind::extension_of,
     catalog::{details::Method, remarks::COLLATIONS, role::BOOTSTRAP_OID, system::PG_CATALOG_OID, types::row_type},
     expr::function::{self, Volatility},
-    search::CONFIGS,
     types::{
-        Array, DataType, Value,
+        DataType, Value,
         described::range,
         registry,
         user::{Domain, with_names},
@@ -14,7 +14,7 @@ use crate::{
 };
 
 /// `typalign`, which tells nothing here: values are not laid out as in PostgreSQL.
-fn alignment(ty: DataType) -> char {
+pub(super) fn alignment(ty: DataType) -> char {
     let part = ty.element().or(ty.range_values());
     match (part, registry::get(ty).map_or(-1, |info| info.len)) {
         (Some(part), _) if alignment(part) == 'd' => 'd',
@@ -32,7 +32,7 @@ fn is_by_value(ty: DataType) -> bool {
 }
 
 fn function_column(ty: DataType, column: &'static str) -> (&'static str, Value) {
-    (column, oid(type_functions::oid_of(ty, column)))
+    (column, oid(type_functions::name_of(ty, column).and_then(|name| support::named(&name)).unwrap_or(0)))
 }
 
 /// What a domain has from its base type, and what it has of its own.
@@ -91,45 +91,18 @@ fn type_row(ty: DataType, name: &str, schema: u32, owner: u32) -> Vec<(&'static 
     ]
 }
 
-/// OIDs of functions begin here, in order of the registry.
-const FIRST_FUNCTION_OID: u32 = 20_000_000;
+/// OIDs of functions begin here, in order of the registry: below those of users, by which tools tell what is built in.
+const FIRST_FUNCTION_OID: u32 = 4_000;
 
 pub(crate) fn function_oid(id: crate::expr::FunctionId) -> u32 {
     FIRST_FUNCTION_OID + id.0
 }
 
-/// The row of `pg_proc` for a function that is built in, strict and immutable, and gives one value.
-fn function_row(id: u32, name: &str, args: &[DataType], result: DataType) -> Vec<(&'static str, Value)> {
-    let types = args.iter().map(|ty| oid(ty.0)).collect();
-    vec![
-        ("oid", oid(id)),
-        ("proname", text(name)),
-        ("pronamespace", oid(PG_CATALOG_OID)),
-        ("proowner", oid(BOOTSTRAP_OID)),
-        ("prolang", oid(12)),
-        ("procost", Value::Float4(1.0)),
-        ("prorows", Value::Float4(0.0)),
-        ("provariadic", oid(0)),
-        ("prosupport", oid(0)),
-        ("prokind", letter('f')),
-        ("prosecdef", flag(false)),
-        ("proleakproof", flag(false)),
-        ("proisstrict", flag(true)),
-        ("proretset", flag(false)),
-        ("provolatile", letter('i')),
-        ("proparallel", letter('s')),
-        ("pronargs", int2(args.len() as i64)),
-        ("pronargdefaults", int2(0)),
-        ("prorettype", oid(result.0)),
-        ("proargtypes", Value::Array(Box::new(Array::vector(DataType::OID, types)))),
-        ("prosrc", text(name)),
-    ]
-}
-
 impl SystemViews {
     pub(super) fn pg_type(&self, output: &mut Output<'_>) {
         for info in registry::all() {
-            output.row(type_row(info.oid, info.name, PG_CATALOG_OID, BOOTSTRAP_OID));
+            let (schema, owner) = members::home(&self.catalog.snapshot, registry::extension(info.oid));
+            output.row(type_row(info.oid, info.name, schema, owner));
         }
         self.row_types(output);
         for ty in self.catalog.snapshot.types() {
@@ -195,28 +168,19 @@ impl SystemViews {
         }
     }
 
-    pub(super) fn pg_ts_config(&self, output: &mut Output<'_>) {
-        for (name, id, _) in CONFIGS {
-            output.row([
-                ("oid", oid(id)),
-                ("cfgname", text(name)),
-                ("cfgnamespace", oid(PG_CATALOG_OID)),
-                ("cfgowner", oid(BOOTSTRAP_OID)),
-                ("cfgparser", oid(3722)),
-            ]);
-        }
-    }
-
     pub(super) fn pg_proc(&self, output: &mut Output<'_>) {
+        let snapshot = &self.catalog.snapshot;
         for (id, function) in function::all().filter(|(_, function)| !function.operator) {
             let volatility = match function.volatility {
                 Volatility::Immutable => 'i',
                 Volatility::Stable => 's',
                 Volatility::Volatile => 'v',
             };
-            let mut row = function_row(function_oid(id), function.name, &function.args, function.returns);
+            let home = members::home(snapshot, extension_of(function));
+            let mut row = function_row(function_oid(id), function.name, &function.args, function.returns, home);
             row.extend([
                 ("prorows", Value::Float4(if function.returns_set { 1000.0 } else { 0.0 })),
+                ("provariadic", oid(function.args.last().filter(|_| function.variadic).map_or(0, |ty| ty.0))),
                 ("prokind", letter(if matches!(function.body, function::Body::Aggregate(_)) { 'a' } else { 'f' })),
                 ("proisstrict", flag(function.strict)),
                 ("proretset", flag(function.returns_set)),
@@ -224,8 +188,10 @@ impl SystemViews {
             ]);
             output.row(row);
         }
-        for (name, function) in type_functions::FUNCTIONS.iter() {
-            output.row(function_row(function.oid, name, &[function.argument], function.result));
+        for function in support::all() {
+            let home = members::home(snapshot, function.extension());
+            let row = function_row(function.oid, &function.name, &function.args, function.returns, home);
+            output.row(row.into_iter().chain([("prokind", letter(function.kind))]));
         }
     }
 
@@ -266,10 +232,49 @@ impl SystemViews {
                 ("lanispl", flag(name == "plpgsql")),
                 ("lanpltrusted", flag(name != "internal")),
                 // `\dL` lists the languages that have a handler.
-                ("lanplcallfoid", oid(if name == "plpgsql" { id - 3 } else { 0 })),
+                ("lanplcallfoid", oid(support::named(&format!("{name}_call_handler")).unwrap_or(0))),
                 ("laninline", oid(0)),
                 ("lanvalidator", oid(0)),
             ]);
         }
+    }
+}
+
+/// A row of `pg_proc` for a plain function that is built in. `home`: the OIDs of its schema and its owner.
+fn function_row(
+    id: u32,
+    name: &str,
+    args: &[DataType],
+    returns: DataType,
+    home: (u32, u32),
+) -> Vec<(&'static str, Value)> {
+    vec![
+        ("oid", oid(id)),
+        ("proname", text(name)),
+        ("pronamespace", oid(home.0)),
+        ("proowner", oid(home.1)),
+        ("prolang", oid(12)),
+        ("procost", Value::Float4(1.0)),
+        ("prorows", Value::Float4(0.0)),
+        ("provariadic", oid(0)),
+        ("prosupport", oid(0)),
+        ("prosecdef", flag(false)),
+        ("proleakproof", flag(false)),
+        ("proisstrict", flag(true)),
+        ("proretset", flag(false)),
+        ("provolatile", letter('i')),
+        ("proparallel", letter('s')),
+        ("pronargs", int2(args.len() as i64)),
+        ("pronargdefaults", int2(0)),
+        ("prorettype", oid(returns.0)),
+        ("proargtypes", super::objects::oidvector(args.iter().map(|ty| ty.0))),
+        ("prosrc", text(name)),
+    ]
+}
+
+/// Aggregates are not made of other functions here, so only their own OIDs are told.
+pub(super) fn pg_aggregate(output: &mut Output<'_>) {
+    for (id, _) in function::all().filter(|(_, function)| matches!(function.body, function::Body::Aggregate(_))) {
+        output.row([("aggfnoid", oid(function_oid(id)))]);
     }
 }
