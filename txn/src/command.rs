@@ -18,6 +18,7 @@
 //!   `Decide` or `Abort`, whichever comes first.
 
 mod bulk;
+mod history;
 mod pushdown;
 mod span;
 
@@ -30,6 +31,7 @@ use storage::Duplicate;
 
 pub use self::{
     bulk::{BulkReply, BulkWrite, EarlyRun, Expected, IntentList},
+    history::{Change, HistoryPage, HistoryScan},
     pushdown::{Pushdown, RowSink, Verdict},
     span::{LockSpans, SpanMode, SpanPurpose, SpanReply},
 };
@@ -175,6 +177,7 @@ pub struct Read {
 pub enum ReadBody {
     Get { keys: Vec<Key> },
     Scan(Scan),
+    History(HistoryScan),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -200,6 +203,7 @@ pub enum ReadReply {
     Blocked(Vec<Blocker>),
     /// Versions that were there at `read_ts` may have been dropped.
     TooOld,
+    History(HistoryPage),
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -529,7 +533,7 @@ impl Reply for ReadReply {
         match self {
             ReadReply::Values(values) => (values.len() as u64, values.iter().flatten().count() as u64),
             ReadReply::Rows(page) => (page.scanned, page.rows.len() as u64),
-            ReadReply::Blocked(_) | ReadReply::TooOld => (0, 0),
+            ReadReply::Blocked(_) | ReadReply::TooOld | ReadReply::History(_) => (0, 0),
         }
     }
 }

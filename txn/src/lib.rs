@@ -25,10 +25,12 @@ pub mod server;
 pub mod testing;
 
 pub use client::{
-    CommitInfo, Faults, Isolation, Lane, LockedRow, Options, RangeWork, Savepoint, ScanPage, ScanRequest, Settled,
-    Stream, Txn, TxnClient, TxnStats, WaitView,
+    CommitInfo, Faults, History, Isolation, Lane, LockedRow, Options, RangeWork, Savepoint, ScanPage, ScanRequest,
+    Settled, Stream, Txn, TxnClient, TxnStats, WaitView,
 };
-pub use command::{Command, Expected, LockMode, Pushdown, RowSink, SpanMode, Verdict, WaitEdge, WaitPolicy};
+pub use command::{
+    Change, Command, Expected, HistoryScan, LockMode, Pushdown, RowSink, SpanMode, Verdict, WaitEdge, WaitPolicy,
+};
 pub use error::{Error, Result, RetryReason};
 /// What the layer above sees of the cluster besides transactions: fences, and the views of ranges and nodes.
 pub use storage::{

@@ -8,6 +8,7 @@
 //! | `commit`, `batch` | 1PC, parallel commit |
 //! | `early` | writes that leave before the commit, and how others deal with them |
 //! | `stream` | the many writes of one statement, as sorted runs |
+//! | `history` | all versions between two timestamps |
 //! | `schema_change` | what only schema changes need: fences, the newest state |
 //! | `recovery`, `wait` | somebody is in the way: settle it or wait for it |
 //! | `open`, `heartbeat`, `reclaim`, `background`, `end` | what it holds; what happens beside and after |
@@ -52,6 +53,7 @@ mod commit;
 mod early;
 mod end;
 mod heartbeat;
+mod history;
 mod lock;
 mod maintenance;
 mod open;
@@ -74,6 +76,7 @@ mod waiting;
 mod write_buffer;
 
 pub use self::{
+    history::History,
     maintenance::Settled,
     options::{Faults, Options},
     savepoint::Savepoint,

@@ -43,7 +43,7 @@ impl Txn {
     }
 
     /// A timestamp from outside must be one of the past: a read in the future would keep every writer waiting for it.
-    async fn check_has_come(&mut self, read_ts: Timestamp) -> Result<()> {
+    pub(super) async fn check_has_come(&mut self, read_ts: Timestamp) -> Result<()> {
         if read_ts <= self.client.newest_known() || read_ts <= self.fresh_stamp().await?.timestamp {
             return Ok(());
         }
@@ -124,7 +124,7 @@ impl Txn {
                         blocked.extend(items.into_iter().map(|item| left[item]));
                     }
                     ReadReply::TooOld => return Err(Error::TooOld),
-                    ReadReply::Values(_) | ReadReply::Rows(_) => return Err(unexpected_reply()),
+                    ReadReply::Values(_) | ReadReply::Rows(_) | ReadReply::History(_) => return Err(unexpected_reply()),
                 }
             }
             left = blocked;
@@ -317,7 +317,7 @@ impl Txn {
                 }
                 Ok((ReadReply::Blocked(blockers), _)) => outcome.blockers = blockers,
                 Ok((ReadReply::TooOld, _)) => return Err(Error::TooOld),
-                Ok((ReadReply::Values(_), _)) => return Err(unexpected_reply()),
+                Ok((ReadReply::Values(_) | ReadReply::History(_), _)) => return Err(unexpected_reply()),
                 Err(storage::Error::RangeChanged(_)) => {}
                 Err(error) => return Err(error.into()),
             }

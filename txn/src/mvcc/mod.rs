@@ -48,6 +48,7 @@
 
 pub mod bulk;
 pub mod gc;
+pub mod history;
 pub mod meter;
 pub mod read;
 pub mod resolve;

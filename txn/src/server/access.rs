@@ -7,13 +7,15 @@ use base::Span;
 use storage::Access;
 
 use super::runs;
-use crate::command::{BulkWrite, Command, EarlyRun, Key, Prewrite, ReadBody};
+use crate::command::{BulkWrite, Command, EarlyRun, HistoryScan, Key, Prewrite, ReadBody, Scan};
 
 pub fn of(command: &Command) -> Vec<Access> {
     match command {
         Command::Read(read) => match &read.body {
             ReadBody::Get { keys } => points(keys, false),
-            ReadBody::Scan(scan) => vec![Access { span: scan.span.clone(), exclusive: false }],
+            ReadBody::Scan(Scan { span, .. }) | ReadBody::History(HistoryScan { span, .. }) => {
+                vec![Access { span: span.clone(), exclusive: false }]
+            }
         },
         Command::Lock(lock) => points(&lock.keys, false),
         // For the sake of the route.

@@ -7,7 +7,7 @@ use storage::{Outcome, Reader, Result, Token};
 
 use super::{Evaluator, answer, scanning::Place};
 use crate::{
-    command::{self, Blocker, Key, Read, ReadBody, ReadReply, RefreshReply, SpanMode},
+    command::{self, Blocker, HistoryScan, Key, Read, ReadBody, ReadReply, RefreshReply, Scan, SpanMode},
     mvcc::{
         get_intent,
         meter::Meter,
@@ -32,8 +32,8 @@ impl Evaluator {
                 let keys = keys.iter().map(|key| Span::point(key.clone()));
                 self.span_opponents(read.txn, keys, (SpanMode::Reading, usize::MAX), reader)?
             }
-            ReadBody::Scan(scan) => {
-                let spans = std::iter::once_with(|| scan.span.clone());
+            ReadBody::Scan(Scan { span, .. }) | ReadBody::History(HistoryScan { span, .. }) => {
+                let spans = std::iter::once_with(|| span.clone());
                 self.span_opponents(read.txn, spans, (SpanMode::Reading, usize::MAX), reader)?
             }
         };
@@ -46,6 +46,7 @@ impl Evaluator {
         match &read.body {
             ReadBody::Get { keys } => self.get(token, read, keys, reader),
             ReadBody::Scan(scan) => self.scan(token, read, scan, reader),
+            ReadBody::History(scan) => Ok(self.history(read, scan)),
         }
     }
 
@@ -74,6 +75,7 @@ impl Evaluator {
                 let scanned = self.scanner().run(read, scan, Place::Core, reader)?;
                 Ok(scanned.covered.map(|_| command::encode(&ReadReply::Rows(scanned.page))))
             }
+            ReadBody::History(_) => Ok(None),
         }
     }
 

@@ -11,9 +11,11 @@ use storage::{Error, Outcome, Reader, Result, Token};
 
 use super::{Evaluator, Options, answer};
 use crate::{
-    command::{self, Pushdown, Read, ReadReply, Scan},
+    command::{self, HistoryScan, Pushdown, Read, ReadReply, Scan},
     mvcc::{
+        history,
         meter::Limits,
+        read::View,
         scan::{self, Scanned},
     },
 };
@@ -69,6 +71,22 @@ impl Evaluator {
                 Ok(answer(&reply(scanned)))
             }
         }
+    }
+
+    /// A history is always read outside the core.
+    pub(super) fn history(&mut self, read: &Read, scan: &HistoryScan) -> Outcome {
+        // A tombstone that was collected since would be missed.
+        if scan.since < self.horizon() {
+            return answer(&ReadReply::TooOld);
+        }
+        self.cache.record(&scan.span, read.read_ts, read.txn);
+        let (read, scan, limits) =
+            (read.clone(), scan.clone(), (self.options.outside_limits, self.options.page_bytes_max));
+        Outcome::Read(Box::new(move |reader| {
+            let view = View { txn: read.txn, ts: read.read_ts, known: &read.known };
+            let page = history::page(reader, &scan, &view, limits)?;
+            Ok(command::encode(&page.map_or_else(ReadReply::Blocked, ReadReply::History)))
+        }))
     }
 }
 

@@ -457,7 +457,7 @@ pub fn describe(raw: &Bytes) -> String {
         }
         Command::Read(read) => match read.body {
             txn::command::ReadBody::Get { keys: read_keys } => format!("get({}, {:?})", keys(&read_keys), read.read_ts),
-            txn::command::ReadBody::Scan(_) => "scan".into(),
+            txn::command::ReadBody::Scan(_) | txn::command::ReadBody::History(_) => "scan".into(),
         },
         Command::Refresh { from, to, .. } => format!("refresh({from:?}, {to:?})"),
         Command::Lock(lock) => format!("lock({})", keys(&lock.keys)),
