@@ -222,6 +222,7 @@ impl GatewaySettings {
         let scratch = ::gateway::TempDirectory::new(&temp_dir)
             .with_context(|| format!("cannot keep temporary files in {} (--temp-dir)", temp_dir.display()))?;
         let mut options = sql::session::Options { scratch: Arc::new(scratch), ..Default::default() };
+        options.backup.archives = Some(Arc::new(crate::backup::Locations));
         set(&mut options.statement_memory_bytes_max, self.statement_memory_bytes_max);
         set(&mut options.memory_bytes_max, self.memory_bytes_max);
         set(&mut options.retention, self.retention_seconds.map(Duration::from_secs));

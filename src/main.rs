@@ -4,6 +4,7 @@
 //!
 //! Reading order: [`config`] says what can be set, [`node`] and [`gateway`] run a tier, [`start`] both, [`demo`] many.
 
+mod backup;
 mod cert;
 mod config;
 mod demo;
@@ -88,6 +89,8 @@ enum Subcommands {
     Otp(otp::OtpArgs),
     /// The certificates of the cluster's processes: join, list, rotate, revoke
     Cert(cert::CertArgs),
+    /// Look at backups, without a cluster
+    Backup(backup::BackupArgs),
 }
 
 #[derive(Args)]
@@ -120,6 +123,7 @@ fn run(cli: Cli) -> Result<ExitCode> {
     // Tools that print to the terminal log only what goes wrong.
     let quiet = match &cli.command {
         Subcommands::Status(_) | Subcommands::Sql(_) | Subcommands::Demo(_) | Subcommands::Jepsen(_) => true,
+        Subcommands::Backup(_) => true,
         Subcommands::Cert(arguments) => arguments.is_tool(),
         Subcommands::Node(arguments) => arguments.is_tool(),
         _ => false,
@@ -150,6 +154,7 @@ fn run(cli: Cli) -> Result<ExitCode> {
             Subcommands::Gateway(arguments) => gateway::run(arguments, &file, stop).await,
             Subcommands::Web(arguments) => web::run(arguments, &file, stop).await,
             Subcommands::Status(arguments) => status::run(arguments).await,
+            Subcommands::Backup(arguments) => backup::run(arguments).await,
             Subcommands::Jepsen(arguments) => return jepsen::run(arguments, cli.global.planted_fault, stop).await,
             Subcommands::Cert(arguments) => cert::run(arguments, stop).await,
             Subcommands::Sql(_) | Subcommands::Login(_) | Subcommands::Key(_) | Subcommands::Otp(_) => Ok(()),

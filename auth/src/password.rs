@@ -181,6 +181,12 @@ impl std::fmt::Display for Verifier {
     }
 }
 
+/// A key from a passphrase, by the second recommendation of RFC 9106: 64 MiB, three passes, four lanes. Stored backups rest on these
+/// numbers. `None`: the passphrase is longer than Argon2 allows.
+pub fn derive_key(passphrase: &str, salt: &[u8; SALT_BYTES]) -> Option<[u8; 32]> {
+    argon2id(passphrase.as_bytes(), salt, (64 << 10, 3, 4), 32)?.try_into().ok()
+}
+
 /// `None` for parameters that Argon2 does not have.
 fn argon2id(password: &[u8], salt: &[u8], (memory, passes, lanes): (u32, u32, u32), length: usize) -> Option<Vec<u8>> {
     let params = Params::new(memory, passes, lanes, Some(length)).ok()?;

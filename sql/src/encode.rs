@@ -53,6 +53,22 @@ pub fn locate(key: &[u8]) -> Option<(TableId, IndexId)> {
     Some((TableId(table), IndexId(index)))
 }
 
+/// Returns the value of a row or an entry after `change` was applied to some of its columns, given by id and type.
+pub fn change_columns(stored: &[u8], columns: &[(ColumnId, DataType)], change: impl Fn(&mut Value)) -> Result<Vec<u8>> {
+    let malformed = || SqlError::internal("a malformed row");
+    let (mut fields, mut out) = (value::Fields::new(stored).ok_or_else(malformed)?, vec![value::VERSION]);
+    while let Some(field) = fields.next().map_err(|_| malformed())? {
+        let Some((_, ty)) = columns.iter().find(|(id, _)| id.0 == field.id) else {
+            out.extend_from_slice(field.raw);
+            continue;
+        };
+        let mut column = field.decode(*ty).ok_or_else(malformed)?;
+        change(&mut column);
+        value::put(&mut out, field.id, &column)?;
+    }
+    Ok(out)
+}
+
 /// How one index of one version of a table is laid out. Made once for a plan; it travels with pushdown programs.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct IndexLayout {

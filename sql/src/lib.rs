@@ -14,6 +14,7 @@
 //! **Invariant**: sees storage through `txn::Txn` only; no wire, no runtime, no clock but `base::Runtime`.
 
 mod access;
+pub mod backup;
 pub mod bind;
 pub mod catalog;
 pub mod copy;

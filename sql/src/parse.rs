@@ -1,6 +1,7 @@
 //! From text to syntax trees: `sqlparser` with the PostgreSQL dialect. What it cannot read but we can run is rewritten on
 //! the token level first ([`rescue`]); what it rejects is reported the way PostgreSQL does.
 
+pub mod backup;
 mod comment;
 mod conflict;
 mod cursor;
@@ -111,6 +112,11 @@ impl Body {
         }
     }
 
+    /// BACKUP or RESTORE.
+    pub(crate) fn transfer(&self) -> Option<&backup::Transfer> {
+        if let Body::Own(own) = self { own.transfer() } else { None }
+    }
+
     /// The columns that a statement of ours returns, all of them text; `None`: no rows.
     pub(crate) fn own_columns(&self) -> Option<&'static [&'static str]> {
         match self {
@@ -157,14 +163,15 @@ pub(crate) fn weight(text: &str) -> usize {
 pub fn parse(text: &str) -> Result<Vec<Parsed>> {
     let source: Arc<str> = text.into();
     let places = Source::new(text);
-    let tokens = tokenize(text)?;
+    let tokens = tokenize(text).map_err(|error| backup::without_quotation(text, error))?;
     let mut statements = Vec::new();
     for piece in routine::split(&tokens) {
         let (Some(first), Some(last)) = (piece.first(), piece.last()) else { continue };
         let start = places.offset(first.span.start);
         let end = places.offset(last.span.end).max(start);
         let (body, as_of, placed) = depth::with_room(piece, || {
-            let (mut body, as_of) = parse_one(text, piece, &tokens).map_err(|error| missing::refuse(piece, error))?;
+            let (mut body, as_of) = parse_one(text, piece, &tokens)
+                .map_err(|error| backup::without_quotation(&text[start..], missing::refuse(piece, error)))?;
             let placed = databases::take_databases(&mut body, piece);
             Ok((body, as_of, placed))
         })?;

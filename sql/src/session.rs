@@ -13,6 +13,7 @@
 //! What a transaction is like (isolation level, read-only) is in `modes`, queries of the past in `past`.
 
 mod background;
+mod backup;
 mod change;
 mod conflict;
 mod constraints;

@@ -8,7 +8,7 @@ mod assets;
 mod origin;
 mod relay;
 mod tls;
-mod upstream;
+pub mod upstream;
 
 use std::{
     convert::Infallible,

@@ -1,5 +1,6 @@
 //! Black-box tests: the real binary as real processes, spoken to over the PostgreSQL wire; `between` and `certificates` also as a stranger to nodes.
 
+mod backup;
 mod bad_input;
 mod between;
 mod certificates;

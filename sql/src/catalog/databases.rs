@@ -49,6 +49,9 @@ pub struct DatabaseInfo {
     /// The settings of `ALTER ROLE … IN DATABASE … SET`, by the OID of the role.
     #[serde(deserialize_with = "super::details::or_default")]
     pub role_settings: BTreeMap<u32, Vec<(String, String)>>,
+    /// Hidden row ids below this may be those of rows that came from another cluster, whatever gateways have reserved here.
+    #[serde(deserialize_with = "super::details::or_default")]
+    pub first_row_id: u64,
 }
 
 impl DatabaseInfo {
@@ -63,6 +66,7 @@ impl DatabaseInfo {
             connection_limit: -1,
             settings: Vec::new(),
             role_settings: BTreeMap::new(),
+            first_row_id: 0,
             collate: LOCALE.to_owned(),
             ctype: LOCALE.to_owned(),
         }

@@ -167,6 +167,15 @@ pub fn descriptor_key(oid: u32) -> Bytes {
     DESCRIPTORS.key(&oid)
 }
 
+pub fn descriptors_span() -> Span {
+    DESCRIPTORS.span()
+}
+
+/// The OID in the key of a descriptor.
+pub fn descriptor_subject(key: &[u8]) -> Option<u32> {
+    DESCRIPTORS.parse(key)
+}
+
 pub fn counter_key(counter: Counter) -> Bytes {
     COUNTERS.key(&(counter as u32))
 }
@@ -178,6 +187,11 @@ pub fn epoch_key() -> Bytes {
 /// The number of the newest record in the log of notifications.
 pub fn newest_notification_key() -> Bytes {
     STATE.key(&2)
+}
+
+/// A random number that tells this cluster's backups from those of others. The first backup draws it.
+pub fn identity_key() -> Bytes {
+    STATE.key(&3)
 }
 
 pub fn notification_key(number: u64) -> Bytes {
@@ -199,6 +213,15 @@ pub fn temporary_key(number: u32) -> Bytes {
 
 pub fn sequence_key(sequence: TableId) -> Bytes {
     SEQUENCES.key(&sequence.0)
+}
+
+pub fn sequences_span() -> Span {
+    SEQUENCES.span()
+}
+
+/// The OID in the key of a sequence's state.
+pub fn sequence_subject(key: &[u8]) -> Option<u32> {
+    SEQUENCES.parse(key)
 }
 
 pub fn garbage_key(table: TableId, index: IndexId) -> Bytes {

@@ -3,22 +3,24 @@
 use std::sync::Arc;
 
 use base::{IndexId, TableId};
-use txn::{ScanRequest, SpanMode};
+use txn::{ScanRequest, SpanMode, Stream};
 
 use super::{
     SchemaChange, backfill,
     databases::turn_to,
     owner::give_schema,
     renumber::{Renumbering, oids_of},
+    table_of,
 };
 use crate::{
     catalog::{
-        Column, DatabaseInfo, Relation, RelationKind, Schema, Snapshot,
+        ColumnId, DatabaseInfo, Relation, RelationKind, Schema,
         records::index_prefix,
-        store::{self, Counter},
+        store::{self, Counter, SequenceState, Stored},
     },
-    encode::index_span,
+    encode::{PREFIX_BYTES, change_columns, index_span},
     error::{Result, SqlError, SqlState},
+    types::DataType,
 };
 
 /// Copies all that a template has. The schema `public` becomes the new owner's, as PostgreSQL has it belong to whoever owns the
@@ -33,12 +35,13 @@ pub(super) async fn copy_database(
     let source = Arc::clone(&change.catalog.snapshot);
     let tables: Vec<&Arc<Relation>> = source.relations().filter(|relation| relation.table().is_some()).collect();
     for table in &tables {
-        must_be_plain(table)?;
+        must_be_finished(table)?;
         change.hold(table.id, SpanMode::Share).await?;
     }
-    let numbers = renumbering(change, &source).await?;
+    let objects = source.objects();
+    let numbers = renumbering(change, &objects).await?;
     turn_to(change, to)?;
-    for mut object in source.objects() {
+    for mut object in objects {
         numbers.apply(&mut object);
         change.store(object)?;
     }
@@ -50,8 +53,9 @@ pub(super) async fn copy_database(
         match &relation.kind {
             RelationKind::Sequence(_) => copy_sequence(change, relation.id, numbers.table(relation.id)).await?,
             RelationKind::Table(table) => {
-                let spaces = table.indexes.iter().filter_map(|index| Some((index.id, *numbers.spaces.get(&index.id)?)));
-                copy_rows(change, relation.id, numbers.table(relation.id), spaces.collect()).await?;
+                for index in &table.indexes {
+                    copy_rows(change, &numbers, relation, index.id).await?;
+                }
             }
             RelationKind::View(_) | RelationKind::System { .. } => {}
         }
@@ -60,21 +64,30 @@ pub(super) async fn copy_database(
     turn_to(change, home).map(|_| ())
 }
 
-async fn renumbering(change: &mut SchemaChange<'_>, source: &Snapshot) -> Result<Renumbering> {
+/// Draws new numbers for these objects and their key spaces.
+pub(super) async fn renumbering(change: &mut SchemaChange<'_>, objects: &[Stored]) -> Result<Renumbering> {
     let mut numbers = Renumbering::default();
-    let old: Vec<u32> = source.objects().iter().flat_map(oids_of).collect();
+    let old: Vec<u32> = objects.iter().flat_map(oids_of).collect();
     if let Some(count) = u32::try_from(old.len()).ok().filter(|count| *count > 0) {
         let first = change.oids(count).await?;
         numbers.oids.extend(old.into_iter().zip(first..));
     }
-    for ty in source.types() {
-        let number = change.database.sequences.numbers(Counter::Type, 1).await?;
-        let new = ty.oid.user_kind().and_then(|kind| kind.oid(number));
-        let new = new.ok_or_else(|| SqlError::new(SqlState::PROGRAM_LIMIT_EXCEEDED, "out of object identifiers"))?;
-        numbers.oids.insert(ty.oid.0, new.0);
-    }
-    for index in source.relations().filter_map(|relation| relation.table()).flat_map(|table| &table.indexes) {
-        numbers.spaces.insert(index.id, change.key_space().await?);
+    for object in objects {
+        match object {
+            Stored::Type(ty) => {
+                let number = change.database.sequences.numbers(Counter::Type, 1).await?;
+                let new = ty.oid.user_kind().and_then(|kind| kind.oid(number));
+                let new =
+                    new.ok_or_else(|| SqlError::new(SqlState::PROGRAM_LIMIT_EXCEEDED, "out of object identifiers"))?;
+                numbers.oids.insert(ty.oid.0, new.0);
+            }
+            Stored::Relation(relation) => {
+                for index in relation.table().into_iter().flat_map(|table| &table.indexes) {
+                    numbers.spaces.insert(index.id, change.key_space().await?);
+                }
+            }
+            _ => {}
+        }
     }
     Ok(numbers)
 }
@@ -82,53 +95,88 @@ async fn renumbering(change: &mut SchemaChange<'_>, source: &Snapshot) -> Result
 async fn copy_sequence(change: &mut SchemaChange<'_>, from: TableId, to: TableId) -> Result<()> {
     let state = change.txn.get(&[store::sequence_key(from)]).await?.into_iter().flatten().next();
     let state = state.ok_or_else(|| SqlError::internal("a sequence without a state"))?;
-    change.txn.put_blind(store::sequence_key(to), state)?;
-    change.state.own_sequences.insert(to);
+    put_sequence(change, to, &store::decode(&state)?)
+}
+
+pub(super) fn put_sequence(change: &mut SchemaChange<'_>, id: TableId, state: &SequenceState) -> Result<()> {
+    change.txn.put_blind(store::sequence_key(id), store::encode(state)?)?;
+    change.state.own_sequences.insert(id);
     Ok(())
 }
 
-/// Rows and entries say nothing of the table that they are in but by their keys.
 async fn copy_rows(
     change: &mut SchemaChange<'_>,
-    from: TableId,
-    to: TableId,
-    spaces: Vec<(IndexId, IndexId)>,
+    numbers: &Renumbering,
+    from: &Relation,
+    index: IndexId,
 ) -> Result<()> {
     change.settle().await?;
-    backfill::prepare_bulk(change.database, change.txn, change.state, to, spaces.iter().map(|(_, new)| *new)).await?;
-    for (old, new) in spaces {
-        let (begins, prefix) = (index_prefix(from, old).len(), index_prefix(to, new));
-        let mut stream = change.txn.stream(vec![txn::Lane::Versions { unique: false }]).await?;
-        let mut rest = Some(index_span(from, old));
-        while let Some(span) = rest {
-            // Storage in this process answers at once: others would have no turn.
-            change.database.client.runtime.yield_now().await;
-            change.txn.read_for_good(true);
-            let page = change.txn.scan(&ScanRequest { span, ..ScanRequest::default() }).await;
-            change.txn.read_for_good(false);
-            let page = page?;
-            for (key, value) in &page.rows {
-                stream.put(0, &[&prefix, &key[begins..]].concat(), value);
-            }
-            stream.make_room(change.txn).await?;
-            rest = page.resume;
+    let mut destination = Destination::open(change, numbers, from, index).await?;
+    let mut rest = Some(index_span(from.id, index));
+    while let Some(span) = rest {
+        // Storage in this process answers at once: others would have no turn.
+        change.database.client.runtime.yield_now().await;
+        change.txn.read_for_good(true);
+        let page = change.txn.scan(&ScanRequest { span, ..ScanRequest::default() }).await;
+        change.txn.read_for_good(false);
+        let page = page?;
+        for (key, value) in &page.rows {
+            destination.put(key, value)?;
         }
-        stream.finish(change.txn).await?;
+        destination.stream.make_room(change.txn).await?;
+        rest = page.resume;
     }
-    Ok(())
+    Ok(destination.stream.finish(change.txn).await?)
 }
 
-fn must_be_plain(relation: &Relation) -> Result<()> {
+/// The new key space of an index. Rows and entries say nothing of where they are but by the beginning of their keys, and by the types
+/// of the fields of composite values.
+pub(super) struct Destination<'a> {
+    pub stream: Stream,
+    numbers: &'a Renumbering,
+    key: Vec<u8>,
+    composites: Vec<(ColumnId, DataType)>,
+}
+
+impl<'a> Destination<'a> {
+    /// `from` and `index` have the old numbers.
+    pub async fn open(
+        change: &mut SchemaChange<'_>,
+        numbers: &'a Renumbering,
+        from: &Relation,
+        index: IndexId,
+    ) -> Result<Destination<'a>> {
+        let (table, to) = (table_of(from)?, numbers.table(from.id));
+        let spaces: Vec<IndexId> =
+            table.indexes.iter().filter_map(|index| numbers.spaces.get(&index.id).copied()).collect();
+        let space = numbers.spaces.get(&index).filter(|space| spaces.contains(space));
+        let key = index_prefix(to, *space.ok_or_else(|| SqlError::internal("a key space got lost"))?);
+        backfill::prepare_bulk(change.database, change.txn, change.state, to, spaces).await?;
+        let composites = table.columns.iter().filter(|column| column.ty.element().unwrap_or(column.ty).is_composite());
+        let composites = composites.map(|column| (column.id, column.ty)).collect();
+        let stream = change.txn.stream(vec![txn::Lane::Versions { unique: false }]).await?;
+        Ok(Destination { stream, numbers, key, composites })
+    }
+
+    /// Takes a row or an entry of the old key space.
+    pub fn put(&mut self, key: &[u8], value: &[u8]) -> Result<()> {
+        self.key.truncate(PREFIX_BYTES);
+        self.key.extend_from_slice(&key[PREFIX_BYTES..]);
+        if self.composites.is_empty() {
+            self.stream.put(0, &self.key, value);
+        } else {
+            let value = change_columns(value, &self.composites, |value| self.numbers.value(value))?;
+            self.stream.put(0, &self.key, &value);
+        }
+        Ok(())
+    }
+}
+
+fn must_be_finished(relation: &Relation) -> Result<()> {
     let Some(table) = relation.table() else { return Ok(()) };
     if table.part_oids().any(|oid| table.is_provisional(oid)) {
         let message = format!("an index or constraint of table \"{}\" of the template is being built", relation.name);
         return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message));
     }
-    // Their values say of which types their fields are.
-    let is_composite = |column: &Column| column.ty.element().unwrap_or(column.ty).is_composite();
-    match table.columns.iter().find(|column| is_composite(column)) {
-        Some(column) => Err(SqlError::unsupported("a template with columns of composite types")
-            .detail(format!("Column \"{}\" of table \"{}\" is one.", column.name, relation.name))),
-        None => Ok(()),
-    }
+    Ok(())
 }

@@ -11,6 +11,7 @@ use super::{
     drop::drop_relation,
     names::NAME_BYTES_MAX,
     owner::{must_own, new_owner},
+    restore::restore_database,
     role::{DENIED, OBJECT_IN_USE, acting, acts_as, audit, find_role, is_superuser},
 };
 use crate::{
@@ -42,6 +43,10 @@ pub(super) async fn database_statement(change: &mut SchemaChange<'_>, statement:
             set_database_setting(change, name, setting.as_deref(), value.as_deref())
         }
         DatabaseStatement::Drop { name, if_exists, force } => drop_database(change, name, *if_exists, *force).await,
+        DatabaseStatement::Transfer(transfer) if transfer.restores => {
+            Box::pin(restore_database(change, transfer)).await
+        }
+        DatabaseStatement::Transfer(_) => Err(SqlError::internal("not a schema change")),
     }
 }
 
@@ -95,6 +100,7 @@ async fn create_database(change: &mut SchemaChange<'_>, name: &str, options: &[D
         connection_limit: wanted.connection_limit.unwrap_or(-1),
         collate: wanted.collate.unwrap_or_else(|| template.collate.clone()),
         ctype: wanted.ctype.unwrap_or_else(|| template.ctype.clone()),
+        first_row_id: template.first_row_id,
         ..plain
     };
     if database.ctype != LOCALE {
@@ -108,7 +114,7 @@ async fn create_database(change: &mut SchemaChange<'_>, name: &str, options: &[D
     Ok(())
 }
 
-fn new_database_name(change: &SchemaChange<'_>, name: &str) -> Result<()> {
+pub(super) fn new_database_name(change: &SchemaChange<'_>, name: &str) -> Result<()> {
     // A client could not name it: start-up packets are cut there, as PostgreSQL does.
     if name.len() > NAME_BYTES_MAX {
         return Err(SqlError::new(SqlState("42622"), format!("database name \"{name}\" is too long"))

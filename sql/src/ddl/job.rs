@@ -53,12 +53,13 @@ use crate::{
     exec::bulk::{LoadError, Loader},
     expr::EvalContext,
     plan::Target,
-    shared::{Database, database::may_succeed_later},
+    shared::{
+        Database,
+        database::{may_succeed_later, retrying},
+    },
     types::{Row, SessionView},
 };
 
-/// Attempts of a step that others, or the cluster, keep from succeeding.
-const ATTEMPTS_MAX: u32 = 50;
 /// How often each gateway looks for builds whose gateway is gone.
 const LOOK_EVERY: Duration = Duration::from_secs(10);
 /// A build that has not moved for so long belongs to nobody any more. Above what one step may take.
@@ -184,18 +185,6 @@ fn subjects(table: &Table, oid: u32) -> Vec<u32> {
             vec![oid]
         }
         _ => Vec::new(),
-    }
-}
-
-async fn retrying<T, F: Future<Output = Result<T>>>(database: &Database, work: impl Fn() -> F) -> Result<T> {
-    let mut attempt = 0;
-    loop {
-        match work().await {
-            Err(error) if may_succeed_later(&error) && attempt < ATTEMPTS_MAX => attempt += 1,
-            other => return other,
-        }
-        let runtime = &database.client.runtime;
-        runtime.sleep(Duration::from_millis(runtime.random_u64() % (10 * u64::from(attempt)))).await;
     }
 }
 
@@ -365,7 +354,7 @@ fn accept(table: &mut Table, oids: &[u32], rekeying: Option<Rekeying>) -> Vec<In
 }
 
 /// Removes the subjects of a job, but for a constraint that was declared NOT VALID. Returns the indexes among them.
-fn reject(table: &mut Table, oids: &[u32]) -> Vec<Index> {
+pub(super) fn reject(table: &mut Table, oids: &[u32]) -> Vec<Index> {
     let goes = |oid: u32| oids.contains(&oid) && table.details.unvalidated.get(&oid) != Some(&Unvalidated::Declared);
     table.checks.retain(|check| !goes(check.oid));
     table.foreign_keys.retain(|key| !goes(key.oid));

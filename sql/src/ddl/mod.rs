@@ -42,6 +42,7 @@ mod parameters;
 mod pass;
 mod rename;
 mod renumber;
+mod restore;
 mod retype;
 mod role;
 mod routine;

@@ -1,7 +1,8 @@
-//! Copies of objects under other numbers, for a database that is made after another one. Names stay as they are.
+//! Copies of objects under other numbers, for a database that is made after another one, or restored. Names stay as they are.
 
 use std::{collections::BTreeMap, mem::take};
 
+use auth::privilege::Acl;
 use base::{IndexId, TableId};
 
 use crate::{
@@ -17,7 +18,7 @@ use crate::{
 /// New numbers by old ones. What is not among them is the same for all databases.
 #[derive(Default)]
 pub struct Renumbering {
-    /// OIDs, those of types too.
+    /// OIDs, those of types too; and of roles, where they come from another cluster.
     pub oids: BTreeMap<u32, u32>,
     pub spaces: BTreeMap<IndexId, IndexId>,
 }
@@ -47,13 +48,18 @@ impl Renumbering {
     pub fn apply(&self, object: &mut Stored) {
         match object {
             Stored::Relation(relation) => self.relation(relation),
-            Stored::Schema(schema) => self.oid(&mut schema.oid),
+            Stored::Schema(schema) => {
+                self.oid(&mut schema.oid);
+                self.acls(&mut schema.acl);
+            }
             Stored::Type(ty) => self.user_type(ty),
             Stored::Routine(routine) => self.routine(routine),
             Stored::Trigger(trigger) => self.trigger(trigger),
             Stored::DefaultAcl(default) => {
                 self.oid(&mut default.oid);
                 self.oid(&mut default.schema);
+                self.oid(&mut default.role);
+                self.acls([&mut default.acl]);
             }
             Stored::Comment(comment) => {
                 self.oid(&mut comment.oid);
@@ -62,9 +68,15 @@ impl Renumbering {
             Stored::Extension(extension) => {
                 self.oid(&mut extension.oid);
                 self.oid(&mut extension.schema_oid);
+                self.oid(&mut extension.owner);
+            }
+            Stored::Database(database) => {
+                self.oid(&mut database.oid);
+                self.acls(&mut database.acl);
+                self.keys(&mut database.role_settings);
             }
             // They belong to no single database.
-            Stored::Role(_) | Stored::FirstDatabase(_) | Stored::Database(_) | Stored::Within(..) => {}
+            Stored::Role(_) | Stored::FirstDatabase(_) | Stored::Within(..) => {}
         }
     }
 
@@ -78,6 +90,13 @@ impl Renumbering {
 
     fn oid(&self, oid: &mut u32) {
         *oid = self.of(*oid);
+    }
+
+    fn acls<'a>(&self, acls: impl IntoIterator<Item = &'a mut Acl>) {
+        for item in acls.into_iter().flat_map(|acl| &mut acl.0) {
+            self.oid(&mut item.grantee);
+            self.oid(&mut item.grantor);
+        }
     }
 
     fn id(&self, id: &mut TableId) {
@@ -95,13 +114,14 @@ impl Renumbering {
         }
     }
 
-    fn value(&self, value: &mut Value) {
+    pub fn value(&self, value: &mut Value) {
         match value {
             Value::Enum(value) => self.ty(&mut value.ty),
             Value::Array(array) => {
                 self.ty(&mut array.element);
                 array.values.iter_mut().for_each(|value| self.value(value));
             }
+            Value::Record(record) => record.values.iter_mut().for_each(|value| self.value(value)),
             _ => {}
         }
     }
@@ -139,6 +159,7 @@ impl Renumbering {
     fn relation(&self, relation: &mut Relation) {
         self.id(&mut relation.id);
         self.oid(&mut relation.schema_oid);
+        self.acls(relation.acl.iter_mut().chain(relation.column_acls.values_mut()));
         match &mut relation.kind {
             RelationKind::Table(table) => self.parts(table),
             RelationKind::Sequence(sequence) => {
@@ -213,6 +234,7 @@ impl Renumbering {
     fn user_type(&self, ty: &mut UserType) {
         self.ty(&mut ty.oid);
         self.oid(&mut ty.schema_oid);
+        self.acls(&mut ty.acl);
         match &mut ty.definition {
             Definition::Enum(labels) => labels.iter_mut().for_each(|label| self.oid(&mut label.oid)),
             Definition::Composite(attributes) => attributes.iter_mut().for_each(|attribute| self.ty(&mut attribute.ty)),
@@ -231,6 +253,7 @@ impl Renumbering {
     fn routine(&self, routine: &mut Routine) {
         self.oid(&mut routine.oid);
         self.oid(&mut routine.schema_oid);
+        self.acls(&mut routine.acl);
         self.ty(&mut routine.returns);
         for parameter in &mut routine.parameters {
             self.ty(&mut parameter.ty);

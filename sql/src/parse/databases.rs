@@ -9,7 +9,9 @@ use sqlparser::{
 };
 
 use super::{
-    Body, Comment, Commented, Maintained, MaterializedAction, grants,
+    Body, Comment, Commented, Maintained, MaterializedAction,
+    backup::Transfer,
+    grants,
     own::{OwnStatement, Read},
     roles::{Parse, expect, identifier, setting, skip, word, words},
     walk,
@@ -41,6 +43,7 @@ pub enum DatabaseStatement {
         if_exists: bool,
         force: bool,
     },
+    Transfer(Box<Transfer>),
 }
 
 /// As it was written: what there is, and what it means, is for `ddl::databases` to say.
@@ -57,6 +60,7 @@ impl DatabaseStatement {
         match self {
             DatabaseStatement::Create { .. } => "CREATE DATABASE",
             DatabaseStatement::Drop { .. } => "DROP DATABASE",
+            DatabaseStatement::Transfer(transfer) => transfer.tag(),
             DatabaseStatement::Alter { .. } | DatabaseStatement::Rename { .. } | DatabaseStatement::Set { .. } => {
                 "ALTER DATABASE"
             }
@@ -65,7 +69,10 @@ impl DatabaseStatement {
 
     /// Whether it is refused in a transaction with others.
     pub fn stands_alone(&self) -> bool {
-        matches!(self, DatabaseStatement::Create { .. } | DatabaseStatement::Drop { .. })
+        matches!(
+            self,
+            DatabaseStatement::Create { .. } | DatabaseStatement::Drop { .. } | DatabaseStatement::Transfer(_)
+        )
     }
 }
 

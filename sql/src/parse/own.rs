@@ -10,6 +10,7 @@ use sqlparser::{
     tokenizer::{Token, TokenWithSpan},
 };
 
+use super::backup::{self, Transfer};
 use super::cursor;
 use super::databases::{self, DatabaseStatement};
 use super::identity::{self, AlterIdentity};
@@ -97,13 +98,19 @@ impl OwnStatement {
     pub fn columns(&self) -> Option<&'static [&'static str]> {
         match self {
             OwnStatement::Role(statement) => statement.columns(),
-            _ => None,
+            _ => self.transfer().map(Transfer::columns),
         }
     }
 
     /// Whether its text must not be shown or kept.
     pub fn is_secret(&self) -> bool {
-        matches!(self, OwnStatement::Role(statement) if statement.is_secret())
+        matches!(self, OwnStatement::Role(statement) if statement.is_secret()) || self.transfer().is_some()
+    }
+
+    /// BACKUP or RESTORE.
+    pub fn transfer(&self) -> Option<&Transfer> {
+        let OwnStatement::Database(statement) = self else { return None };
+        if let DatabaseStatement::Transfer(transfer) = &**statement { Some(transfer) } else { None }
     }
 }
 
@@ -148,6 +155,7 @@ pub(super) fn read(parser: &mut Parser<'_>, tokens: &[TokenWithSpan]) -> Option<
             Some(types::read(parser, verb, what == "DOMAIN"))
         }
         (verb @ ("CREATE" | "ALTER" | "DROP"), "DATABASE") => Some(databases::read(parser, verb)),
+        ("BACKUP" | "RESTORE", _) => Some(backup::read(parser)),
         ("COMMENT", _) => Some(comment::read(parser)),
         ("FETCH" | "MOVE", _) => cursor::read(parser),
         _ => transaction::read(parser).or_else(|| roles::read(parser)).or_else(|| routine::read(parser)),

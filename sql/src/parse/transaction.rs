@@ -160,7 +160,8 @@ fn mode(parser: &mut Parser<'_>) -> Result<Mode, ParserError> {
 
 /// The first `AS OF SYSTEM TIME` that stands where it cannot: within a query. All of a statement reads at one time.
 pub(super) fn nested_as_of(tokens: &[TokenWithSpan]) -> Option<&TokenWithSpan> {
-    if tokens.first().is_some_and(|first| ["BEGIN", "START", "SET"].iter().any(|word| is_word(first, word))) {
+    if tokens.first().is_some_and(|first| ["BEGIN", "START", "SET", "RESTORE"].iter().any(|word| is_word(first, word)))
+    {
         return None;
     }
     let found = (0..tokens.len()).find(|at| starts(&tokens[*at..], &["AS", "OF", "SYSTEM", "TIME"]));

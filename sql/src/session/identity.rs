@@ -122,15 +122,20 @@ pub(super) fn audit_denied(session: &Session, error: &SqlError) {
     if error.state() != DENIED {
         return;
     }
-    session.database.audit_later(Record {
+    session.database.audit_later(audit_record(session, "denied", error.fields().message.clone()));
+}
+
+/// Returns a row for the audit log, of something that the session has not succeeded in within its database.
+pub(super) fn audit_record(session: &Session, event: &str, detail: String) -> Record {
+    Record {
         unix_micros: session.database.client.runtime.wall_micros(),
-        event: "denied".to_owned(),
+        event: event.to_owned(),
         role: session.variables.current_user().to_owned(),
         address: session.activity.client.address.map_or(String::new(), |address| address.to_string()),
         object: session.activity.database.name.clone(),
         succeeded: false,
-        detail: error.fields().message.clone(),
-    });
+        detail,
+    }
 }
 
 fn named(roles: &RoleSet, name: &str) -> Result<RoleId> {

@@ -4,17 +4,14 @@
 use std::sync::Arc;
 
 use base::Timestamp;
-use jiff::tz::TimeZone;
 use sqlparser::ast;
 use txn::Txn;
 
 use super::{Session, State, modes::mirror_characteristics, state::failed_block};
 use crate::{
-    bind,
     catalog::Snapshot,
     error::{Result, SqlError, SqlState},
-    expr::EvalContext,
-    types::{DataType, Value, datetime::POSTGRES_EPOCH_MICROS, interval},
+    shared::moment::timestamp_of,
 };
 
 /// A way to name a moment of the past.
@@ -83,7 +80,10 @@ async fn past_timestamp(
     let catalog = session.database.catalog.snapshot(present).await?;
     let snapshot = session.database.catalog.seen_from(&catalog, &session.activity.database)?;
     let at = match moment {
-        Moment::Time(time) => timestamp_of(session, &snapshot, time, now)?,
+        Moment::Time(time) => {
+            let (view, catalog) = session.variables.view(&snapshot)?;
+            timestamp_of(time, (&view, &catalog), &session.database.client.runtime, now)?
+        }
         Moment::Snapshot(name) => {
             u64::from_str_radix(name, 16).ok().map(Timestamp).filter(|at| *at <= now).ok_or_else(|| {
                 SqlError::new(SqlState::INVALID_PARAMETER_VALUE, format!("invalid snapshot identifier: \"{name}\""))
@@ -97,43 +97,7 @@ async fn past_timestamp(
     Ok((at, snapshot))
 }
 
-fn timestamp_of(
-    session: &mut Session,
-    snapshot: &Arc<Snapshot>,
-    time: &ast::Expr,
-    now: Timestamp,
-) -> Result<Timestamp> {
-    let (view, catalog) = session.variables.view(snapshot)?;
-    let now_micros = now.millis() as i64 * 1000 - POSTGRES_EPOCH_MICROS;
-    let context = EvalContext {
-        transaction_micros: now_micros,
-        statement_micros: now_micros,
-        runtime: Some(session.database.client.runtime.clone()),
-        ..EvalContext::new(Arc::clone(&view))
-    };
-    let text = time.to_string();
-    bind::routines_needed(&text, None, &catalog).check(&catalog.snapshot, view.role)?;
-    let evaluate = |ty: DataType| bind::bind_expression(&text, None, Some((ty, -1)), &catalog)?.eval(&[], &context);
-    // A text may be either; an interval is the likelier one, and few texts are both.
-    let value = evaluate(DataType::INTERVAL).or_else(|_| evaluate(DataType::TIMESTAMPTZ))?;
-    let micros = match value {
-        Value::Interval(interval) => interval::add_to_timestamptz(now_micros, interval, &TimeZone::UTC)?,
-        Value::TimestampTz(micros) => micros,
-        _ => return Err(invalid("it is NULL")),
-    };
-    let millis = micros.checked_add(POSTGRES_EPOCH_MICROS).and_then(|micros| u64::try_from(micros / 1000).ok());
-    let Some(millis) = millis else { return Err(invalid("it is out of range")) };
-    if millis >= now.millis() {
-        return Err(invalid("it is not in the past"));
-    }
-    Ok(Timestamp::from_millis(millis + 1).prev())
-}
-
 /// Versions of that time may be gone.
 fn too_old() -> SqlError {
     SqlError::new(SqlState::SNAPSHOT_TOO_OLD, "AS OF SYSTEM TIME is too far in the past")
-}
-
-fn invalid(why: &str) -> SqlError {
-    SqlError::new(SqlState::INVALID_PARAMETER_VALUE, format!("invalid AS OF SYSTEM TIME: {why}"))
 }

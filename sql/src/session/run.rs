@@ -7,6 +7,7 @@ use txn::{Isolation, Stamp, Txn};
 
 use super::{
     Ending, Portal, Prepared, Session, Step,
+    backup::transfer,
     change::{begin_for_refresh, change_schema},
     control::control,
     copying::{advance_copy_out, begin_copy},
@@ -101,7 +102,10 @@ pub(super) async fn execute_portal(
             let message = format!("{} cannot run inside a transaction block", own.tag());
             Err(SqlError::new(SqlState::ACTIVE_SQL_TRANSACTION, message))
         }
-        _ => run_transactional(session, portal, max_rows, ending).await,
+        (_, body) => match body.transfer() {
+            Some(statement) => Box::pin(transfer(session, portal, statement)).await,
+            None => run_transactional(session, portal, max_rows, ending).await,
+        },
     }
 }
 

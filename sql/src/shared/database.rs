@@ -15,8 +15,14 @@ use parking_lot::Mutex;
 use txn::{LockMode, Txn, TxnClient, WaitPolicy};
 
 use super::{
-    activity::Activity, cache::CatalogCache, conflict_statistics::ConflictStatistics, notification::Listeners,
-    presence::Presence, sequence::SequenceCache, statistics::Statistics,
+    activity::Activity,
+    archive::{BackupOptions, Transfers},
+    cache::CatalogCache,
+    conflict_statistics::ConflictStatistics,
+    notification::Listeners,
+    presence::Presence,
+    sequence::SequenceCache,
+    statistics::Statistics,
 };
 use crate::{
     catalog::{
@@ -34,6 +40,8 @@ use crate::{
 
 /// Attempts of bootstrap when several gateways do it at once.
 const BOOTSTRAP_ATTEMPTS: u32 = 30;
+/// Attempts of [`retrying`].
+const ATTEMPTS_MAX: u32 = 50;
 
 #[derive(Clone, Debug)]
 pub struct Options {
@@ -55,6 +63,7 @@ pub struct Options {
     pub index_rows_at_once: u64,
     /// How many of them get their entries at a time (0: as many as a page holds).
     pub index_page_rows: u64,
+    pub backup: BackupOptions,
     /// How people sign in, and what keeps their secrets.
     pub security: Security,
     /// How views name this gateway; most often its address.
@@ -89,6 +98,7 @@ impl Default for Options {
             repeat_time_max: Duration::from_secs(10),
             index_rows_at_once: 1000,
             index_page_rows: 0,
+            backup: BackupOptions::default(),
             security: Security::default(),
             faults: Faults::default(),
             gateway: "gateway".into(),
@@ -110,6 +120,7 @@ pub struct Database {
     refusals: Arc<Backlog>,
     pub(crate) statistics: Statistics,
     pub(crate) conflicts: ConflictStatistics,
+    pub(crate) transfers: Transfers,
     sessions: Mutex<BTreeMap<i32, Arc<Activity>>>,
     presence: Presence,
     /// The catalog that sessions were compared with last.
@@ -125,6 +136,7 @@ impl Database {
             listeners: Listeners::new(client.clone()),
             statistics: Statistics::default(),
             conflicts: ConflictStatistics::default(),
+            transfers: Transfers::default(),
             memory: MemoryPool::new(options.memory_bytes_max),
             presence: Presence::new(client.clone()),
             started_micros: client.runtime.wall_micros(),
@@ -313,6 +325,19 @@ async fn bootstrap_in(txn: &mut Txn) -> Result<()> {
         txn.put(descriptor_key(object.oid()), store::encode(object)?)?;
     }
     store::open_fence(txn, &made.iter().map(Stored::oid).collect()).await
+}
+
+/// Repeats work that others, or the cluster, keep from succeeding.
+pub(crate) async fn retrying<T, F: Future<Output = Result<T>>>(database: &Database, work: impl Fn() -> F) -> Result<T> {
+    let mut attempt = 0;
+    loop {
+        match work().await {
+            Err(error) if may_succeed_later(&error) && attempt < ATTEMPTS_MAX => attempt += 1,
+            other => return other,
+        }
+        let runtime = &database.client.runtime;
+        runtime.sleep(Duration::from_millis(runtime.random_u64() % (10 * u64::from(attempt)))).await;
+    }
 }
 
 pub(crate) fn may_succeed_later(error: &SqlError) -> bool {

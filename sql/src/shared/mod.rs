@@ -3,10 +3,12 @@
 
 pub(crate) mod activity;
 pub(crate) mod advisory;
+pub(crate) mod archive;
 pub(crate) mod cache;
 pub(crate) mod conflict_statistics;
 pub(crate) mod database;
 pub(crate) mod garbage;
+pub(crate) mod moment;
 pub(crate) mod notification;
 pub(crate) mod presence;
 pub(crate) mod sequence;

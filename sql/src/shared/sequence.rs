@@ -186,9 +186,14 @@ impl SequenceCache {
 
     /// The first of `count` consecutive numbers that nobody else gets.
     pub async fn numbers(&self, counter: Counter, count: u64) -> Result<u64> {
+        self.numbers_from(counter, count, 0).await
+    }
+
+    /// As [`SequenceCache::numbers`], none of them below `floor`: a block that was reserved down there is given up.
+    pub async fn numbers_from(&self, counter: Counter, count: u64, floor: u64) -> Result<u64> {
         let mut counters = self.counters.lock().await;
         let (next, left) = counters.get(&counter).copied().unwrap_or((0, 0));
-        let (next, left) = if left >= count {
+        let (next, left) = if left >= count && next >= floor {
             (next, left)
         } else {
             let (block, least) = match counter {
@@ -196,7 +201,7 @@ impl SequenceCache {
                 Counter::Row => (ROW_BLOCK, 1),
                 Counter::Type => (1, 1),
             };
-            let block = block.max(count);
+            let (block, least) = (block.max(count), least.max(floor));
             let first = self
                 .retrying(|txn| {
                     Box::pin(async move {
@@ -438,7 +443,7 @@ impl Sequences for StatementSequences {
     }
 
     async fn row_ids(&self, count: u64) -> Result<i64> {
-        let first = self.cache.numbers(Counter::Row, count).await?;
+        let first = self.cache.numbers_from(Counter::Row, count, self.catalog.snapshot.database().first_row_id).await?;
         i64::try_from(first).map_err(|_| SqlError::internal("out of row ids"))
     }
 }

@@ -187,7 +187,7 @@ pub fn rows_of_tag(tag: &str) -> u64 {
 
 /// A text as everybody may see it: constants are left out where they may be secrets.
 pub fn without_secrets(text: &Arc<str>) -> Arc<str> {
-    const WORDS: [&[u8]; 4] = [b"password", b"otp", b"secret", b"token"];
+    const WORDS: [&[u8]; 5] = [b"password", b"passphrase", b"otp", b"secret", b"token"];
     let holds = |word: &[u8]| text.as_bytes().windows(word.len()).any(|part| part.eq_ignore_ascii_case(word));
     if WORDS.iter().any(|word| holds(word)) { fingerprint(text).into() } else { Arc::clone(text) }
 }

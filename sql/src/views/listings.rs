@@ -28,6 +28,21 @@ impl SystemViews {
                 ("name", text(name)),
                 ("rows_done", int8(build.rows as i64)),
                 ("started_at", instant(Some(build.since_micros))),
+                ("bytes_done", Value::Null),
+                ("bytes_total", Value::Null),
+            ]);
+        }
+        for progress in self.database.transfers.running() {
+            let (entries, bytes) = progress.done();
+            output.row([
+                ("kind", text(progress.kind)),
+                ("schema_name", Value::Null),
+                ("table_name", Value::Null),
+                ("name", text(progress.database.as_str())),
+                ("rows_done", int8(entries as i64)),
+                ("started_at", instant(Some(progress.since_micros))),
+                ("bytes_done", int8(bytes as i64)),
+                ("bytes_total", progress.bytes_total.map_or(Value::Null, |bytes| int8(bytes as i64))),
             ]);
         }
         Ok(())

@@ -7,8 +7,9 @@
 //! `[fetch=2]` runs with a row limit. `a: close` ends a session, `wait 60` lets seconds pass, `settings` prints what was
 //! reported, `heard` what it was told by NOTIFY, `garbage` runs the background job of gateway 1 once, `crash` replaces the leader of the catalog by one that
 //! inherits nothing. A text that waits for another session prints `waits`; its own
-//! output comes below the command that sets it free.
+//! output comes below the command that sets it free. `archive …` does things to the files of backups (`archive.rs`); `another` goes on in a new cluster with these files.
 
+mod archive;
 mod guessing;
 mod world;
 
@@ -19,13 +20,19 @@ use test_each_file::test_each_path;
 
 test_each_path! { in "./sql/tests/scripts/session" as session => test }
 test_each_path! { in "./sql/tests/scripts/schema" as schema => test }
+test_each_path! { in "./sql/tests/scripts/backup" as backup => test_blurred }
 
 fn test(path: &std::path::Path) {
-    goldenscript::run(&mut Script { world: world::World::new() }, path).expect("script");
+    goldenscript::run(&mut Script { world: world::World::new(), finish: str::to_owned }, path).expect("script");
+}
+
+fn test_blurred(path: &std::path::Path) {
+    goldenscript::run(&mut Script { world: world::World::new(), finish: archive::blurred }, path).expect("script");
 }
 
 struct Script {
     world: world::World,
+    finish: fn(&str) -> String,
 }
 
 impl Runner for Script {
@@ -34,7 +41,7 @@ impl Runner for Script {
     fn run(&mut self, command: &Command, context: &Context) -> Result<String, Box<dyn Error>> {
         let session = context.prefix.clone().unwrap_or_else(|| "a".to_owned());
         let argument = || command.consume_args().next_pos().unwrap_or("").to_owned();
-        Ok(match command.name.as_str() {
+        let output = match command.name.as_str() {
             "data" => self.world.data(&session, argument()),
             "done" => self.world.done(&session),
             "fail" => self.world.fail(&session, argument()),
@@ -44,8 +51,15 @@ impl Runner for Script {
             "crash" => self.world.crash(),
             "heard" => self.world.heard(&session),
             "settings" => self.world.settings(&session),
+            "archive" => {
+                let mut arguments = command.consume_args();
+                let words: Vec<&str> = std::iter::from_fn(|| arguments.next_pos()).collect();
+                self.world.archive(&words)
+            }
+            "another" => self.world.another_cluster(),
             "garbage" => self.world.garbage(),
             sql => self.world.run(&session, sql.to_owned(), &context.tags),
-        })
+        };
+        Ok((self.finish)(&output))
     }
 }

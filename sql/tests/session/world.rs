@@ -18,6 +18,8 @@ use sql::{
 };
 use txn::testing::Group;
 
+use crate::archive::Shelves;
+
 pub struct World {
     inner: txn::testing::World,
     gateways: Vec<Arc<Database>>,
@@ -25,6 +27,7 @@ pub struct World {
     /// Sessions whose statement waits for somebody.
     waiting: BTreeMap<String, Slot>,
     copies: BTreeMap<String, Portal>,
+    archives: Shelves,
 }
 
 /// Where a text that was run leaves its session, its output and the COPY that it has begun.
@@ -39,7 +42,13 @@ impl World {
         let factory = txn::server::evaluate_factory(Arc::new(Compiler), leaders.clone());
         let mut inner = txn::testing::World::new(1, factory);
         inner.run_for(leaders.grace);
-        let options = Options { retention: Duration::from_secs(1000), garbage_interval: None, ..Options::default() };
+        let archives = Shelves::new(inner.executor.runtime(Group(0)));
+        let options = Options {
+            retention: Duration::from_secs(1000),
+            garbage_interval: None,
+            backup: archives.options(),
+            ..Options::default()
+        };
         let gateways: Vec<Arc<Database>> = (0..2)
             .map(|number| {
                 let (_, client) = inner.gateway(txn::Options::default());
@@ -53,7 +62,14 @@ impl World {
         for gateway in gateways.clone() {
             inner.block_on(async move { gateway.bootstrap().await }).expect("bootstrap");
         }
-        World { inner, gateways, sessions: BTreeMap::new(), waiting: BTreeMap::new(), copies: BTreeMap::new() }
+        World {
+            inner,
+            gateways,
+            sessions: BTreeMap::new(),
+            waiting: BTreeMap::new(),
+            copies: BTreeMap::new(),
+            archives,
+        }
     }
 
     fn take(&mut self, name: &str) -> Session {
@@ -245,6 +261,26 @@ impl World {
         match heard {
             Ok(heard) => heard.into_iter().map(|one| format!("{}: {}\n", one.channel, one.payload)).collect(),
             Err(error) => format!("{error}\n"),
+        }
+    }
+
+    pub fn another_cluster(&mut self) -> String {
+        let old = std::mem::replace(self, World::new());
+        self.archives.take_files(&old.archives);
+        String::new()
+    }
+
+    /// `verify LOCATION [PASSPHRASE]`, or a command of [`Shelves::run`].
+    pub fn archive(&mut self, words: &[&str]) -> String {
+        let ["verify", location, passphrase @ ..] = words else { return self.archives.run(words) };
+        let (archive, passphrase) = (self.archives.at(location), passphrase.first().map(|text| text.to_string()));
+        let runtime = self.inner.executor.runtime(Group(0));
+        match self.inner.block_on(async move { sql::backup::verify(archive, passphrase.as_deref(), &runtime).await }) {
+            Ok(verified) => {
+                let kinds: Vec<&str> = verified.backups.iter().map(|backup| backup.kind).collect();
+                format!("{}{}\n", kinds.join(", "), if verified.strays.is_empty() { "" } else { "; stray files" })
+            }
+            Err(error) => show_error(&error),
         }
     }
 

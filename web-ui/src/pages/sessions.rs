@@ -41,7 +41,7 @@ const JOB_COLUMNS: [Column; 6] = [
     column("kind", "Job", Show::Text),
     column("schema_name", "Schema", Show::Text),
     column("table_name", "Table", Show::Text),
-    column("name", "Index or constraint", Show::Text),
+    column("name", "Name", Show::Text),
     column("rows_done", "Rows done", Show::Count),
     column("started_at", "Since", Show::Text),
 ];
@@ -52,7 +52,7 @@ pub fn page(app: App) -> AnyView {
     view! {
         <div class="toolbar">{filter(app, "Filter by role, statement…")}</div>
         {panel("Sessions", sessions, Empty("No sessions."), move |rows| table(app, "Sessions", &COLUMNS, &rows))}
-        {panel("Jobs", jobs, Empty("No index or constraint is being built."), move |rows| table(app, "Jobs", &JOB_COLUMNS, &rows))}
+        {panel("Jobs", jobs, Empty("No index or constraint is being built, and no backup or restore runs."), move |rows| table(app, "Jobs", &JOB_COLUMNS, &rows))}
     }
     .into_any()
 }

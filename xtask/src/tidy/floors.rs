@@ -24,7 +24,7 @@ const FLOORS: &[&[&str]] = &[
     &["optimize"],
     &["exec"],
     &["security", "shared"],
-    &["views"],
+    &["views", "backup"],
     &["environment"],
     &["ddl"],
     &["copy"],
