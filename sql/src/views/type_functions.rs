@@ -17,9 +17,10 @@ const ROLES: [(&str, Option<DataType>, Option<DataType>); 10] = [
     ("rngsubdiff", Some(DataType::ANYELEMENT), Some(DataType::FLOAT8)),
 ];
 
-const CSTRING: DataType = DataType(2275);
-const CSTRING_ARRAY: DataType = DataType(1263);
-const INTERNAL: DataType = DataType(2281);
+/// Locus lacks these pseudo-types, and `pg_proc` must name no type that `pg_type` does not have.
+const CSTRING: DataType = DataType::TEXT;
+const CSTRING_ARRAY: DataType = DataType::TEXT_ARRAY;
+const INTERNAL: DataType = DataType::BYTEA;
 
 /// Returns the name, the type of the first argument and that of the result of each; a name may come several times.
 pub(super) fn all() -> impl Iterator<Item = (String, DataType, DataType)> {

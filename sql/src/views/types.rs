@@ -1,6 +1,8 @@
 //! Types; and functions, access methods, collations, which are the same in every cluster.
 
-use super::{Output, SystemViews, flag, int2, int4, letter, members, objects::collation, oid, support, text, type_functions};
+use super::{
+    Output, SystemViews, flag, int2, int4, letter, members, objects::collation, oid, support, text, type_functions,
+};
 use crate::{
     bind::extension_of,
     catalog::{details::Method, remarks::COLLATIONS, role::BOOTSTRAP_OID, system::PG_CATALOG_OID, types::row_type},
