@@ -99,7 +99,7 @@ fn locate<'s>(session: &'s Session, key: &[u8]) -> Option<Place<'s>> {
     let catalog = session.variables.last_catalog()?;
     let (relation, index) = keys::index_of(catalog, key)?;
     let acting = session.variables.settings.identity().acting();
-    let shown = match keys::key_text(catalog, key, acting, &session.format_options()) {
+    let shown = match keys::key_text(catalog, key, acting, &session.format_options()).ok()? {
         Some(values) => format!("Key {values}"),
         None if index.hidden_row_id => "A row without key".to_owned(),
         None => "A row".to_owned(),

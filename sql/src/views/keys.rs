@@ -6,6 +6,7 @@ use crate::{
     access,
     catalog::{Index, Relation, Snapshot, store::FIRST_USER_OID},
     encode::{self, IndexLayout},
+    error::Result,
     plan::table_of,
     types::{FormatOptions, Value, text},
 };
@@ -17,9 +18,15 @@ pub(crate) fn index_of<'c>(catalog: &'c Snapshot, key: &[u8]) -> Option<(&'c Rel
     Some((relation, relation.table()?.indexes.iter().find(|index| index.id == space)?))
 }
 
-/// Returns `(a, b)=(1, x)`; `None` where the key has no values that a user knows, or `reader` may not see them.
-pub(crate) fn key_text(catalog: &Snapshot, key: &[u8], reader: RoleId, format: &FormatOptions) -> Option<String> {
-    let (relation, index) = index_of(catalog, key)?;
+/// Returns `(a, b)=(1, x)`; `None` where the key has no values that a user knows, or `reader` may not see them. Fails for a key
+/// that is not a row's, such as the bound of a table's lock.
+pub(crate) fn key_text(
+    catalog: &Snapshot,
+    key: &[u8],
+    reader: RoleId,
+    format: &FormatOptions,
+) -> Result<Option<String>> {
+    let Some((relation, index)) = index_of(catalog, key) else { return Ok(None) };
     let table = table_of(relation);
     if index.hidden_row_id
         || table.is_computed(index)
@@ -27,10 +34,10 @@ pub(crate) fn key_text(catalog: &Snapshot, key: &[u8], reader: RoleId, format: &
         || table.index_columns(index).iter().any(|column| column.ty.is_composite())
         || !access::may_read_keys(catalog, relation, index, reader)
     {
-        return None;
+        return Ok(None);
     }
-    let layout = IndexLayout::new(relation.id, table, index).ok()?;
-    let values = layout.decode_columns(key).ok()?;
+    let layout = IndexLayout::new(relation.id, table, index)?;
+    let values = layout.decode_columns(key)?;
     let columns = layout.columns().iter().map(|column| &relation.columns()[column.slot]);
     let names: Vec<&str> = columns.clone().map(|column| column.name.as_str()).collect();
     let shown: Vec<String> = columns
@@ -40,5 +47,5 @@ pub(crate) fn key_text(catalog: &Snapshot, key: &[u8], reader: RoleId, format: &
             value => text::to_text(value, column.ty, format),
         })
         .collect();
-    Some(format!("({})=({})", names.join(", "), shown.join(", ")))
+    Ok(Some(format!("({})=({})", names.join(", "), shown.join(", "))))
 }

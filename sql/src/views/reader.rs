@@ -101,7 +101,7 @@ impl Reader<'_> {
 
     /// The key of a row as `(a, b)=(1, x)`; NULL where it has no such values, or they are not for the reader.
     pub fn row_key(&self, key: &[u8], format: &FormatOptions) -> Value {
-        keys::key_text(self.snapshot, key, self.role, format).map_or(Value::Null, text)
+        keys::key_text(self.snapshot, key, self.role, format).ok().flatten().map_or(Value::Null, text)
     }
 
     fn may_read_key(&self, key: &[u8]) -> bool {
