@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     catalog::{
-        ColumnId, DatabaseInfo, Relation, RelationKind, Schema, Snapshot,
+        ColumnId, DatabaseInfo, Relation, RelationKind, Schema,
         databases::FIRST,
         records::index_prefix,
         role::{BOOTSTRAP_ROLE, predefined},

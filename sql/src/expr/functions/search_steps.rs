@@ -27,7 +27,7 @@ pub(super) fn register(registry: &mut Registry) {
         let found = DICTIONARIES.iter().find(|(_, oid, _)| *oid == dictionary.0);
         found.ok_or_else(|| missing("dictionary", &dictionary.0.to_string())).map(|(.., config)| {
             let word = config.word(Kind::Word, token).filter(|word| !word.is_empty());
-            Array { element: DataType::TEXT, values: word.into_iter().map(Value::text).collect() }
+            Array::new(DataType::TEXT, word.into_iter().map(Value::text).collect())
         })
     });
 }
