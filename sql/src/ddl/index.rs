@@ -32,9 +32,13 @@ pub(super) async fn create_index(change: &mut SchemaChange<'_>, create: &ast::Cr
     must_own_relation(change, &relation)?;
     let table = table_of(&relation)?;
     let key = index_key(change, &relation, create)?;
+    if create.concurrently {
+        // First: a look at the rows would push the commits of the writers that it waits for.
+        change.is_online = true;
+        change.hold(relation.id, SpanMode::Share).await?;
+    }
     // A job cannot call functions of users.
     let later = !key.calls_routine && is_for_job(change, &relation).await?;
-    change.is_online |= create.concurrently;
     change.hold(relation.id, SpanMode::Share).await?;
     let include: Vec<String> = create.include.iter().map(fold).collect();
     let names = [&key.names[..], &include].concat();
