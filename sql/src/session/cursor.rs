@@ -21,7 +21,7 @@ use crate::{
     exec::{IndexedRows, Reservation, Spool},
     names::fold,
     parse::{Body, Motion, OwnStatement},
-    plan::OutputColumn,
+    plan::{OutputColumn, Writing},
     types::{Row, row_bytes},
 };
 
@@ -149,7 +149,7 @@ pub(super) async fn open_cursor(
     let scrolls = scroll.unwrap_or(holds);
     let kept = if holds || scrolls { Some(Kept::behind(0, remaining_rows(session, &mut portal).await?)) } else { None };
     let origin = match &portal.run {
-        Run::Rows(running) if scroll.is_none() && running.planned.statement.writes().is_none() => {
+        Run::Rows(running) if scroll.is_none() && running.planned.statement.writes(Writing::Any).is_none() => {
             Some(Origin { planned: Arc::clone(&running.planned), serial: running.serial, stamp: running.stamp })
         }
         _ => None,
