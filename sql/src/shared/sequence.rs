@@ -109,7 +109,8 @@ impl SequenceCache {
         Arc::clone(self.blocks.lock().entry(id).or_default())
     }
 
-    async fn read_state(&self, id: TableId) -> Result<Option<SequenceState>> {
+    /// Returns the newest committed state.
+    pub async fn read_state(&self, id: TableId) -> Result<Option<SequenceState>> {
         let mut txn = self.client.begin();
         let values = txn.get(&[store::sequence_key(id)]).await?;
         txn.rollback().await;

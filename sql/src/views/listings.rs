@@ -120,10 +120,16 @@ impl SystemViews {
         }
     }
 
-    /// Where a sequence stands, as far as this gateway knows.
+    /// Where a sequence stands, as far as this gateway knows. As in PostgreSQL that is no matter of snapshots: the state of a
+    /// snapshot may be behind its rows, and a dump of it would hand out their numbers again.
     async fn sequence_state(&self, id: TableId, sequence: &Sequence, txn: &mut Txn) -> Result<Option<SequenceState>> {
-        let state = txn.get(&[store::sequence_key(id)]).await?.into_iter().flatten().next();
-        let state = state.map(|state| store::decode::<SequenceState>(&state)).transpose()?;
+        let key = store::sequence_key(id);
+        let is_own = txn.may_have_written(&base::Span::point(key.clone()));
+        let mut state = if is_own { None } else { self.database.sequences.read_state(id).await? };
+        // Written by this transaction, or dropped since its snapshot.
+        if state.is_none() {
+            state = txn.get(&[key]).await?.pop().flatten().map(|state| store::decode(&state)).transpose()?;
+        }
         Ok(state.map(|state| self.database.sequences.handed_out(id, state, sequence.increment)))
     }
 
