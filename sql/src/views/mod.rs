@@ -4,6 +4,7 @@
 mod classes;
 mod cluster;
 mod comments;
+mod constraints;
 mod counters;
 mod definition;
 mod dependencies;
@@ -91,7 +92,7 @@ impl SystemViews {
             "pg_attribute" => self.pg_attribute(output),
             "pg_attrdef" => self.pg_attrdef(output),
             "pg_index" => self.pg_index(output),
-            "pg_constraint" => self.pg_constraint(output),
+            "pg_constraint" => constraints::pg_constraint(&self.catalog, output),
             "pg_namespace" => self.pg_namespace(output),
             "pg_sequence" => self.pg_sequence(output),
             "pg_depend" => dependencies::pg_depend(&self.catalog, output),
