@@ -129,15 +129,19 @@ impl Connection {
         // Taken out so that the portal and the connection can be borrowed side by side.
         let mut portal = self.portals.remove(name).ok_or_else(|| no_portal(name))?;
         let ending = if self.sync_follows() { Ending::Commit } else { Ending::More };
-        let in_block = self.session.status() != TransactionStatus::Idle;
-        self.run_portal(&mut portal, max_rows, ending, false).await?;
-        if in_block && self.session.status() == TransactionStatus::Idle {
+        let before = self.session.status();
+        let outcome = self.run_portal(&mut portal, max_rows, ending, false).await;
+        // A portal ends with its error; but not with the refusal of a failed block, which a savepoint may bring back.
+        if outcome.is_err() && before != TransactionStatus::Failed {
+            return outcome;
+        }
+        if before != TransactionStatus::Idle && self.session.status() == TransactionStatus::Idle {
             // COMMIT or ROLLBACK: portals end with their transaction.
             self.portals.clear();
         } else {
             self.portals.insert(name.to_owned(), portal);
         }
-        Ok(())
+        outcome
     }
 
     pub(crate) fn close(&mut self, target: Target, name: &str) -> Outcome<()> {

@@ -111,6 +111,8 @@ pub struct Fields {
     pub routine: Option<&'static str>,
     /// Whether running the transaction again may succeed; the session does so where nothing has reached the client.
     pub retryable: bool,
+    /// No `EXCEPTION` clause takes it: PostgreSQL would not have raised it, so no handler was written for it.
+    pub passes_handlers: bool,
     /// The error of the transaction that it was made of. Where it names keys and transactions, the session finds words for
     /// them before the client sees it (`session::conflict`).
     pub cause: Option<txn::Error>,
@@ -135,6 +137,7 @@ impl SqlError {
             constraint: None,
             routine: None,
             retryable: false,
+            passes_handlers: false,
             cause: None,
         }))
     }
@@ -258,6 +261,12 @@ impl SqlError {
     /// Its position is one in a text that the client has not written.
     pub(crate) fn without_position(mut self) -> SqlError {
         self.0.position = None;
+        self
+    }
+
+    /// See [`Fields::passes_handlers`].
+    pub(crate) fn past_handlers(mut self) -> SqlError {
+        self.0.passes_handlers = true;
         self
     }
 

@@ -143,6 +143,18 @@ async fn portals_bring_rows_in_portions() {
 }
 
 #[tokio::test]
+async fn a_portal_outlives_a_failure_that_a_savepoint_undoes() {
+    let mut client = connect(&shared().url).await;
+    let transaction = client.transaction().await.unwrap();
+    let portal = transaction.bind("SELECT generate_series(1, 5)", &[]).await.unwrap();
+    assert_eq!(transaction.query_portal(&portal, 2).await.unwrap().len(), 2);
+    transaction.batch_execute("SAVEPOINT before; SELECT 1 / 0").await.unwrap_err();
+    assert_eq!(transaction.query_portal(&portal, 1).await.unwrap_err().code().unwrap().code(), "25P02");
+    transaction.batch_execute("ROLLBACK TO before").await.unwrap();
+    assert_eq!(transaction.query_portal(&portal, 0).await.unwrap().len(), 3);
+}
+
+#[tokio::test]
 async fn a_suspended_portal_does_not_see_later_writes() {
     let mut client = connect(&shared().url).await;
     // More rows than are read at a time.

@@ -7,16 +7,12 @@ INSERT INTO people VALUES (1, ('High St', 2, 'York'), (('Low St', 3, 'Bath'), '{
 ALTER TABLE people ADD spare address;
 CREATE MATERIALIZED VIEW towns AS SELECT main FROM people;
 
--- Stored values lose the attribute, however deep they lie.
-BEGIN;
-ALTER TYPE address DROP ATTRIBUTE street;
-SELECT * FROM people ORDER BY id;
-ROLLBACK;
-ALTER TYPE address DROP ATTRIBUTE floor, ADD ATTRIBUTE zip text COLLATE "POSIX";
+-- Stored values gain an attribute, however deep they lie.
+ALTER TYPE address ADD ATTRIBUTE zip text COLLATE "POSIX";
 SELECT * FROM people ORDER BY id;
 SELECT * FROM towns ORDER BY main;
 SELECT id FROM people WHERE (main).town = 'York';
-INSERT INTO people VALUES (3, ('High St', 'York', NULL));
+INSERT INTO people VALUES (3, ('High St', 4, 'York', NULL));
 ALTER TYPE address ALTER ATTRIBUTE zip TYPE int;
 
 -- Collations of attributes are kept.

@@ -13,7 +13,6 @@ use txn::{LockMode, ScanRequest, Txn, View, WaitPolicy};
 use super::{
     ChangeState, SchemaChange,
     callers::{must_be_callable, value_of},
-    composite::DroppedField,
     constraint::{verify_check, verify_unique},
     drop::discard,
     pass::Pass,
@@ -44,8 +43,6 @@ pub struct Rebuild {
     pub fill_default: Option<ColumnId>,
     /// The column at this position of the old table is computed anew, over the old row.
     pub convert: Option<(usize, Expr)>,
-    /// Records lose this field.
-    pub dropped_field: Option<DroppedField>,
 }
 
 /// Makes key spaces ready for bulk writes: should this transaction not commit, their garbage records stay behind.
@@ -167,7 +164,7 @@ pub(super) async fn rebuild_table(
     for space in kept {
         discard(change, old.id, space).await?;
     }
-    if how.convert.is_some() || how.dropped_field.is_some() {
+    if how.convert.is_some() {
         for check in table.checks.iter().filter(|check| table.is_validated(check.oid)) {
             verify_check(change, &new, check).await?;
         }
@@ -238,7 +235,7 @@ async fn convert_row(
 ) -> Result<Row> {
     let mut result = Vec::with_capacity(row.len() + 1);
     for column in new.columns() {
-        let mut value = match (old.slot(column.id), &how.convert) {
+        let value = match (old.slot(column.id), &how.convert) {
             (Some(slot), Some((converted, expr))) if slot == *converted => value_of(change, expr, row).await?,
             (Some(slot), _) => row[slot].clone(),
             (None, _) => match filler {
@@ -247,9 +244,6 @@ async fn convert_row(
                 None => Value::Null,
             },
         };
-        if let Some(field) = &how.dropped_field {
-            field.remove(&mut value, column.ty);
-        }
         if value.is_null() && column.not_null {
             return Err(super::constraint::contains_nulls(new, &column.name));
         }

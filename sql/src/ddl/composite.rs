@@ -1,7 +1,7 @@
 //! Composite types: CREATE TYPE … AS (…), and ALTER TYPE … ATTRIBUTE.
 //!
 //! Stored records have their fields by position. So a type that a table uses may get more of them, which are NULL in what is
-//! stored. When it loses one, the rows of those tables are written anew. The type of a field in use cannot change, as in PostgreSQL.
+//! stored; but it cannot lose one, or change its type.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -9,17 +9,15 @@ use sqlparser::ast;
 
 use super::{
     SchemaChange,
-    backfill::{Rebuild, rebuild_table},
+    callers::{calls, texts},
     comment::move_up_comments,
     fields::{check_mentions, check_other_mentions, depended_on, rename_field},
-    foreign::stored,
     parameters::collation_for,
-    table_mut,
     types::{may_use_type, put_type},
 };
 use crate::{
     catalog::{
-        CatalogView, Column, Relation, SessionCatalog,
+        CatalogView, Column, Relation,
         types::{base_type, data_type},
     },
     error::{Result, SqlError, SqlState},
@@ -27,7 +25,7 @@ use crate::{
     names::object_name,
     parse::types::{AttributeChange, NewAttribute},
     types::{
-        DataType, UserType, UserTypes, Value,
+        DataType, UserType,
         user::{Attribute, Definition},
     },
 };
@@ -83,7 +81,7 @@ fn attribute(
     Ok(Attribute { name: name.to_owned(), ty, typmod })
 }
 
-pub(super) async fn alter_attributes(
+pub(super) fn alter_attributes(
     change: &mut SchemaChange<'_>,
     mut ty: UserType,
     changes: &[AttributeChange],
@@ -100,62 +98,37 @@ pub(super) async fn alter_attributes(
             }
         };
         check_other_mentions(change, &types_holding(change, ty.oid), field)?;
-        let position = before.attributes(ty.oid).into_iter().flatten().position(|known| known.name == *field);
-        if let (AttributeChange::Drop { .. }, Some(position)) = (alteration, position) {
-            drop_stored_field(change, field, DroppedField { ty: ty.oid, position, before }).await?;
-        }
     }
     Ok(())
 }
 
-/// An attribute that stored records still have.
-#[derive(Clone)]
-pub struct DroppedField {
-    ty: DataType,
-    position: usize,
-    /// The catalog that they were written by.
-    before: SessionCatalog,
+/// Fails with 2BP01 if something that is kept as text goes by the positions of the type's fields: a constant or `ROW(…)` of it, and,
+/// where a field is dropped, a relation that calls a function which returns it.
+fn check_positions(change: &SchemaChange<'_>, ty: DataType, field: &str, is_dropped: bool) -> Result<()> {
+    let holders = types_holding(change, ty);
+    let spelled: Vec<String> =
+        holders.iter().flat_map(|ty| ["'", ")"].map(|end| format!("{end}::\"#{}\"", ty.0))).collect();
+    let routines = change.catalog.snapshot.routines.all();
+    let makers: Vec<_> = routines.filter(|routine| is_dropped && is_among(routine.returns, &holders)).collect();
+    let uses = |text: &str| {
+        spelled.iter().any(|constant| text.contains(constant))
+            || makers.iter().any(|maker| text.contains(&maker.name) && calls(text, &|_, name| name == maker.name))
+    };
+    user_of_text(change, &uses).map_or(Ok(()), |user| Err(depended_on(field, &user)))
 }
 
-impl DroppedField {
-    /// Takes the field out of all records within a value of type `ty`.
-    pub(super) fn remove(&self, value: &mut Value, ty: DataType) {
-        match value {
-            Value::Array(array) => {
-                array.values.iter_mut().for_each(|item| self.remove(item, ty.element().unwrap_or(ty)))
-            }
-            Value::Record(record) => {
-                let attributes = self.before.attributes(ty).unwrap_or_default();
-                record
-                    .values
-                    .iter_mut()
-                    .zip(attributes)
-                    .for_each(|(field, attribute)| self.remove(field, attribute.ty));
-                if ty == self.ty && self.position < record.values.len() {
-                    record.values.remove(self.position);
-                }
-            }
-            _ => {}
-        }
-    }
-}
-
-/// Rewrites the tables that hold values of the type.
-async fn drop_stored_field(change: &mut SchemaChange<'_>, name: &str, field: DroppedField) -> Result<()> {
-    let holders = types_holding(change, field.ty);
-    let holds = |column: &Column| is_among(column.ty, &holders);
-    let relations = field.before.snapshot.relations();
-    for relation in relations.filter(|relation| relation.table().is_some() && relation.columns().iter().any(holds)) {
-        let old = stored(change, relation.id)?;
-        // Defaults are kept as text, which would still have a value for the field.
-        if let Some(column) = old.columns().iter().find(|column| holds(column) && column.default.is_some()) {
-            return Err(depended_on(name, &format!("{}.{} DEFAULT", old.name, column.name)));
-        }
-        let mut new = old.clone();
-        table_mut(&mut new)?.columns.iter_mut().for_each(|column| column.missing = None);
-        rebuild_table(change, &old, new, Rebuild { dropped_field: Some(field.clone()), ..Rebuild::default() }).await?;
-    }
-    Ok(())
+/// Returns the name of a relation or routine that keeps a text for which `uses` holds.
+fn user_of_text(change: &SchemaChange<'_>, uses: &dyn Fn(&str) -> bool) -> Option<String> {
+    let snapshot = &change.catalog.snapshot;
+    let relation =
+        snapshot.relations().find(|relation| texts(&mut Relation::clone(relation)).iter().any(|text| uses(text)));
+    let routine = || {
+        snapshot.routines.all().find(|routine| {
+            let defaults = routine.parameters.iter().filter_map(|parameter| parameter.default.as_ref());
+            defaults.chain(routine.is_standard_body.then_some(&routine.body)).any(|text| uses(text))
+        })
+    };
+    relation.map(|relation| relation.name.clone()).or_else(|| Some(routine()?.name.clone()))
 }
 
 fn alter_attribute(change: &mut SchemaChange<'_>, ty: &mut UserType, alteration: &AttributeChange) -> Result<()> {
@@ -191,6 +164,7 @@ fn alter_attribute(change: &mut SchemaChange<'_>, ty: &mut UserType, alteration:
             check_free(attributes, &new.name)?;
             let attribute = attribute(change, new, collations)?;
             must_not_contain(&attribute)?;
+            check_positions(change, oid, &new.name, false)?;
             if attributes.len() >= FIELDS_MAX {
                 return Err(too_many());
             }
@@ -198,6 +172,8 @@ fn alter_attribute(change: &mut SchemaChange<'_>, ty: &mut UserType, alteration:
         }
         AttributeChange::Drop { name, if_exists } => match find(attributes, name) {
             Ok(position) => {
+                check_unused(change, oid, &type_name, &[])?;
+                check_positions(change, oid, name, true)?;
                 collations.remove(name);
                 move_up_comments(change, oid, position)?;
                 attributes.remove(position);

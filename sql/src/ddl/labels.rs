@@ -44,11 +44,19 @@ pub(super) fn put_renamed_label(change: &mut SchemaChange<'_>, ty: UserType, fro
             changed.push(next);
         }
     }
-    let users = change.catalog.snapshot.routines.all().filter(|routine| routine.rests_on.contains(&oid.0));
-    let mut routines: Vec<Routine> = users.map(|routine| Routine::clone(routine)).collect();
-    for routine in &mut routines {
-        let failure = |body| check_body(change, &Routine { body, ..routine.clone() }).err();
-        routine.body = relabelled(&routine.body, oid, (&old, &new), failure);
+    let mut routines = Vec::new();
+    for routine in change.catalog.snapshot.routines.all() {
+        let (mut next, mut is_user) = (Routine::clone(routine), routine.rests_on.contains(&oid.0));
+        if is_user {
+            let failure = |body| check_body(change, &Routine { body, ..Routine::clone(routine) }).err();
+            next.body = relabelled(&routine.body, oid, (&old, &new), failure);
+        }
+        for default in next.parameters.iter_mut().filter_map(|parameter| parameter.default.as_mut()) {
+            let failure = |text: String| bind::bind_expression(&text, None, None, &change.catalog).err();
+            let renamed = relabelled(default, oid, (&old, &new), failure);
+            is_user |= std::mem::replace(default, renamed) != *default;
+        }
+        routines.extend(is_user.then_some(next));
     }
     put_type(change, ty)?;
     routines.into_iter().try_for_each(|routine| put_routine(change, routine))?;

@@ -159,7 +159,7 @@ async fn alter_type(change: &mut SchemaChange<'_>, name: &ast::ObjectName, alter
             labels[position].name.clone_from(to);
             return put_renamed_label(change, ty, from, to);
         }
-        TypeChange::Attributes(changes) => return alter_attributes(change, ty, changes).await,
+        TypeChange::Attributes(changes) => return alter_attributes(change, ty, changes),
         TypeChange::Rename(to) => {
             if !is_type_name_free(&change.catalog, &ty.schema, to) {
                 return Err(exists(to));

@@ -132,7 +132,19 @@ impl Levels {
 impl WalkerMut for Levels {
     fn pre_visit_expr(&mut self, expr: &mut Expr) -> ControlFlow<()> {
         flatten(expr);
+        if let Expr::Function(ast::Function { args: ast::FunctionArguments::List(list), .. }) = expr {
+            name_arguments(&mut list.args);
+        }
         self.enter(1)
+    }
+
+    fn pre_visit_table_factor(&mut self, factor: &mut ast::TableFactor) -> ControlFlow<()> {
+        if let ast::TableFactor::Table { args: Some(ast::TableFunctionArgs { args, .. }), .. }
+        | ast::TableFactor::Function { args, .. } = factor
+        {
+            name_arguments(args);
+        }
+        ControlFlow::Continue(())
     }
 
     fn post_visit_expr(&mut self, _: &mut Expr) -> ControlFlow<()> {
@@ -145,6 +157,16 @@ impl WalkerMut for Levels {
 
     fn post_visit_query(&mut self, query: &mut ast::Query) -> ControlFlow<()> {
         self.leave(1 + set_operations(&query.body))
+    }
+}
+
+/// The parser takes the `x` of `f(x => 1)` for an expression, and every later walk would take that for a column.
+fn name_arguments(arguments: &mut [ast::FunctionArg]) {
+    for argument in arguments {
+        if let ast::FunctionArg::ExprNamed { name: Expr::Identifier(name), arg, operator } = argument {
+            let arg = std::mem::replace(arg, ast::FunctionArgExpr::Wildcard);
+            *argument = ast::FunctionArg::Named { name: name.clone(), arg, operator: operator.clone() };
+        }
     }
 }
 

@@ -1,6 +1,6 @@
 //! Schema changes within a session.
 
-use std::{collections::BTreeSet, pin::pin, sync::Arc};
+use std::{pin::pin, sync::Arc};
 
 use base::TableId;
 
@@ -8,7 +8,7 @@ use super::{
     Portal, Session,
     job::Later,
     portal::Run,
-    program::{Lent, Operation, run_refresh, run_text},
+    program::{Lent, Operation, restricted, run_refresh, run_text},
     run::Advance,
     state::{State, failed_block},
     temporary::{have_temporary_schema, is_temporary, note_on_commit},
@@ -85,31 +85,13 @@ fn run_sequels(session: &mut Session) -> base::BoxFuture<'_, Result<Option<Strin
                     tag = Some(format!("SELECT {}", run_text(session, &text, &constants.unwrap_or_default()).await?))
                 }
                 ddl::Sequel::Refresh { text, owner, is_new } => {
-                    let count = refresh(session, &owner, &text).await?;
+                    let count = run_refresh(session, &owner, &text).await?;
                     tag = is_new.then(|| format!("SELECT {count}"));
                 }
             }
         }
         Ok(tag)
     })
-}
-
-/// Fills a materialized view with the rights of its owner, whose functions must leave nothing behind that would run with those of
-/// the session: no deferred trigger, cursor or temporary object. Returns the number of rows.
-async fn refresh(session: &mut Session, owner: &str, text: &str) -> Result<i64> {
-    let transaction = session.transaction().ok_or_else(failed_block)?;
-    let (deferral, cursors) = (transaction.deferral.clone(), BTreeSet::from_iter(transaction.cursors.keys().cloned()));
-    let modes = deferral.modes();
-    deferral.take_firings(None);
-    let count = run_refresh(session, owner, text).await;
-    let is_deferring = !deferral.take_firings(None).is_empty();
-    deferral.return_to(&modes);
-    session.transaction().ok_or_else(failed_block)?.cursors.retain(|name, _| cursors.contains(name));
-    count.and_then(|count| if is_deferring { Err(restricted("fire deferred trigger")) } else { Ok(count) })
-}
-
-fn restricted(what: &str) -> SqlError {
-    SqlError::new(SqlState("42501"), format!("cannot {what} within security-restricted operation"))
 }
 
 /// Runs the statement on the newest catalog. If it is overtaken, nothing is left of it but its locks.

@@ -44,6 +44,10 @@ pub(super) struct NamedCursor {
     position: i64,
     /// The hidden columns of that row (`bind::identify_rows`).
     pub current: Option<Row>,
+    /// A loop of PL/pgSQL runs over it, and goes on when its body ends the transaction.
+    pub is_pinned: bool,
+    /// Its query has failed, and rows may have been lost with that.
+    is_failed: bool,
 }
 
 impl NamedCursor {
@@ -157,10 +161,22 @@ pub(super) async fn open_cursor(
     let declared_at = session.now_micros();
     let transaction = session.transaction().ok_or_else(failed_block)?;
     let depth = transaction.savepoints.len();
-    transaction.cursors.insert(
-        name,
-        NamedCursor { portal, text, declared_at, depth, holds, scrolls, origin, kept, position: 0, current: None },
-    );
+    let (position, current, is_pinned, is_failed) = Default::default();
+    let cursor = NamedCursor {
+        portal,
+        text,
+        declared_at,
+        depth,
+        holds,
+        scrolls,
+        origin,
+        kept,
+        position,
+        current,
+        is_pinned,
+        is_failed,
+    };
+    transaction.cursors.insert(name, cursor);
     Ok(())
 }
 
@@ -181,6 +197,17 @@ pub(super) async fn finish_cursors_on(session: &mut Session, relations: &[u32]) 
         cursor.kept = Some(Kept::behind(cursor.position, rows_before_change(session, &mut cursor.portal).await?));
         session.transaction().ok_or_else(failed_block)?.cursors.insert(name, cursor);
     }
+}
+
+/// Removes and returns the pinned cursors with their remaining rows computed, for the transaction that follows this one.
+pub(super) async fn take_pinned(session: &mut Session) -> Result<Vec<(String, NamedCursor)>> {
+    let cursors = &mut session.transaction().ok_or_else(failed_block)?.cursors;
+    let mut pinned: Vec<_> = cursors.extract_if(.., |_, cursor| cursor.is_pinned).collect();
+    for (_, cursor) in pinned.iter_mut().filter(|(_, cursor)| cursor.kept.is_none()) {
+        cursor.kept = Some(Kept::behind(cursor.position, remaining_rows(session, &mut cursor.portal).await?));
+        cursor.origin = None;
+    }
+    Ok(pinned)
 }
 
 /// Returns the remaining rows of a portal and their number, for the sake of the statement that is about to write.
@@ -237,7 +264,13 @@ pub(super) async fn fetch(session: &mut Session, name: &str, motion: Motion, wan
     let memory = Reservation::new(&session.database.memory, session.database.options.statement_memory_bytes_max);
     let width = cursor.portal.prepared.columns.as_ref().map_or(0, Vec::len);
     let mut fetched = Fetched { width, hidden: None, rows: Vec::new(), count: 0, memory: wants_rows.then_some(memory) };
-    let moved = move_cursor(session, &mut cursor, motion, &mut fetched).await;
+    let moved = match cursor.is_failed {
+        true => {
+            Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, format!("portal \"{name}\" cannot be run")))
+        }
+        false => move_cursor(session, &mut cursor, motion, &mut fetched).await,
+    };
+    cursor.is_failed |= is_own && moved.as_ref().is_err_and(|error| !error.fields().retryable);
     // Also after an error: the statement may be repeated.
     if !is_own {
         session.resources.held.insert(name.to_owned(), cursor);

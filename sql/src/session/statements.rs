@@ -24,7 +24,8 @@ const CACHED_TEXTS: usize = 256;
 /// Longer texts are not kept.
 const CACHED_TEXT_BYTES: usize = 8 << 10;
 
-type PlanKey = (Arc<str>, Vec<DataType>);
+/// The text, the types of the parameters, and whether the rows have the hidden columns of a cursor.
+type PlanKey = (Arc<str>, Vec<DataType>, bool);
 
 pub(super) struct Statements {
     texts: Mutex<TextCache<Arc<str>, Arc<[Statement]>>>,
@@ -127,7 +128,7 @@ fn plan_key(statement: &Statement, types: &[DataType]) -> Option<PlanKey> {
     let source = &statement.parsed.source;
     let has_key =
         source.len() <= CACHED_TEXT_BYTES && source.trim_end_matches([';', ' ', '\n']).trim_start() == &*statement.text;
-    has_key.then(|| (Arc::clone(source), types.to_vec()))
+    has_key.then(|| (Arc::clone(source), types.to_vec(), statement.is_for_cursor()))
 }
 
 fn listed(prepared: &Prepared, prepared_at: i64) -> ListedStatement {

@@ -70,7 +70,7 @@ fn arguments(catalog: &SessionCatalog, routine: &Routine, complete: bool) -> Str
     let shown = shown.map(|given| {
         let text = parameter(catalog, given, routine.is_procedure);
         match &given.default {
-            Some(default) if complete => format!("{text} DEFAULT {default}"),
+            Some(default) if complete => format!("{text} DEFAULT {}", with_names(default, catalog)),
             _ => text,
         }
     });

@@ -9,7 +9,7 @@ use crate::{
         routine::{Event, Language, Mode, Timing},
     },
     expr::function::Volatility,
-    types::{Array, DataType, Value},
+    types::{Array, DataType, Value, user::with_names},
 };
 
 /// `pg_language.oid` of PL/pgSQL.
@@ -64,7 +64,14 @@ impl SystemViews {
                     "proargnames",
                     list(has_names, DataType::TEXT, parameters.iter().map(|one| text(one.name.as_str())).collect()),
                 ),
-                ("proargdefaults", if defaults.is_empty() { Value::Null } else { text(defaults.join(", ")) }),
+                (
+                    "proargdefaults",
+                    if defaults.is_empty() {
+                        Value::Null
+                    } else {
+                        text(with_names(&defaults.join(", "), &self.catalog))
+                    },
+                ),
                 ("prosrc", text(if routine.is_standard_body { "" } else { &routine.body })),
                 ("prosqlbody", if routine.is_standard_body { text(routine.body.as_str()) } else { Value::Null }),
                 ("proconfig", list(!routine.settings.is_empty(), DataType::TEXT, settings)),
@@ -172,7 +179,13 @@ impl SystemViews {
                     ),
                     ("udt_catalog", output.catalog()),
                     ("dtd_identifier", text(position.to_string())),
-                    ("parameter_default", parameter.default.as_deref().map_or(Value::Null, text)),
+                    (
+                        "parameter_default",
+                        parameter
+                            .default
+                            .as_deref()
+                            .map_or(Value::Null, |default| text(with_names(default, &self.catalog))),
+                    ),
                 ];
                 row.extend(self.type_columns(&Column::plain(ColumnId(0), String::new(), parameter.ty, -1)));
                 output.row(row);

@@ -170,6 +170,13 @@ impl Deferral {
         self.0.lock().modes.clone()
     }
 
+    /// Returns the modes and the firings so far, for [`Deferral::return_to`]. Until then those firings are not there.
+    pub fn set_firings_aside(&self) -> Modes {
+        let modes = self.modes();
+        self.0.lock().modes.firings = Default::default();
+        modes
+    }
+
     /// The modes of a savepoint are those of the transaction again. What is in doubt stays: it is about what is there in the end.
     pub fn return_to(&self, modes: &Modes) {
         self.0.lock().modes = modes.clone();

@@ -179,7 +179,7 @@ impl Frame<'_> {
             Err(error) => error,
         };
         // What only a repetition of the whole can mend is nobody's to handle.
-        let handler = match error.fields().retryable {
+        let handler = match error.fields().retryable || error.fields().passes_handlers {
             true => None,
             false => block
                 .handlers

@@ -22,8 +22,8 @@ use crate::{
     plan::OutputColumn,
     plpgsql::{self, Prelude},
     session::{
-        Portal, Prepared, Session, Statement, portal::Run, run::Advance, state::State, temporary::prepare_commit,
-        transcript::Request,
+        Portal, Prepared, Session, Statement, cursor::take_pinned, portal::Run, run::Advance, state::State,
+        temporary::prepare_commit, transcript::Request,
     },
     types::{DataType, Row, Value},
 };
@@ -140,7 +140,9 @@ pub(super) async fn end_within(session: &mut Session, commit: bool, chain: bool)
     if !session.programs.may_commit {
         return Err(refused());
     }
-    if commit && session.transaction().is_some_and(|transaction| transaction.savepoints.is_empty()) {
+    let may_end = session.transaction().is_some_and(|transaction| transaction.savepoints.is_empty());
+    let pinned = if may_end { Box::pin(take_pinned(session)).await? } else { Vec::new() };
+    if commit && may_end {
         Box::pin(prepare_commit(session)).await?;
     }
     let transaction = match std::mem::replace(&mut session.state, State::Idle) {
@@ -165,7 +167,8 @@ pub(super) async fn end_within(session: &mut Session, commit: bool, chain: bool)
         session.variables.settings.return_to(transaction.settings);
         transaction.txn.rollback().await;
     }
-    let next = if chain { session.transaction_like(characteristics) } else { session.new_transaction() };
+    let mut next = if chain { session.transaction_like(characteristics) } else { session.new_transaction() };
+    next.cursors.extend(pinned);
     session.state = State::Implicit(next);
     session.begin_statement(false)?;
     // SET TRANSACTION may follow.

@@ -149,6 +149,14 @@ impl Frame<'_> {
         }
     }
 
+    /// Keeps an open cursor over the end of the transaction, for the loop that runs over it.
+    pub fn pin(&mut self, cursor: usize) -> Result<()> {
+        let name = self.name(cursor)?;
+        let cursors = &mut self.session.transaction().ok_or_else(failed_block)?.cursors;
+        cursors.get_mut(&name).into_iter().for_each(|cursor| cursor.is_pinned = true);
+        Ok(())
+    }
+
     /// Moves a cursor to its next row and assigns that. Returns false at the end.
     pub async fn next_row(&mut self, cursor: usize, target: &Target) -> Result<bool> {
         let name = self.name(cursor)?;

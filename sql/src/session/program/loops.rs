@@ -51,6 +51,7 @@ impl Frame<'_> {
             }
             LoopKind::Cursor { variable, cursor, arguments } => {
                 self.open_bound(*cursor, arguments).await?;
+                self.pin(*cursor)?;
 
                 let target = Target { variable: *variable, field: None, subscripts: Vec::new(), subfields: Vec::new() };
                 let (mut flow, mut found) = (None, false);

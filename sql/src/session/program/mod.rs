@@ -15,6 +15,7 @@
 
 mod block;
 mod call;
+mod confinement;
 mod cursor;
 mod frame;
 mod function;
@@ -34,6 +35,7 @@ use base::{BoxFuture, TableId};
 use parking_lot::Mutex;
 use txn::{Isolation, Stamp, Txn, View};
 
+use self::confinement::Confinement;
 use self::{block::run_function, function::run_sql_function, inner::Inner};
 use super::{Session, Statement, portal::Planned, state::failed_block};
 use crate::{
@@ -52,6 +54,7 @@ use crate::{
 
 pub(super) use self::{
     call::{call_procedure, do_statement, prepare_call},
+    confinement::restricted,
     inner::run_text,
     trigger::fire_trigger,
 };
@@ -205,17 +208,17 @@ pub(super) fn call_routine<'a>(
     }))
 }
 
-/// As [`run_text`], for the refresh of a materialized view, with the rights of its owner. Whatever its functions set is undone afterwards.
+/// As [`run_text`], for the refresh of a materialized view, with the rights of its owner. Returns the number of rows.
 pub(super) async fn run_refresh(session: &mut Session, role: &str, text: &str) -> Result<i64> {
-    let (mark, mut outside) = (session.variables.settings.mark(), enter(session, None)?);
+    let mut outside = enter(session, None)?;
+    let confinement = Confinement::begin(session)?;
     session.programs.operation = Some(Operation::Refresh);
     let outcome = match act_as(session, role, &mut outside) {
         Ok(()) => run_text(session, text, &bind::Constants::default()).await,
         Err(error) => Err(error),
     };
     leave(session, outside)?;
-    session.variables.settings.return_to(mark);
-    outcome
+    confinement.end(session, outcome)
 }
 
 /// A body begins: with the rights and the settings that it was made with.
@@ -297,7 +300,8 @@ pub(super) fn inherited_view(session: &Session, planned: &Planned) -> Result<Opt
         Some(table) => Err(SqlError::unsupported(format!(
             "a first look at \"{}\" by a non-volatile function after its statement has written many rows",
             table.name
-        ))),
+        ))
+        .past_handlers()),
     }
 }
 
@@ -467,7 +471,13 @@ impl Routines for Host<'_> {
             self.switch()?;
             let mut whole = Whole::new(&mut *self.session, txn);
             let time = whole.time().await?;
-            let values = call_routine(whole.session, call, args).await?;
+            // A schema change evaluates what tables and domains have been given by their owners.
+            let is_confined = matches!(whole.session.programs.operation, Some(Operation::SchemaChange));
+            let confinement = is_confined.then(|| Confinement::begin(whole.session)).transpose()?;
+            let values = match (call_routine(whole.session, call, args).await, confinement) {
+                (values, Some(confinement)) => confinement.end(whole.session, values)?,
+                (values, None) => values?,
+            };
             whole.return_to(time).await?;
             Ok(values)
         })
