@@ -315,6 +315,9 @@ pub struct Lock {
     pub patience: Option<Duration>,
     /// How often the transaction had given locks back when it sent this ([`Unlock::releases`]).
     pub releases: u32,
+    /// Of REPEATABLE READ: the answer counts as a read at this timestamp. The lock may be given back, and nothing is checked at the
+    /// commit then; an older transaction could write the key below the snapshot, which would no longer be what was told.
+    pub snapshot: Option<Timestamp>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

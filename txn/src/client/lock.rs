@@ -185,10 +185,12 @@ impl Txn {
     ) -> Result<Vec<Waiting>> {
         let begin_ts = self.begin_ts().await?;
         let (txn, releases) = (self.open.id, self.open.releases());
+        let has_snapshot = self.times.isolation == Isolation::RepeatableRead && !self.times.serial;
+        let snapshot = self.times.read.filter(|_| has_snapshot).map(|read| read.timestamp);
         let wanted_keys: Vec<Key> = wanted.iter().map(|index| keys[*index].clone()).collect();
         let make = |items: &[usize]| {
             let keys = items.iter().map(|item| wanted_keys[*item].clone()).collect();
-            Command::Lock(Lock { txn, begin_ts, mode, wait, keys, patience, releases })
+            Command::Lock(Lock { txn, begin_ts, mode, wait, keys, patience, releases, snapshot })
         };
         let deadline = self.client.deadline();
         let replies = self.client.each_range::<LockReply>(&wanted_keys, make, deadline, &mut self.stats).await?;

@@ -54,6 +54,6 @@ impl Evaluator {
         for (key, found) in lock.keys.iter().zip(&mut found) {
             found.granted = claimed.contains(key);
         }
-        Ok(answer(&LockReply::Granted(found)))
+        self.tell_found(lock, found)
     }
 }

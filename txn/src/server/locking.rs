@@ -28,7 +28,7 @@ impl Evaluator {
         self.locks.hear(lock.txn, self.now);
         if self.options.faults.lose_locks {
             let own = intents_on(reader, (lock.txn, lock.mode), lock.keys.iter())?.own;
-            return granted(lock, reader, &own, &BTreeSet::new());
+            return self.granted(lock, reader, &own, &BTreeSet::new());
         }
         if self.waits.is_withdrawn(token) || self.is_late(lock.txn, lock.releases) {
             return Ok(answer(&LockReply::Waiting(Vec::new())));
@@ -91,7 +91,7 @@ impl Evaluator {
             return Ok(self.lock_blocked(token, lock, blockers));
         }
         self.locks.confirm(lock.txn, keys.into_iter());
-        granted(lock, reader, &own, &BTreeSet::new())
+        self.granted(lock, reader, &own, &BTreeSet::new())
     }
 
     /// Waits for intents to go, or keeps the claims and lets the gateway look into what is in the way.
@@ -153,7 +153,7 @@ impl Evaluator {
             self.locks.acquire(token, (lock.txn, lock.begin_ts), key, lock.mode, self.now);
         }
         self.locks.confirm(lock.txn, lock.keys.iter());
-        granted(lock, reader, &own, &BTreeSet::new())
+        self.granted(lock, reader, &own, &BTreeSet::new())
     }
 
     fn lock_skipping(&mut self, token: Token, lock: &Lock, reader: &dyn Reader) -> Result<Outcome> {
@@ -167,7 +167,33 @@ impl Evaluator {
             }
         }
         self.locks.confirm(lock.txn, lock.keys.iter());
-        granted(lock, reader, &own, &skipped)
+        self.granted(lock, reader, &own, &skipped)
+    }
+
+    fn granted(
+        &mut self,
+        lock: &Lock,
+        reader: &dyn Reader,
+        own: &OwnWrites,
+        skipped: &BTreeSet<&Key>,
+    ) -> Result<Outcome> {
+        let mut found = newest(reader, &lock.keys, own)?;
+        for (key, found) in lock.keys.iter().zip(&mut found) {
+            match skipped.contains(key) {
+                true => *found = Locked::default(),
+                false => found.granted = true,
+            }
+        }
+        self.tell_found(lock, found)
+    }
+
+    /// Answers with what is under the keys. See [`Lock::snapshot`].
+    pub(super) fn tell_found(&mut self, lock: &Lock, found: Vec<Locked>) -> Result<Outcome> {
+        if let Some(snapshot) = lock.snapshot {
+            self.learn(snapshot)?;
+            lock.keys.iter().for_each(|key| self.cache.record_key(key, snapshot, lock.txn));
+        }
+        Ok(answer(&LockReply::Granted(found)))
     }
 }
 
@@ -199,17 +225,6 @@ pub(super) fn intents_on<'k>(
         }
     }
     Ok(found)
-}
-
-fn granted(lock: &Lock, reader: &dyn Reader, own: &OwnWrites, skipped: &BTreeSet<&Key>) -> Result<Outcome> {
-    let mut found = newest(reader, &lock.keys, own)?;
-    for (key, found) in lock.keys.iter().zip(&mut found) {
-        match skipped.contains(key) {
-            true => *found = Locked::default(),
-            false => found.granted = true,
-        }
-    }
-    Ok(answer(&LockReply::Granted(found)))
 }
 
 /// What is there now: the newest committed versions, or what the transaction has written itself. Nothing is granted yet.

@@ -216,7 +216,16 @@ impl Runner {
                     _ => WaitPolicy::Wait,
                 };
                 let releases = args.releases()?;
-                Command::Lock(Lock { txn, begin_ts, mode, wait, keys: args.keys(), patience: None, releases })
+                Command::Lock(Lock {
+                    txn,
+                    begin_ts,
+                    mode,
+                    wait,
+                    keys: args.keys(),
+                    patience: None,
+                    releases,
+                    snapshot: None,
+                })
             }
             "unlock" => {
                 let releases = args.releases()?;
