@@ -7,7 +7,7 @@ use pgwire::messages::startup::{BackendKeyData, SecretKey};
 use sql::{
     Database, Session, SqlError, SqlState,
     security::sign_in::SignedIn,
-    session::{ClientInfo, Startup},
+    session::{ClientInfo, ListenerInfo, Startup},
 };
 use tokio::{
     net::{TcpListener, TcpStream},
@@ -84,6 +84,13 @@ pub struct Gateway {
     farewells: Semaphore,
 }
 
+/// Where a connection comes from, and the port that it has reached.
+#[derive(Clone, Copy)]
+struct Ends {
+    peer: SocketAddr,
+    port: u16,
+}
+
 impl Gateway {
     pub fn new(database: Arc<Database>, runtime: Arc<dyn Runtime>, options: Options) -> Gateway {
         Gateway {
@@ -132,7 +139,8 @@ impl Gateway {
                         prepare_socket(&stream);
                         let gateway = self.clone();
                         let shutdown = shutdown.clone();
-                        tasks.spawn(async move { gateway.welcome(Socket::new(stream), peer, shutdown).await });
+                        let ends = Ends { peer, port: stream.local_addr().map_or(0, |own| own.port()) };
+                        tasks.spawn(async move { gateway.welcome(Socket::new(stream), ends, shutdown).await });
                     }
                     Err(error) => {
                         tracing::error!(%error, "cannot accept a connection");
@@ -151,10 +159,10 @@ impl Gateway {
     }
 
     /// One connection from its first byte to its last.
-    async fn welcome(&self, socket: Socket, peer: SocketAddr, shutdown: watch::Receiver<bool>) {
+    async fn welcome(&self, socket: Socket, ends: Ends, shutdown: watch::Receiver<bool>) {
         let mut wire =
             Wire::new(Box::new(socket.clone()), MESSAGE_BYTES_BEFORE_SIGN_IN.min(self.options.message_bytes_max));
-        let Some(mut opening) = self.openings.enter(peer.ip()) else {
+        let Some(mut opening) = self.openings.enter(ends.peer.ip()) else {
             // Only an address that has most places already comes here. A flood of it is not worth more words.
             if let Ok(_farewell) = self.farewells.try_acquire() {
                 refuse(&mut wire, crowded()).await;
@@ -164,7 +172,7 @@ impl Gateway {
         let established = tokio::select! {
             biased;
             () = opening.displaced() => Err(crowded()),
-            established = self.establish(&mut wire, peer, &shutdown) => established,
+            established = self.establish(&mut wire, ends, &shutdown) => established,
         };
         match established {
             Ok(Some((session, _place, registration))) => {
@@ -181,7 +189,7 @@ impl Gateway {
     async fn establish(
         &self,
         wire: &mut Wire,
-        peer: SocketAddr,
+        ends: Ends,
         shutdown: &watch::Receiver<bool>,
     ) -> Result<Option<(Session, Place, Registration)>, End> {
         let identity = self.options.tls.as_ref().map(Tls::identity);
@@ -194,14 +202,14 @@ impl Gateway {
             }
             Ok(Err(end)) => return Err(end),
             Err(_) => {
-                tracing::debug!(%peer, "no start-up packet in time");
+                tracing::debug!(peer = %ends.peer, "no start-up packet in time");
                 return Ok(None);
             }
         };
         if *shutdown.borrow() {
             return Err(End::shutdown());
         }
-        let signed_in = self.begin_session(wire, packet, peer, identity.as_deref());
+        let signed_in = self.begin_session(wire, packet, ends, identity.as_deref());
         match timeout(self.options.startup_timeout, signed_in).await {
             Ok(session) => session.map(Some),
             Err(_) => {
@@ -216,7 +224,7 @@ impl Gateway {
         &self,
         wire: &mut Wire,
         packet: Packet,
-        peer: SocketAddr,
+        Ends { peer, port }: Ends,
         identity: Option<&Identity>,
     ) -> Result<(Session, Place, Registration), End> {
         packet.negotiate(wire)?;
@@ -228,8 +236,13 @@ impl Gateway {
         let registration = self.registry.register(self.runtime.random_u64() as i32);
         let of_both = database.role_settings.get(&role.oid).into_iter().flatten();
         let defaults = database.settings.iter().chain(&role.settings).chain(of_both).cloned().collect();
-        let client =
-            ClientInfo { address: Some(peer.ip()), encrypted: wire.is_encrypted(), factors, superuser: role.superuser };
+        let client = ClientInfo {
+            address: Some(peer.ip()),
+            encrypted: wire.is_encrypted(),
+            listener: Some(ListenerInfo { port, offers_tls: identity.is_some() }),
+            factors,
+            superuser: role.superuser,
+        };
         let startup = Startup {
             role: role.oid,
             user: role.name.clone(),

@@ -33,6 +33,27 @@ pub(crate) fn object_name(name: &ast::ObjectName) -> Result<(Option<String>, Str
     }
 }
 
+/// Splits a list of identifiers as in `search_path`: quotes are removed, unquoted names folded to lower case.
+pub fn split_identifiers(text: &str) -> Vec<String> {
+    let mut names = Vec::new();
+    let mut name = String::new();
+    let mut quoted = false;
+    for c in text.chars() {
+        match c {
+            '"' => quoted = !quoted,
+            ',' if !quoted => names.push(std::mem::take(&mut name)),
+            c if c.is_whitespace() && !quoted => {}
+            c if quoted => name.push(c),
+            c => name.push(c.to_ascii_lowercase()),
+        }
+    }
+    names.push(name);
+    names.retain(|name| !name.is_empty());
+    names
+}
+
+/// How a session calls the schema of its temporary objects; really it is called by this and a number.
+pub const TEMPORARY: &str = "pg_temp";
 pub const TEMPORARY_PREFIX: &str = "pg_temp_";
 
 /// The number of a schema of temporary objects.

@@ -56,7 +56,8 @@ pub use own::{AlterSequence, OwnStatement};
 pub(crate) use place::Source;
 pub use routine::{Mode as ParameterMode, RoutineStatement};
 pub(crate) use spellings::{
-    COLUMN_LIST, CURRENT_OF, DISTINCT_SETS, NULLS_NOT_DISTINCT, ON_DELETE_SET, ROWS_FROM, VARIADIC, respelled,
+    COLUMN_LIST, CURRENT_OF, DISTINCT_SETS, NULLS_NOT_DISTINCT, ON_DELETE_SET, ROWS_FROM, VARIADIC, both_orders,
+    executed, first_bound, respelled,
 };
 pub(crate) use subscripts::indirection;
 pub use table::TableChange;

@@ -79,7 +79,7 @@ pub use crate::{
     catalog::role::BOOTSTRAP_ROLE,
     error::Notice,
     shared::{Canceller, Database, Faults, Options},
-    types::ClientInfo,
+    types::{ClientInfo, ListenerInfo},
 };
 pub use interface::{Ending, Progress, Startup, Step, TransactionStatus};
 pub use portal::{Portal, Prepared, Statement};
@@ -108,6 +108,10 @@ pub struct Session {
 impl Session {
     pub fn new(database: Arc<Database>, startup: Startup) -> Result<Session> {
         let mut settings = Settings::new(&startup.user);
+        if let Some(listener) = startup.client.listener {
+            settings.begin_with("port".to_owned(), listener.port.to_string());
+            settings.begin_with("ssl".to_owned(), if listener.offers_tls { "on" } else { "off" }.to_owned());
+        }
         for (setting, value) in &startup.defaults {
             settings.set_startup(setting, value)?;
         }

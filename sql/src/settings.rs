@@ -10,6 +10,7 @@ use identity::Identities;
 
 use crate::{
     error::{Result, SqlError, SqlState},
+    names::split_identifiers,
     parse::{Level, ONE_TIME_CODE},
     types::{format, timezone},
 };
@@ -143,11 +144,16 @@ impl Settings {
     /// A value given at start-up: it is also what `RESET` returns to.
     pub fn set_startup(&mut self, name: &str, value: &str) -> Result<()> {
         let (key, value) = validated(name, value, self.get("DateStyle"))?;
+        self.begin_with(key, value);
+        Ok(())
+    }
+
+    /// As [`Settings::set_startup`], unchecked: for what the server tells about itself. `key` is in lower case.
+    pub fn begin_with(&mut self, key: String, value: String) {
         Arc::make_mut(&mut self.startup).insert(key, value);
         self.session = Arc::clone(&self.startup);
         self.current = Arc::clone(&self.startup);
         self.generation += 1;
-        Ok(())
     }
 
     /// `SET [LOCAL]`; `None` resets.
@@ -353,6 +359,12 @@ pub fn invalid(name: &str, value: &str) -> SqlError {
     }
 }
 
+/// Reads the number that is given to a setting. Fails with 22023 if it is none, or not within the bounds.
+pub(crate) fn real(name: &str, value: &str, low: f64, high: f64) -> Result<f64> {
+    let number: f64 = value.trim().parse().map_err(|_| invalid(name, value))?;
+    if (low..=high).contains(&number) { Ok(number) } else { Err(outside(name, number, low, high, "")) }
+}
+
 /// Checks a value and brings it into the form that is stored. A new DateStyle may leave half of the present one as it is.
 fn validated(name: &str, value: &str, date_style: &str) -> Result<(String, String)> {
     let key = known_key(name)?;
@@ -373,13 +385,7 @@ fn validated(name: &str, value: &str, date_style: &str) -> Result<(String, Strin
             None => return Err(not_boolean(name)),
         },
         Kind::Int(low, high) => bounded(name, value.trim().parse().map_err(|_| invalid())?, low, high, "")?,
-        Kind::Real(low, high) => {
-            let number: f64 = value.trim().parse().map_err(|_| invalid())?;
-            if !(low..=high).contains(&number) {
-                return Err(outside(name, number, low, high, ""));
-            }
-            number.to_string()
-        }
+        Kind::Real(low, high) => real(name, value, low, high)?.to_string(),
         Kind::Millis(low, high) => {
             let units = "Valid units for this parameter are \"us\", \"ms\", \"s\", \"min\", \"h\", and \"d\".";
             bounded(name, with_unit(value, MILLIS).ok_or_else(|| invalid().hint(units))?, low, high, " ms")?
@@ -490,25 +496,6 @@ fn time_zone(value: &str) -> Option<String> {
         return zone.to_fixed_offset().ok().map(|offset| timezone::posix_name(offset.seconds()));
     }
     Some(zone.iana_name().unwrap_or(value).to_owned())
-}
-
-/// Splits a list of identifiers as in `search_path`: quotes are removed, unquoted names folded to lower case.
-pub fn split_identifiers(text: &str) -> Vec<String> {
-    let mut names = Vec::new();
-    let mut name = String::new();
-    let mut quoted = false;
-    for c in text.chars() {
-        match c {
-            '"' => quoted = !quoted,
-            ',' if !quoted => names.push(std::mem::take(&mut name)),
-            c if c.is_whitespace() && !quoted => {}
-            c if quoted => name.push(c),
-            c => name.push(c.to_ascii_lowercase()),
-        }
-    }
-    names.push(name);
-    names.retain(|name| !name.is_empty());
-    names
 }
 
 #[cfg(test)]

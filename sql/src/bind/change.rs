@@ -249,14 +249,13 @@ impl Binder<'_> {
         Ok(Insert { target, targets, source, on_conflict: None, returning: None })
     }
 
-    fn on_conflict(
+    /// The position of the index that is the arbiter; `None`: all are.
+    fn conflict_index(
         &self,
         conflict: &ast::OnConflict,
-        written: &Written,
+        relation: &Arc<Relation>,
         scope: &Scope,
-        ctes: &Ctes,
-    ) -> Result<OnConflict> {
-        let relation = &written.table;
+    ) -> Result<Option<usize>> {
         let table = table_of(relation);
         let index = match &conflict.conflict_target {
             None => None,
@@ -279,6 +278,23 @@ impl Binder<'_> {
             }
         };
         check_excluding_arbiter(table, index, conflict.action != ast::OnConflictAction::DoNothing)?;
+        Ok(index)
+    }
+
+    fn on_conflict(
+        &self,
+        conflict: &ast::OnConflict,
+        written: &Written,
+        scope: &Scope,
+        ctes: &Ctes,
+    ) -> Result<OnConflict> {
+        let relation = &written.table;
+        let table = table_of(relation);
+        let is_definition = self.variables.is_some_and(|variables| variables.is_definition());
+        let index = match self.conflict_index(conflict, relation, scope) {
+            Err(error) if is_definition && error.state() == SqlState::INVALID_COLUMN_REFERENCE => None,
+            index => index?,
+        };
         if let Some(index) = index {
             // Whoever learns what conflicts has read it.
             table.indexes[index].columns.iter().for_each(|key| written.reads(self, table.slot(key.column)));
@@ -286,7 +302,7 @@ impl Binder<'_> {
         let ast::OnConflictAction::DoUpdate(update) = &conflict.action else {
             return Ok(OnConflict { index, action: ConflictAction::Nothing });
         };
-        if index.is_none() {
+        if conflict.conflict_target.is_none() {
             let message = "ON CONFLICT DO UPDATE requires inference specification or constraint name";
             return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
         }

@@ -39,13 +39,13 @@ impl Binder<'_> {
             return Ok(None);
         }
         let (is_distinct, list) = sets::quantified(list);
-        let mut by = GroupBy { keys: Vec::new(), sets: vec![Vec::new()] };
+        let mut by = GroupBy { sets: vec![Vec::new()], ..GroupBy::default() };
         for item in list {
             let mut lists = Vec::new();
             for list in sets::alternatives(item)? {
                 let mut places = Vec::new();
                 for syntax in list {
-                    self.group_keys(expressions, syntax, select, items, &mut by.keys, &mut places)?;
+                    self.group_keys(expressions, syntax, select, items, &mut by, &mut places)?;
                 }
                 lists.push(places);
             }
@@ -67,11 +67,13 @@ impl Binder<'_> {
         syntax: &ast::Expr,
         select: &ast::Select,
         items: &[SelectItem],
-        keys: &mut Vec<Expr>,
+        by: &mut GroupBy,
         places: &mut Vec<usize>,
     ) -> Result<()> {
-        let group = match self.group_alias(expressions, syntax, select, items)? {
-            Some(expr) => expr,
+        let named = self.group_alias(expressions, syntax, select, items)?;
+        let group = match named {
+            Some(item) if matches!(syntax, ast::Expr::Identifier(_)) => items[item].expr.clone(),
+            Some(item) => settle(items[item].expr.clone())?,
             None => expressions.within(Clause::GroupBy, |this| this.known(syntax))?,
         };
         let parts = match group {
@@ -85,42 +87,45 @@ impl Binder<'_> {
                 let message = "aggregate functions are not allowed in GROUP BY";
                 return Err(self.locate(SqlError::new(SqlState::GROUPING_ERROR, message), syntax));
             }
-            let place = keys.iter().position(|key| *key == part).unwrap_or(keys.len());
-            if place == keys.len() {
-                keys.push(part);
+            let is_it = |item: &usize| items[*item].expr == part;
+            let item = named.filter(is_it).or_else(|| (0..items.len()).find(is_it));
+            let known = by.keys.iter().zip(&by.items).position(|(key, of)| *key == part && *of == item);
+            let place = known.unwrap_or(by.keys.len());
+            if known.is_none() {
+                by.keys.push(part);
+                by.items.push(item);
             }
             places.push(place);
         }
         Ok(())
     }
 
-    /// A GROUP BY item that stands for an item of the select list: by number, or by name where no input column has it.
+    /// The item of the select list that one of GROUP BY stands for: by number, or by name where no input column has it.
     fn group_alias(
         &self,
         expressions: &ExprBinder<'_>,
         syntax: &ast::Expr,
         select: &ast::Select,
         items: &[SelectItem],
-    ) -> Result<Option<Expr>> {
+    ) -> Result<Option<usize>> {
         if let Some(slot) = ordinal(syntax, items.len(), "GROUP BY").map_err(|error| self.locate(error, syntax))? {
-            return Ok(Some(settle(items[slot].expr.clone())?));
+            return Ok(Some(slot));
         }
         let ast::Expr::Identifier(ident) = syntax else {
             // The same text twice is one thing, which matters for a subquery: it is computed before the grouping.
-            let same = |item: &&SelectItem| match item.written.map(|written| &select.projection[written]) {
+            let same = |item: &SelectItem| match item.written.map(|written| &select.projection[written]) {
                 Some(ast::SelectItem::UnnamedExpr(expr) | ast::SelectItem::ExprWithAlias { expr, .. }) => {
                     expr == syntax
                 }
                 _ => false,
             };
-            return items.iter().find(same).map(|item| settle(item.expr.clone())).transpose();
+            return Ok(items.iter().position(same));
         };
         let name = fold(ident);
         if expressions.names.scope.columns.iter().any(|column| !column.hidden && column.name == name) {
             return Ok(None);
         }
-        let mut found = items.iter().filter(|item| item.column.name == name);
-        Ok(found.next().map(|item| item.expr.clone()))
+        Ok(items.iter().position(|item| item.column.name == name))
     }
 
     /// Where an ORDER BY item stands among the output columns; appended when it is none of them.

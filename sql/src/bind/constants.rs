@@ -10,7 +10,7 @@ use crate::{
     error::Result,
     expr::Expr,
     plpgsql::syntax::Precedence,
-    types::Value,
+    types::{DataType, Value},
 };
 
 /// What the names of one query stand for.
@@ -33,6 +33,13 @@ impl Constants {
             Noting(variables, RefCell::new(Constants { precedence: variables.precedence(), ..Constants::default() }));
         bind_with(catalog, options, Some(&noting), &|binder| binder.top_query(query))?;
         Ok(noting.1.into_inner())
+    }
+
+    /// The values of `$1`, `$2` and so on.
+    pub fn numbered(values: Vec<Value>, types: &[DataType]) -> Constants {
+        let constants = values.into_iter().zip(types).map(|(value, ty)| Expr::constant(value, *ty));
+        let found = (1..).map(|number| vec![format!("${number}")]).zip(constants).collect();
+        Constants { found, ..Constants::default() }
     }
 
     /// Puts values in the place of the parameters.

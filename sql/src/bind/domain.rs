@@ -2,7 +2,12 @@
 
 use sqlparser::ast::{self, Expr as Syntax};
 
-use super::{Binder, call::plain_args, expr::ExprBinder, scope::Scope};
+use super::{
+    Binder,
+    call::plain_args,
+    expr::{Clause, ExprBinder},
+    scope::{Names, Scope},
+};
 use crate::{
     catalog::{CatalogView, Column, Routine, types::base_type},
     error::{Result, SqlError},
@@ -166,4 +171,16 @@ impl ExprBinder<'_> {
 
 fn lost(ty: DataType) -> SqlError {
     SqlError::internal(format!("type {ty} has lost its definition"))
+}
+
+/// Binds the default of a domain with this base type and modifier, so that a bad one is refused. It may draw from sequences.
+pub fn check_default(text: &str, (ty, typmod): (DataType, i32), catalog: &dyn CatalogView) -> Result<()> {
+    let (binder, scope) = (Binder::new(catalog, text, Vec::new()), Scope::default());
+    let mut expressions = ExprBinder::new(&binder, Names { scope: &scope, up: None }, None, Clause::Default);
+    let expr = expressions.expr(&crate::parse::parse_expression(text)?)?;
+    expressions.collected.sequences.clear();
+    if !expressions.collected.is_empty() {
+        return Err(SqlError::unsupported("this kind of expression in DEFAULT"));
+    }
+    binder.read_all(&mut cast::coerce(expr, ty, typmod, CastContext::Assignment)?)
 }

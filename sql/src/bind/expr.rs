@@ -454,11 +454,19 @@ impl<'b> ExprBinder<'b> {
 
     fn between(&mut self, inner: &Syntax, negated: bool, low: &Syntax, high: &Syntax) -> Result<Expr> {
         let value = self.operand(inner)?;
-        check_copies(&value, 2)?;
+        let (low, is_symmetric) = crate::parse::first_bound(low);
+        check_copies(&value, if is_symmetric { 4 } else { 2 })?;
         let (low, high) = (self.operand(low)?, self.operand(high)?);
-        let tests = [compare(">=", value.clone(), low), compare("<=", value, high)];
-        let tests: Result<Vec<Expr>> = tests.into_iter().collect();
-        Ok(negate(Expr::And(tests.map_err(|error| error.at(self.operator_position(inner)))?), negated))
+        let within = |low, high| {
+            let tests: Result<Vec<Expr>> =
+                [compare(">=", value.clone(), low), compare("<=", value.clone(), high)].into_iter().collect();
+            tests.map(Expr::And).map_err(|error| error.at(self.operator_position(inner)))
+        };
+        if !is_symmetric {
+            return Ok(negate(within(low, high)?, negated));
+        }
+        [&low, &high].into_iter().try_for_each(|bound| check_copies(bound, 2))?;
+        Ok(negate(Expr::Or(vec![within(low.clone(), high.clone())?, within(high, low)?]), negated))
     }
 
     fn like(

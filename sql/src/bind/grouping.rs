@@ -29,7 +29,7 @@ impl ExprBinder<'_> {
     /// put aside for them) to look at the grouped row.
     pub(super) fn group(&mut self, plan: Plan, by: GroupBy, outputs: &mut [&mut Expr]) -> Result<Plan> {
         let mut aggregates = std::mem::take(&mut self.collected.aggregates);
-        let GroupBy { keys: groups, sets } = by;
+        let GroupBy { keys: groups, items, sets } = by;
         let asked = aggregates.iter().map(|call| asked(call, &groups)).collect::<Result<Vec<_>>>()?;
         let mut keys = groups.clone();
         let mut before: Vec<&mut Expr> = keys.iter_mut().collect();
@@ -54,6 +54,12 @@ impl ExprBinder<'_> {
                 failure = Some(error);
             }
         });
+        // An expression means the first key that is like it; an item that is a later one means that.
+        for (slot, (key, item)) in state.exprs.iter().zip(&items).enumerate() {
+            if let Some(item) = item.filter(|_| state.exprs[..slot].contains(key)) {
+                *outputs[item] = Expr::Column { slot, ty: key.ty() };
+            }
+        }
         let mut ungrouped = None;
         self.collected.rewrite_outer(&mut |depth, slot| {
             let place = if depth == 1 { state.column(slot) } else { Some(slot) };
@@ -79,7 +85,7 @@ impl ExprBinder<'_> {
             });
         });
         if !sets.is_empty() || asked.iter().any(Option::is_some) {
-            return Ok(self.binder.aggregate_sets(plan, &GroupBy { keys: groups, sets }, &aggregates, &asked));
+            return Ok(self.binder.aggregate_sets(plan, &GroupBy { keys: groups, items, sets }, &aggregates, &asked));
         }
         Ok(Plan::Aggregate { input: Box::new(plan), groups, aggregates })
     }

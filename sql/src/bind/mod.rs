@@ -81,9 +81,9 @@ pub use self::{
 };
 pub use self::{
     current::{identifies_rows, identify_rows},
-    domain::{domain_checks, result_checks},
+    domain::{check_default, domain_checks, result_checks},
     names::Variables,
-    routine::{Arguments, body_text, procedure_of, result_columns},
+    routine::{Arguments, bind_body, body_text, procedure_of, result_columns},
     show::{Subject, extension_of, show_body, show_expression, show_view},
     signature::instantiate,
     subscript::Subscripts,

@@ -29,6 +29,11 @@ pub trait Variables {
     fn relation(&self, _name: &str) -> Option<Arc<Relation>> {
         None
     }
+
+    /// Whether the statement is bound only to check a definition, and will be bound again to be run.
+    fn is_definition(&self) -> bool {
+        false
+    }
 }
 
 impl ExprBinder<'_> {

@@ -59,6 +59,34 @@ impl Variables for Arguments<'_> {
     }
 }
 
+/// The parameters of a routine that is being defined.
+struct Declared<'r>(&'r Arguments<'r>);
+
+impl Variables for Declared<'_> {
+    fn find(&self, names: &[String]) -> Result<Option<Expr>> {
+        self.0.find(names)
+    }
+
+    fn precedence(&self) -> Precedence {
+        self.0.precedence()
+    }
+
+    fn is_definition(&self) -> bool {
+        true
+    }
+}
+
+/// Binds a statement of a routine that is being defined. The result must not be run: the key of `ON CONFLICT` may be missing yet,
+/// as it is while a dump is restored.
+pub fn bind_body(
+    statement: &ast::Statement,
+    catalog: &dyn CatalogView,
+    options: &super::BindOptions<'_>,
+    arguments: &Arguments<'_>,
+) -> Result<super::Bound> {
+    super::bind_statement_within(statement, catalog, options, &Declared(arguments))
+}
+
 /// A function that may be meant by a call.
 struct Candidate {
     /// `None`: one of the registry.

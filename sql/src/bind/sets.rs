@@ -17,6 +17,8 @@ const CUBE_MAX: usize = 12;
 #[derive(Default)]
 pub(super) struct GroupBy {
     pub keys: Vec<Expr>,
+    /// For each key, the item of the select list that it is. Two items with one expression are two keys, where sets tell them apart.
+    pub items: Vec<Option<usize>>,
     /// Places of the keys that each set groups by; no sets: all keys.
     pub sets: Vec<Vec<usize>>,
 }

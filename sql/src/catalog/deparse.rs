@@ -36,6 +36,9 @@ pub fn default_text(expr: &Expr, ty: DataType) -> Option<String> {
 
 /// Any expression.
 pub fn expression(expr: &Expr) -> String {
+    if let Some(both) = crate::parse::both_orders(expr) {
+        return expression(&both);
+    }
     match expr {
         Expr::Nested(inner) => expression(inner),
         Expr::BinaryOp { left, op, right } => {

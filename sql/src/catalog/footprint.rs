@@ -71,6 +71,8 @@ impl Snapshot {
             let parts = ty.attributes().into_iter().flatten().map(|attribute| attribute.ty);
             let over = ty.domain().into_iter().flat_map(|domain| domain.over.into_iter().chain([domain.base]));
             found.rests_on.extend(parts.chain(over).filter_map(user_object));
+            let default = ty.domain().and_then(|domain| domain.default.as_deref());
+            found.rests_on.extend(default.into_iter().flat_map(named_relations));
         } else if let Some(routine) = self.routines.get(oid) {
             let types = routine.input_types();
             let numbers: Vec<String> = types.iter().map(|ty| ty.0.to_string()).collect();

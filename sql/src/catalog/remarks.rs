@@ -32,6 +32,22 @@ pub struct IndexRemarks {
     pub options: Options,
 }
 
+/// The first character of the entries of [`Options`] that are statistics targets, not parameters: a stored descriptor has no room
+/// for another field.
+const STATISTICS: char = '#';
+
+impl IndexRemarks {
+    /// Returns the statistics target of the expression at a position of the key; `None`: as by default.
+    pub fn statistics(&self, position: usize) -> Option<i32> {
+        let name = format!("{STATISTICS}{position}");
+        self.options.0.iter().find(|(known, _)| *known == name)?.1.parse().ok()
+    }
+
+    pub fn set_statistics(&mut self, position: usize, target: Option<i32>) {
+        self.options.set(&format!("{STATISTICS}{position}"), target.map(|target| target.to_string()));
+    }
+}
+
 /// The list of `WITH (name = value, …)`, in the order in which it was set. It is stored as the map that it once was.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Options(Vec<(String, String)>);
@@ -58,7 +74,7 @@ impl Options {
     }
 
     pub fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.0.iter().map(|(name, value)| (&**name, &**value))
+        self.0.iter().filter(|(name, _)| !name.starts_with(STATISTICS)).map(|(name, value)| (&**name, &**value))
     }
 }
 

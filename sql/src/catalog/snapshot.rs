@@ -46,8 +46,7 @@ pub struct Snapshot {
     then: Option<Arc<Snapshot>>,
 }
 
-/// How a session calls the schema of its temporary objects; really it is called by this and a number.
-pub const TEMPORARY: &str = "pg_temp";
+pub use crate::names::TEMPORARY;
 
 /// What a name in a schema stands for: indexes share the name space of relations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -24,6 +24,7 @@ use crate::{
     parse::{
         databases::{DatabaseOption, DatabaseStatement},
         roles::RoleName,
+        routine::SettingSyntax,
     },
     settings::{self, Settings},
 };
@@ -40,7 +41,7 @@ pub(super) async fn database_statement(change: &mut SchemaChange<'_>, statement:
         DatabaseStatement::Alter { name, options } => alter_database(change, name, options),
         DatabaseStatement::Rename { name, to } => rename_database(change, name, to).await,
         DatabaseStatement::Set { name, setting, value } => {
-            set_database_setting(change, name, setting.as_deref(), value.as_deref())
+            set_database_setting(change, name, setting.as_deref(), value)
         }
         DatabaseStatement::Drop { name, if_exists, force } => drop_database(change, name, *if_exists, *force).await,
         DatabaseStatement::Transfer(transfer) if transfer.restores => {
@@ -166,7 +167,7 @@ fn set_database_setting(
     change: &mut SchemaChange<'_>,
     name: &str,
     setting: Option<&str>,
-    value: Option<&str>,
+    value: &SettingSyntax,
 ) -> Result<()> {
     let mut database = own_database(change, name)?;
     change_settings(change, &mut database.settings, setting, value)?;
@@ -348,20 +349,33 @@ fn locale(name: &str) -> Result<String> {
     }
 }
 
-/// Changes the settings that sessions begin with. No `value` resets the setting, no `setting` all of them.
+/// Changes the settings that sessions begin with. No `setting` resets all of them.
 pub(super) fn change_settings(
     change: &SchemaChange<'_>,
     list: &mut Vec<(String, String)>,
     setting: Option<&str>,
-    value: Option<&str>,
+    value: &SettingSyntax,
 ) -> Result<()> {
     let Some(setting) = setting else {
         list.clear();
         return Ok(());
     };
     settings::check_rights(setting, is_superuser(change))?;
-    Settings::new(&change.environment.eval.session.user).set(setting, value, false)?;
+    let value = assigned_value(change, setting, value)?;
+    Settings::new(&change.environment.eval.session.user).set(setting, value.as_deref(), false)?;
     list.retain(|(known, _)| !known.eq_ignore_ascii_case(setting));
-    list.extend(value.map(|value| (setting.to_owned(), value.to_owned())));
+    list.extend(value.map(|value| (setting.to_owned(), value)));
     Ok(())
+}
+
+/// Returns the value that a definition gives to a setting; `None`: it is reset. Fails with 42704 if there is no current one to take.
+pub(super) fn assigned_value(change: &SchemaChange<'_>, name: &str, syntax: &SettingSyntax) -> Result<Option<String>> {
+    match syntax {
+        SettingSyntax::Value(value) => Ok(Some(value.clone())),
+        SettingSyntax::FromCurrent => {
+            let current = change.environment.eval.session.settings.get(&name.to_lowercase());
+            current.cloned().map(Some).ok_or_else(|| settings::unknown(name))
+        }
+        SettingSyntax::Reset => Ok(None),
+    }
 }

@@ -11,7 +11,7 @@ use super::{
     callers::{must_be_callable, qualify_routines},
     composite::check_unused,
     foreign::stored,
-    literal::settle_types,
+    literal::{settle_names, settle_types},
     names::free_among,
     qualified,
     rename::renamed,
@@ -47,16 +47,13 @@ pub(super) async fn create_domain(
         typmod,
         over,
         not_null: new.not_null,
-        default: new.default.as_ref().and_then(|default| default_of_domain(change, default, base)).or(inherited),
+        default: default_of_domain(change, new.default.as_ref(), (base, typmod))?.or(inherited),
         checks: Vec::new(),
     };
     let (_, domain_name) = crate::names::object_name(name)?;
     for spec in &new.checks {
         let check = domain_check(change, &domain_name, &domain, spec).await?;
         domain.checks.push(check);
-    }
-    if let Some(default) = &domain.default {
-        bind::bind_expression(default, None, Some((base, typmod)), &change.catalog)?;
     }
     let collation =
         new.collation.as_ref().map(|collation| super::parameters::collation_for(base, collation)).transpose()?;
@@ -75,11 +72,19 @@ pub(super) fn base_of(
     Ok(((base != ty).then_some(ty), base, typmod))
 }
 
-fn default_of_domain(change: &SchemaChange<'_>, default: &ast::Expr, base: DataType) -> Option<String> {
-    let mut default = default.clone();
+/// Returns the text that is kept of a default, which is bound once so that a bad one is refused.
+fn default_of_domain(
+    change: &SchemaChange<'_>,
+    default: Option<&ast::Expr>,
+    base: (DataType, i32),
+) -> Result<Option<String>> {
+    let Some(mut default) = default.cloned() else { return Ok(None) };
     settle_types(change, &mut default);
     qualify_routines(change, &mut default);
-    deparse::default_text(&default, base)
+    let Some(mut text) = deparse::default_text(&default, base.0) else { return Ok(None) };
+    settle_names(change, &mut text)?;
+    bind::check_default(&text, base, &change.catalog)?;
+    Ok(Some(text))
 }
 
 async fn domain_check(
@@ -119,10 +124,7 @@ pub(super) async fn alter_domain(
     };
     match alteration {
         DomainChange::Default(default) => {
-            domain.default = default.as_ref().and_then(|default| default_of_domain(change, default, domain.base));
-            if let Some(default) = &domain.default {
-                bind::bind_expression(default, None, Some((domain.base, domain.typmod)), &change.catalog)?;
-            }
+            domain.default = default_of_domain(change, default.as_ref(), (domain.base, domain.typmod))?;
         }
         DomainChange::NotNull(false) => domain.not_null = false,
         DomainChange::NotNull(true) => {

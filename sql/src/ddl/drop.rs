@@ -173,6 +173,8 @@ pub(super) async fn drop_all(
                     }
                 }
                 Dependent::Routine { routine, .. } => remove_routine(change, &routine, true).await?,
+                Dependent::Type { ty, .. } if change.catalog.snapshot.user_type(ty.oid).is_none() => {}
+                Dependent::Type { ty, .. } => Box::pin(drop_type(change, &ty, true)).await?,
                 other => remove_dependent(change, other)?,
             }
         }
@@ -266,6 +268,11 @@ fn dependents(change: &SchemaChange<'_>, target: &Relation, dropped: &BTreeSet<T
                 dependents.push(Dependent::Default { table, column: column.name.clone(), on: on.clone() });
             }
         }
+        let draws = |ty: &&Arc<UserType>| {
+            ty.domain().and_then(|domain| domain.default.as_ref()).is_some_and(|default| default.contains(&literal))
+        };
+        let domains = change.catalog.snapshot.types().filter(draws);
+        dependents.extend(domains.map(|ty| Dependent::Type { ty: Arc::clone(ty), on: on.clone() }));
     }
     for sequence in owned_sequences(change, target.id, None) {
         dependents.extend(self::dependents(change, &sequence, dropped));

@@ -15,10 +15,11 @@ use super::{
     online::{enter_job, is_for_job},
     owner::{must_own, must_own_relation},
     parameters::{OF_INDEXES, set_parameters},
+    table::statistics_target,
     table_mut, table_of,
 };
 use crate::{
-    catalog::{Index, IndexKind, snapshot::Named},
+    catalog::{ColumnId, Index, IndexKind, Relation, snapshot::Named},
     error::{Notice, Result, SqlError, SqlState},
     names::{fold, object_name},
     parse::{TableChange, TableOperation, storage},
@@ -112,6 +113,19 @@ pub(super) fn alter_index(
             set_parameters(&mut remarks.options, OF_INDEXES, given)?;
             change.put(relation).map(drop)
         }
+        TableOperation::Own(TableChange::Statistics { column, target }) => {
+            let column = fold(column);
+            let position = column_names(&relation, oid)?.iter().position(|known| *known == column);
+            let position = position.ok_or_else(|| no_index_column(&format!("\"{column}\""), &name))?;
+            set_statistics(change, relation, oid, position, *target)
+        }
+        TableOperation::Own(TableChange::NumberedStatistics { number, target }) => {
+            let Some(position) = i16::try_from(*number).ok().and_then(|number| usize::try_from(number - 1).ok()) else {
+                let message = format!("column number must be in range from 1 to {}", i16::MAX);
+                return Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message));
+            };
+            set_statistics(change, relation, oid, position, *target)
+        }
         TableOperation::Other(operation) => match &**operation {
             ast::AlterTableOperation::RenameTable { table_name } => {
                 rename_index(change, table, oid, &new_table_name(table_name)?)
@@ -131,6 +145,42 @@ pub(super) fn alter_index(
         },
         _ => Err(refused()),
     }
+}
+
+fn index_of(relation: &Relation, oid: u32) -> Result<&Index> {
+    let index = table_of(relation)?.indexes.iter().find(|index| index.oid == oid);
+    index.ok_or_else(|| SqlError::internal("an index is not in its table"))
+}
+
+fn column_names(relation: &Relation, oid: u32) -> Result<Vec<String>> {
+    let columns = table_of(relation)?.index_columns(index_of(relation, oid)?);
+    Ok(numbered(&Vec::from_iter(columns.into_iter().map(|column| column.name))))
+}
+
+fn no_index_column(column: &str, index: &str) -> SqlError {
+    SqlError::new(SqlState::UNDEFINED_COLUMN, format!("column {column} of relation \"{index}\" does not exist"))
+}
+
+/// Keeps the statistics target of an expression of an index. Its other columns have those of the table.
+fn set_statistics(
+    change: &mut SchemaChange<'_>,
+    mut relation: Relation,
+    oid: u32,
+    position: usize,
+    target: i32,
+) -> Result<()> {
+    let target = statistics_target(change, target)?;
+    let (index, names) = (index_of(&relation, oid)?, column_names(&relation, oid)?);
+    let name = names.get(position).ok_or_else(|| no_index_column(&format!("number {}", position + 1), &index.name))?;
+    let refused = |kind: &str| {
+        let message = format!("cannot alter statistics on {kind} column \"{name}\" of index \"{}\"", index.name);
+        SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message)
+    };
+    if index.columns.get(position).ok_or_else(|| refused("included"))?.column != ColumnId::EXPRESSION {
+        return Err(refused("non-expression").hint("Alter statistics on table column instead."));
+    }
+    table_mut(&mut relation)?.details.remarks.indexes.entry(oid).or_default().set_statistics(position, target);
+    change.put(relation).map(drop)
 }
 
 /// Gives an index, and the constraint it may back, another name.

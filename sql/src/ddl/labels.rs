@@ -92,10 +92,10 @@ fn check_mentions(change: &SchemaChange<'_>, ty: DataType, from: &str) -> Result
             continue;
         };
         let base = (domain.base, domain.typmod);
-        let default = domain.default.iter().map(|text| bind::bind_expression(text, None, Some(base), &change.catalog));
+        let default = domain.default.iter().map(|text| bind::check_default(text, base, &change.catalog));
         let checks = domain.checks.iter();
         let checks = checks.map(|check| bind::bind_domain_check(&check.expression, base, &change.catalog));
-        let mut bound = default.map(|bound| bound.map(|_| ())).chain(checks);
+        let mut bound = default.chain(checks);
         if bound.any(|bound| bound.is_err_and(|error| error.fields().message.contains(&wanted))) {
             let message = format!("renaming a label that an expression of domain \"{}\" has", made.name);
             return Err(SqlError::unsupported(message));

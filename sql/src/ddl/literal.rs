@@ -23,25 +23,23 @@ pub(super) fn settle_literals(change: &SchemaChange<'_>, relation: &mut Relation
     settle_times_of(change, relation)?;
     let RelationKind::Table(table) = &mut relation.kind else { return Ok(()) };
     let defaults = table.columns.iter_mut().filter_map(|column| column.default.as_mut());
-    let routines = &change.catalog.snapshot.routines;
     let checks = table.checks.iter_mut().map(|check| &mut check.expression);
-    for text in defaults.chain(checks).chain(table.details.texts()) {
-        let lower = text.to_lowercase();
-        let calls = routines.all().any(|routine| lower.contains(&routine.name.to_lowercase()));
-        if lower.contains("::")
-            || lower.contains("regclass")
-            || calls
-            || SEQUENCE_FUNCTIONS.iter().any(|name| lower.contains(name))
-        {
-            let written = parse::parse_expression(text)?;
-            let mut syntax = written.clone();
-            qualify_routines(change, &mut syntax);
-            if let ControlFlow::Break(error) = walk::expressions_mut(&mut syntax, |part| settle_literal(change, part)) {
-                return Err(error);
-            }
-            if syntax != written {
-                *text = deparse::expression(&syntax);
-            }
+    defaults.chain(checks).chain(table.details.texts()).try_for_each(|text| settle_names(change, text))
+}
+
+/// Rewrites the names of relations, types and functions in a kept expression. Fails with 42P01 for a relation that is not there.
+pub(super) fn settle_names(change: &SchemaChange<'_>, text: &mut String) -> Result<()> {
+    let lower = text.to_lowercase();
+    let calls = change.catalog.snapshot.routines.all().any(|routine| lower.contains(&routine.name.to_lowercase()));
+    if calls || ["::", "regclass"].iter().chain(&SEQUENCE_FUNCTIONS).any(|name| lower.contains(name)) {
+        let written = parse::parse_expression(text)?;
+        let mut syntax = written.clone();
+        qualify_routines(change, &mut syntax);
+        if let ControlFlow::Break(error) = walk::expressions_mut(&mut syntax, |part| settle_literal(change, part)) {
+            return Err(error);
+        }
+        if syntax != written {
+            *text = deparse::expression(&syntax);
         }
     }
     Ok(())

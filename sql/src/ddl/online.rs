@@ -11,9 +11,10 @@ use super::{
     SchemaChange, always_quoted,
     backfill::{Rebuild, fill_index, rebuild_table, run_pass},
     constraint::{
-        Constraint, KeySpec, add_check, calls_routine, include_columns, install_key, key_index, verify_check,
+        Constraint, KeySpec, add_check, calls_routine, include_columns, install_key, key_index, timing, verify_check,
         verify_not_null, verify_unique,
     },
+    drop::{discard, users_of_index},
     exclusion::add_exclusion,
     foreign::{add_foreign_key, stored},
     index::rename_index,
@@ -252,6 +253,7 @@ async fn adopt_index(
     primary: bool,
 ) -> Result<()> {
     let (old, name) = (relation.clone(), fold(&using.index_name));
+    let deferrable = timing(using.characteristics.as_ref())?;
     let table = table_mut(&mut relation)?;
     let Some(position) = table.indexes.iter().position(|index| index.name == name) else {
         return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, format!("index \"{name}\" does not exist")));
@@ -269,9 +271,14 @@ async fn adopt_index(
             format!("multiple primary keys for table \"{}\" are not allowed", old.name),
         ),
         (
-            crate::parse::table::deferrable(using.characteristics.as_ref()).is_some(),
+            deferrable.is_some() && table.index_options(&index).nulls_are_equal,
             "0A000",
-            "a deferrable key USING INDEX is not supported".to_owned(),
+            "a deferrable key with NULLS NOT DISTINCT is not supported".to_owned(),
+        ),
+        (
+            deferrable.is_some() && !users_of_index(change, old.id, index.oid, &name).is_empty(),
+            "0A000",
+            "a deferrable key on an index that a foreign key uses is not supported".to_owned(),
         ),
     ];
     if let Some((_, state, message)) = objections.into_iter().find(|(applies, ..)| *applies) {
@@ -285,9 +292,30 @@ async fn adopt_index(
             column.not_null = true;
         }
     }
-    change.put(relation)?;
+    match deferrable {
+        Some(deferred) => make_deferrable(change, relation, position, deferred).await?,
+        None => drop(change.put(relation)?),
+    }
     let Some(wanted) = using.name.as_ref().map(fold).filter(|wanted| *wanted != name) else { return Ok(()) };
     let message = format!("ALTER TABLE / ADD CONSTRAINT USING INDEX will rename index \"{name}\" to \"{wanted}\"");
     change.notice(SqlState("00000"), message);
     rename_index(change, old.id, index.oid, &wanted)
+}
+
+/// Stores the table with the unique index at `position` as that of a deferrable key. It is built anew: its entries have another form.
+async fn make_deferrable(
+    change: &mut SchemaChange<'_>,
+    mut relation: Relation,
+    position: usize,
+    deferred: bool,
+) -> Result<()> {
+    change.hold(relation.id, SpanMode::Redefinition).await?;
+    let table = table_mut(&mut relation)?;
+    let old = table.indexes[position].id;
+    let index = Index { id: change.key_space().await?, unique: false, ..table.indexes[position].clone() };
+    table.details.deferrable.insert(index.oid, deferred);
+    table.indexes[position] = index.clone();
+    let relation = change.put(relation)?;
+    fill_index(change, &relation, &index).await?;
+    discard(change, relation.id, old).await
 }

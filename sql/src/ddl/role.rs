@@ -24,7 +24,10 @@ use crate::{
         store::Stored,
     },
     error::{Result, SqlError, SqlState},
-    parse::roles::{FactorChange, Objects, RoleName, RoleOptions, RoleStatement},
+    parse::{
+        roles::{FactorChange, Objects, RoleName, RoleOptions, RoleStatement},
+        routine::SettingSyntax,
+    },
     types::{Row, Value},
 };
 
@@ -43,7 +46,7 @@ pub(super) async fn role_statement(change: &mut SchemaChange<'_>, statement: &Ro
         RoleStatement::Factor { name, change: alteration } => rows = change_factor(change, name, alteration).await?,
         RoleStatement::Rename { name, to } => rename_role(change, name, to).await?,
         RoleStatement::Set { name, database, setting, value } => {
-            set_role_setting(change, name, database.as_deref(), setting.as_deref(), value.as_deref()).await?;
+            set_role_setting(change, name, database.as_deref(), setting.as_deref(), value).await?;
         }
         RoleStatement::Drop { names, if_exists } => drop_roles(change, names, *if_exists).await?,
         RoleStatement::Grant { revoke, roles, members, admin } => {
@@ -329,7 +332,7 @@ async fn set_role_setting(
     name: &RoleName,
     database: Option<&str>,
     setting: Option<&str>,
-    value: Option<&str>,
+    value: &SettingSyntax,
 ) -> Result<()> {
     let mut role = find_alterable(change, name)?;
     if role.oid != acting(change) {

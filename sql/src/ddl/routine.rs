@@ -8,6 +8,7 @@ use base::BoxFuture;
 use super::{
     SchemaChange,
     callers::{qualify_routines, rename_calls, users_of},
+    databases::assigned_value,
     drop::{Dependent, clear_way},
     grant::initial_acl,
     no_schema,
@@ -226,14 +227,7 @@ fn set_routine_options(change: &SchemaChange<'_>, routine: &mut Routine, options
             routine.settings.clear();
         }
         routine.settings.retain(|(known, _)| !known.eq_ignore_ascii_case(name));
-        let value = match setting {
-            SettingSyntax::Value(value) => value.clone(),
-            SettingSyntax::FromCurrent => {
-                let current = change.environment.eval.session.settings.get(&name.to_lowercase());
-                current.cloned().ok_or_else(|| crate::settings::unknown(name))?
-            }
-            SettingSyntax::Reset => continue,
-        };
+        let Some(value) = assigned_value(change, name, setting)? else { continue };
         if crate::settings::definition(name).is_none() && !name.contains('.') {
             return Err(crate::settings::unknown(name));
         }
@@ -286,7 +280,7 @@ pub(super) fn check_body(change: &SchemaChange<'_>, routine: &Routine) -> Result
         {
             let options = BindOptions { source: &parsed.source, parameters: &[] };
             let arguments = Arguments { routine, types: &types };
-            columns = bind::bind_statement_within(syntax, &change.catalog, &options, &arguments)?.columns;
+            columns = bind::bind_body(syntax, &change.catalog, &options, &arguments)?.columns;
         }
     }
     if routine.returns == DataType::VOID {

@@ -45,8 +45,7 @@ fn qualify_relations(change: &SchemaChange<'_>, routine: &mut Routine) -> Result
             _ => return Err(SqlError::unsupported("this statement in an unquoted function body")),
         };
         let (options, source) = (BindOptions { source: &text, parameters: &[] }, Source::new(&text));
-        let bound =
-            bind::bind_statement_within(syntax, &change.catalog, &options, &Arguments { routine, types: &types });
+        let bound = bind::bind_body(syntax, &change.catalog, &options, &Arguments { routine, types: &types });
         let bound = bound.map_err(SqlError::without_position)?;
         // The others are those of the tables: triggers, defaults and checks.
         let is_named = |oid: &u32| {

@@ -15,7 +15,7 @@ use super::{
 };
 use crate::{
     catalog::{Relation, RelationKind, details::ColumnDetails, remarks::ColumnRemarks, snapshot::TEMPORARY},
-    error::{Result, SqlError, SqlState},
+    error::{Notice, Result, SqlError, SqlState},
     names::{fold, is_temporary},
     parse::{TableChange, storage::must_be_default_tablespace},
 };
@@ -28,7 +28,11 @@ pub(super) async fn change_table(change: &mut SchemaChange<'_>, id: TableId, alt
     match alteration {
         TableChange::Constraint { name, deferrable } => retime_constraint(change, relation, name, *deferrable),
         TableChange::Statistics { column, target } => {
-            describe_column(change, relation, column, |details| details.statistics = *target)
+            let target = statistics_target(change, *target)?;
+            describe_column(change, relation, column, |details| details.statistics = target)
+        }
+        TableChange::NumberedStatistics { .. } => {
+            Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "cannot refer to non-index column by number"))
         }
         TableChange::Storage { column, storage } => {
             describe_column(change, relation, column, |details| details.storage = Some(*storage))
@@ -53,6 +57,20 @@ pub(super) async fn change_table(change: &mut SchemaChange<'_>, id: TableId, alt
         TableChange::Schema(name) => move_to_schema(change, relation, name),
         TableChange::Cluster(index) => note_cluster(change, relation, index.as_deref()),
     }
+}
+
+/// Returns the statistics target that is kept; `None`: as by default. Fails with 22023 below -1.
+pub(super) fn statistics_target(change: &mut SchemaChange<'_>, given: i32) -> Result<Option<i32>> {
+    const TARGET_MAX: i32 = 10_000;
+    let invalid = |message: String| SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message);
+    if given < -1 {
+        return Err(invalid(format!("statistics target {given} is too low")));
+    }
+    if given > TARGET_MAX {
+        let error = invalid(format!("lowering statistics target to {TARGET_MAX}"));
+        change.notices.push(Notice { severity: "WARNING", error });
+    }
+    Ok((given >= 0).then_some(given.min(TARGET_MAX)))
 }
 
 /// Fails with 42809 if a relation of this kind cannot be changed so.

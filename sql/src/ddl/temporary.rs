@@ -35,7 +35,7 @@ pub(super) async fn schema_for(
 
 /// Returns true if a search path has all that is made without a schema be temporary.
 pub fn begins_with_temporary(search_path: &str) -> bool {
-    crate::settings::split_identifiers(search_path).first().is_some_and(|schema| schema == TEMPORARY)
+    crate::names::split_identifiers(search_path).first().is_some_and(|schema| schema == TEMPORARY)
 }
 
 async fn temporary_schema(change: &mut SchemaChange<'_>) -> Result<Arc<Schema>> {

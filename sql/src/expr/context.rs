@@ -5,7 +5,7 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-use super::Draws;
+use super::{Draws, Seeded};
 use crate::{
     error::{Result, SqlError},
     types::{CatalogFunctions, FormatOptions, SessionView, Value},
@@ -30,6 +30,8 @@ pub struct EvalContext {
     pub outer: Vec<Arc<[Value]>>,
     /// The clock of `clock_timestamp()` and the randomness of `random()` and `gen_random_uuid()`.
     pub runtime: Option<Arc<dyn base::Runtime>>,
+    /// What `random()` draws from instead, once it has a seed. `None` outside of sessions.
+    pub seeded: Option<Arc<Seeded>>,
     /// What volatile functions have given to this statement, where it may have to be run again.
     pub draws: Option<Arc<Draws>>,
     /// Functions that look at the catalog. `None` on range leaders.
@@ -50,6 +52,7 @@ impl EvalContext {
             cursors: Vec::new(),
             channels: None,
             runtime: None,
+            seeded: None,
             draws: None,
             catalog: None,
             format: OnceLock::new(),

@@ -40,6 +40,7 @@ pub(crate) mod implied;
 pub(crate) mod predicates;
 mod regression;
 pub mod resolve;
+mod seed;
 mod spread;
 mod travel;
 
@@ -47,6 +48,7 @@ pub use context::EvalContext;
 pub(crate) use context::FOLLOWER_LAG_MICROS;
 pub use domain::DomainChecks;
 pub use draws::Draws;
+pub use seed::Seeded;
 
 use std::sync::Arc;
 

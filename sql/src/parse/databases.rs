@@ -14,6 +14,7 @@ use super::{
     grants,
     own::{OwnStatement, Read},
     roles::{Parse, expect, identifier, setting, skip, word, words},
+    routine::SettingSyntax,
     walk,
 };
 use crate::names::fold;
@@ -32,11 +33,11 @@ pub enum DatabaseStatement {
         name: String,
         to: String,
     },
-    /// `None` as value: RESET; as setting: RESET ALL.
+    /// `None` as setting: RESET ALL.
     Set {
         name: String,
         setting: Option<String>,
-        value: Option<String>,
+        value: SettingSyntax,
     },
     Drop {
         name: String,

@@ -31,14 +31,12 @@ const OBJECTS: &[&[&str]] = &[
 const CLAUSES: &[&[&str]] = &[
     &["ATTACH", "PARTITION"],
     &["DETACH", "PARTITION"],
-    &["BETWEEN", "SYMMETRIC"],
     &["SEARCH", "BREADTH", "FIRST"],
     &["SEARCH", "DEPTH", "FIRST"],
     &["SECURITY", "LABEL"],
     &["ALL", "IN", "TABLESPACE"],
     &["PREPARE", "TRANSACTION"],
     &["ALTER", "SYSTEM"],
-    &["FROM", "CURRENT"],
     &["ON", "PARAMETER"],
     &["PROCEDURAL", "LANGUAGE"],
 ];

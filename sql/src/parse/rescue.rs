@@ -61,10 +61,15 @@ const CLAUSES: &[Rewrite] = &[
     spellings::unique_nulls,
     spellings::delete_set_columns,
     spellings::select_into,
+    spellings::between_symmetry,
+    spellings::as_execute,
+    spellings::empty_select,
+    spellings::first_operand,
 ];
 
-/// Rewrites that search backwards from every closing bracket, and the word without which a statement is spared that.
-const CLOSINGS: [(&str, Rewrite); 2] = [("VALUES", spellings::values_subquery), ("SETS", spellings::nested_sets)];
+/// Rewrites that search backwards from every closing bracket or AND, and the word without which a statement is spared that.
+const CLOSINGS: [(&str, Rewrite); 3] =
+    [("VALUES", spellings::values_subquery), ("SETS", spellings::nested_sets), ("SYMMETRIC", spellings::symmetric_end)];
 
 pub(super) fn rescue(tokens: Vec<TokenWithSpan>) -> Vec<TokenWithSpan> {
     let closings = CLOSINGS.map(|(word, rewrite)| tokens.iter().any(|token| is_word(token, word)).then_some(rewrite));

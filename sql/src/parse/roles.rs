@@ -12,7 +12,7 @@ use sqlparser::{
 use super::{
     grants,
     own::{OwnStatement, Read},
-    routine::{RoutineKind, Signature},
+    routine::{RoutineKind, SettingSyntax, Signature, assignment},
 };
 use crate::names::{fold, quote_identifier};
 
@@ -89,12 +89,12 @@ pub enum RoleStatement {
         name: RoleName,
         to: String,
     },
-    /// `None` as value: RESET; as name: RESET ALL.
+    /// `None` as setting: RESET ALL.
     Set {
         name: RoleName,
         database: Option<String>,
         setting: Option<String>,
-        value: Option<String>,
+        value: SettingSyntax,
     },
     Drop {
         names: Vec<RoleName>,
@@ -340,19 +340,15 @@ fn alter(parser: &mut Parser<'_>) -> Parse<RoleStatement> {
     Ok(RoleStatement::Alter { name, options: options(parser)? })
 }
 
-/// `SET name TO value`, `RESET name` or `RESET ALL`, if that comes next. `None` as value: RESET; as name: ALL.
-pub(super) fn setting(parser: &mut Parser<'_>) -> Parse<Option<(Option<String>, Option<String>)>> {
+/// `SET name TO value`, `RESET name` or `RESET ALL`, if that comes next. `None` as name: ALL.
+pub(super) fn setting(parser: &mut Parser<'_>) -> Parse<Option<(Option<String>, SettingSyntax)>> {
     if word(parser, "SET") {
-        let setting = setting_name(parser)?;
-        if !word(parser, "TO") {
-            parser.expect_token(&Token::Eq)?;
-        }
-        let value = setting_value(parser, &setting)?;
+        let (setting, value) = assignment(parser)?;
         return Ok(Some((Some(setting), value)));
     }
     if word(parser, "RESET") {
         let setting = if word(parser, "ALL") { None } else { Some(setting_name(parser)?) };
-        return Ok(Some((setting, None)));
+        return Ok(Some((setting, SettingSyntax::Reset)));
     }
     Ok(None)
 }

@@ -354,7 +354,7 @@ fn option(parser: &mut Parser<'_>, options: &mut RoutineOptions) -> Parse<bool> 
     } else if word(parser, "ROWS") {
         options.rows = Some(number(parser)?);
     } else if word(parser, "SET") {
-        options.settings.push(setting(parser)?);
+        options.settings.push(assignment(parser)?);
     } else if word(parser, "RESET") {
         options.settings.push((setting_name(parser)?, SettingSyntax::Reset));
     } else if word(parser, "AS") {
@@ -382,7 +382,7 @@ fn number(parser: &mut Parser<'_>) -> Parse<f32> {
     }
 }
 
-fn setting(parser: &mut Parser<'_>) -> Parse<(String, SettingSyntax)> {
+pub(super) fn assignment(parser: &mut Parser<'_>) -> Parse<(String, SettingSyntax)> {
     let is_time_zone = words(parser, &["TIME", "ZONE"]);
     let name = match is_time_zone {
         true => "TimeZone".to_owned(),

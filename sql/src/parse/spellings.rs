@@ -23,15 +23,22 @@
 //! | `gist_trgm_ops (siglen = 32)` | `gist_trgm_ops`: there are no signatures |
 //! | `FOREIGN KEY (a, b) … ON DELETE SET NULL (b)` | `FOREIGN KEY (a, b, "ON DELETE SET", b) … ON DELETE SET NULL` |
 //! | `a int UNIQUE NULLS NOT DISTINCT` | `a int UNIQUE COMMENT 'NULLS NOT DISTINCT'` |
+//! | `a BETWEEN SYMMETRIC b AND c`, `… ASYMMETRIC b …` | `a BETWEEN "SYMMETRIC"(b) AND c`, `… b …` |
+//! | `SELECT WHERE p` | `SELECT FROM (VALUES (1)) AS "*VALUES*" WHERE p` |
+//! | `((SELECT a) UNION …)` | `(SELECT a UNION …)`, where that means the same |
 //! | `RESET TIME ZONE` | `RESET timezone` |
 //! | `CREATE VIEW v WITH (security_barrier)` | `… WITH (security_barrier = TRUE)` |
 //! | `CREATE TABLE t (a, b) AS` | `CREATE TABLE t (a text, b text) AS`; the query decides the types |
+//! | `CREATE TABLE t AS EXECUTE p (a)` | `CREATE TABLE t AS SELECT "EXECUTE"(p, a)` |
 //! | `SELECT a INTO TEMP t FROM …` | `CREATE TEMP TABLE t AS SELECT a FROM …` |
 
-use sqlparser::tokenizer::{Token, TokenWithSpan};
+use sqlparser::{
+    ast,
+    tokenizer::{Token, TokenWithSpan},
+};
 
 use super::{
-    rescue::{is_word, starts},
+    rescue::{is_word, opening, starts},
     subscripts::position_outside,
 };
 
@@ -92,6 +99,7 @@ pub(crate) const DISTINCT_SETS: &str = "DISTINCT SETS";
 /// Returns the text of a parsed query with these as PostgreSQL spells them.
 pub(crate) fn respelled(text: &str) -> String {
     text.replace("\"ROWS FROM\"(", "ROWS FROM(")
+        .replace("BETWEEN \"SYMMETRIC\"(", "BETWEEN SYMMETRIC (")
         .replace("\"VARIADIC\" => ", "VARIADIC ")
         .replace(", \"COLUMN LIST\"(", " AS (")
         .replace(" => \"COLUMN TYPE\"::", " ")
@@ -396,4 +404,129 @@ pub(super) fn select_into(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan
     let head = keywords(&["CREATE"], into).chain(rest[1..kind].iter().cloned()).chain(keywords(&["TABLE"], into));
     output.splice(0..0, head.chain(rest.get(name..end)?.iter().cloned()).chain(keywords(&["AS"], into)));
     Some(end)
+}
+
+const SYMMETRIC: &str = "SYMMETRIC";
+
+pub(super) fn between_symmetry(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let word = rest.first().filter(|word| is_one_of(word, &[SYMMETRIC, "ASYMMETRIC"]))?;
+    output.last().filter(|before| is_word(before, "BETWEEN"))?;
+    if is_word(word, SYMMETRIC) {
+        output.extend(placed([Token::make_word(SYMMETRIC, Some('"')), Token::LParen], word));
+    }
+    Some(1)
+}
+
+/// Closes the parenthesis that [`between_symmetry`] has opened.
+pub(super) fn symmetric_end(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let and = rest.first().filter(|word| is_word(word, "AND"))?;
+    let [name, open, bound @ ..] = &output[open_bracket(output)?.checked_sub(1)?..] else { return None };
+    let count = |word| bound.iter().filter(|token| is_word(token, word)).count();
+    // Both have the place of the one word that they were made of.
+    let is_end = name.token == Token::make_word(SYMMETRIC, Some('"')) && name.span == open.span;
+    (is_end && count("CASE") == count("END")).then(|| {
+        output.extend(placed([Token::RParen, and.token.clone()], and));
+        1
+    })
+}
+
+/// Returns the first bound of a BETWEEN, and whether that is SYMMETRIC.
+pub(crate) fn first_bound(parsed: &ast::Expr) -> (&ast::Expr, bool) {
+    match marked_arguments(parsed, SYMMETRIC).as_deref() {
+        Some(&[bound]) => (bound, true),
+        _ => (parsed, false),
+    }
+}
+
+/// Returns what a BETWEEN SYMMETRIC is shown as: a plain one for each order of its bounds. `None`: it is something else.
+pub(crate) fn both_orders(parsed: &ast::Expr) -> Option<ast::Expr> {
+    let ast::Expr::Between { expr, negated, low, high } = parsed else { return None };
+    let (low, true) = first_bound(low) else { return None };
+    let [left, right] = [(low, &**high), (&**high, low)].map(|(low, high)| {
+        let (low, high) = (Box::new(low.clone()), Box::new(high.clone()));
+        Box::new(ast::Expr::Between { expr: expr.clone(), negated: *negated, low, high })
+    });
+    Some(ast::Expr::BinaryOp {
+        left,
+        op: if *negated { ast::BinaryOperator::And } else { ast::BinaryOperator::Or },
+        right,
+    })
+}
+
+const SET_OPERATORS: [&str; 3] = ["UNION", "EXCEPT", "INTERSECT"];
+
+pub(super) fn empty_select(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    const CLAUSES: [&str; 6] = ["WHERE", "GROUP", "HAVING", "ORDER", "LIMIT", "OFFSET"];
+    let select = rest.first().filter(|word| is_word(word, "SELECT"))?;
+    let ends = |next: &TokenWithSpan| {
+        next.token == Token::RParen || is_one_of(next, &CLAUSES) || is_one_of(next, &SET_OPERATORS)
+    };
+    // Behind AS it is the name of a column, unless it begins the query of a definition.
+    let is_name = |before: &TokenWithSpan| {
+        let is_query =
+            || is_one_of(&output[0], &["CREATE", "PREPARE"]) && !output.iter().any(|token| is_word(token, "SELECT"));
+        before.token == Token::Period || is_word(before, "AS") && !is_query()
+    };
+    if !rest.get(1).is_none_or(ends) || output.last().is_some_and(is_name) {
+        return None;
+    }
+    output.extend(keywords(&["SELECT", "FROM"], select));
+    let (values, one) = (Token::make_keyword("VALUES"), Token::Number("1".to_owned(), false));
+    output.extend(placed([Token::LParen, values, Token::LParen, one, Token::RParen, Token::RParen], select));
+    output.extend(placed([Token::make_keyword("AS"), Token::make_word("*VALUES*", Some('"'))], select));
+    Some(1)
+}
+
+/// The parser takes what is in parentheses for a query, and not for a value, only if it begins with a word.
+pub(super) fn first_operand(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let operator = rest.first().filter(|word| is_one_of(word, &SET_OPERATORS))?;
+    let open = opening(output)?;
+    let [before, _, query @ .., _] = &output[open.checked_sub(1)?..] else { return None };
+    let needs_them = |token: &TokenWithSpan| {
+        is_one_of(token, &["ORDER", "LIMIT", "OFFSET", "FETCH", "FOR"]) || is_one_of(token, &SET_OPERATORS)
+    };
+    if before.token != Token::LParen || !starts(query, &["SELECT"]) || position_outside(query, needs_them).is_some() {
+        return None;
+    }
+    output.pop();
+    output.remove(open);
+    output.push(operator.clone());
+    Some(1)
+}
+
+const EXECUTE: &str = "EXECUTE";
+
+pub(super) fn as_execute(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let [word, execute, name, after @ ..] = rest else { return None };
+    if !starts(rest, &["AS", EXECUTE]) || !creates(output, "TABLE") || output.iter().any(|token| is_word(token, "AS")) {
+        return None;
+    }
+    let has_arguments = after.first().is_some_and(|open| open.token == Token::LParen);
+    let call = [Token::make_keyword("SELECT"), Token::make_word(EXECUTE, Some('"')), Token::LParen];
+    output.push(word.clone());
+    output.extend(placed(call, execute));
+    output.extend(placed([name.token.clone(), if has_arguments { Token::Comma } else { Token::RParen }], name));
+    Some(3 + usize::from(has_arguments))
+}
+
+/// Returns the name of the prepared statement and its arguments, if the query of a new table stands for EXECUTE.
+pub(crate) fn executed(query: &ast::Query) -> Option<(&ast::Ident, Vec<ast::Expr>)> {
+    let [ast::SelectItem::UnnamedExpr(call)] = &query.body.as_select()?.projection[..] else { return None };
+    match marked_arguments(call, EXECUTE)?.split_first()? {
+        (ast::Expr::Identifier(name), arguments) => Some((name, arguments.iter().copied().cloned().collect())),
+        _ => None,
+    }
+}
+
+/// Returns the arguments of a call of the function that stands for the word `mark`.
+fn marked_arguments<'e>(parsed: &'e ast::Expr, mark: &str) -> Option<Vec<&'e ast::Expr>> {
+    let ast::Expr::Function(ast::Function { name, args: ast::FunctionArguments::List(list), .. }) = parsed else {
+        return None;
+    };
+    name.0.first()?.as_ident().filter(|name| name.value == mark && name.quote_style.is_some())?;
+    let plain = |argument: &'e ast::FunctionArg| match argument {
+        ast::FunctionArg::Unnamed(ast::FunctionArgExpr::Expr(argument)) => Some(argument),
+        _ => None,
+    };
+    list.args.iter().map(plain).collect()
 }

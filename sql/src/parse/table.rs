@@ -21,10 +21,15 @@ pub enum TableChange {
         name: String,
         deferrable: Option<bool>,
     },
-    /// `ALTER COLUMN name SET STATISTICS`; `None`: as by default.
+    /// `ALTER COLUMN name SET STATISTICS`; -1: as by default.
     Statistics {
         column: ast::Ident,
-        target: Option<i32>,
+        target: i32,
+    },
+    /// The same with the number of a column of an index, from 1.
+    NumberedStatistics {
+        number: u64,
+        target: i32,
     },
     /// `ALTER COLUMN name SET STORAGE`, by its letter in the catalog.
     Storage {
@@ -132,7 +137,18 @@ fn option(parser: &mut Parser<'_>) -> Result<(String, Option<String>), ParserErr
     Ok((name, Some(value)))
 }
 
+fn signed(parser: &mut Parser<'_>) -> Result<i32, ParserError> {
+    let sign = if parser.consume_token(&Token::Minus) { -1 } else { 1 };
+    Ok(sign * i32::try_from(parser.parse_literal_uint()?).unwrap_or(i32::MAX))
+}
+
 fn column(parser: &mut Parser<'_>) -> Result<TableOperation, ParserError> {
+    if matches!(parser.peek_token().token, Token::Number(..)) {
+        let number = parser.parse_literal_uint()?;
+        expect(parser, "SET")?;
+        expect(parser, "STATISTICS")?;
+        return Ok(TableOperation::Own(TableChange::NumberedStatistics { number, target: signed(parser)? }));
+    }
     let column = parser.parse_identifier()?;
     if words(parser, &["DROP", "EXPRESSION"]) {
         return Ok(TableOperation::Own(TableChange::DropExpression {
@@ -141,9 +157,7 @@ fn column(parser: &mut Parser<'_>) -> Result<TableOperation, ParserError> {
         }));
     }
     if words(parser, &["SET", "STATISTICS"]) {
-        let minus = parser.consume_token(&Token::Minus);
-        let target = i32::try_from(parser.parse_literal_uint()?).unwrap_or(i32::MAX);
-        return Ok(TableOperation::Own(TableChange::Statistics { column, target: (!minus).then_some(target) }));
+        return Ok(TableOperation::Own(TableChange::Statistics { column, target: signed(parser)? }));
     }
     if words(parser, &["SET", "STORAGE"]) {
         let next = parser.next_token();

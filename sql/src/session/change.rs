@@ -7,6 +7,7 @@ use base::TableId;
 use super::{
     Portal, Session,
     job::Later,
+    named::with_prepared_query,
     portal::Run,
     program::{Lent, Operation, run_refresh, run_text},
     run::Advance,
@@ -56,6 +57,7 @@ pub(super) async fn change_schema(session: &mut Session, portal: &mut Portal) ->
     let due = Box::pin(due_on_truncate(session, &parsed.body)).await?;
     fire_on_truncate(session, &due, Timing::Before).await?;
     let before = if is_temporary(&parsed.body) { Some(session.snapshot().await?) } else { None };
+    let parsed = Box::pin(with_prepared_query(session, parsed)).await?;
     let advance = session.limits().guard(pin!(change_until_settled(session, &parsed))).await?;
     if let Some(before) = before {
         note_on_commit(session, &parsed.body, &before).await?;

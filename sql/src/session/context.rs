@@ -85,6 +85,7 @@ impl Session {
                 transaction_micros,
                 statement_micros: now,
                 runtime: Some(Arc::clone(&self.database.client.runtime)),
+                seeded: Some(Arc::clone(&self.variables.seeded)),
                 catalog: Some(Arc::new(functions)),
                 trigger_depth: self.programs.trigger_depth,
                 cursors,

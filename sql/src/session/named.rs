@@ -5,7 +5,7 @@ use std::sync::Arc;
 use sqlparser::ast::{self, Statement as Ast};
 
 use super::{
-    Portal, Session, Statement,
+    Portal, Prepared, Session, Statement,
     prepare::prepare_statement,
     run::{Advance, advance_plan, start_plan},
 };
@@ -55,7 +55,32 @@ pub(super) async fn execute_named(
         return Err(SqlError::unsupported("EXECUTE without a name"));
     };
     let (_, name) = object_name(name)?;
-    let prepared = session.statements.named(&name)?;
+    let (prepared, values) = with_arguments(session, &name, parameters).await?;
+    start_plan(session, portal, &prepared, values.into()).await?;
+    advance_plan(session, portal, max_rows).await
+}
+
+/// `CREATE TABLE AS EXECUTE`: returns the statement with the prepared query in it, and leaves the values of its parameters to the
+/// schema change. Any other statement is returned as it is. Fails with 42809 if what was prepared is no query.
+pub(super) async fn with_prepared_query(session: &mut Session, parsed: Arc<Parsed>) -> Result<Arc<Parsed>> {
+    let Body::Sql(syntax) = &parsed.body else { return Ok(parsed) };
+    let Ast::CreateTable(create) = &**syntax else { return Ok(parsed) };
+    let Some((name, arguments)) = create.query.as_deref().and_then(crate::parse::executed) else { return Ok(parsed) };
+    let (prepared, values) = with_arguments(session, &fold(name), &arguments).await?;
+    let no_query = || SqlError::new(SqlState::WRONG_OBJECT_TYPE, "prepared statement is not a SELECT");
+    let Body::Sql(named) = &prepared.statement.parsed.body else { return Err(no_query()) };
+    let Ast::Query(query) = &**named else { return Err(no_query()) };
+    session.programs.constants = Some(Arc::new(bind::Constants::numbered(values, &prepared.parameters)));
+    Ok(synthetic(&Ast::CreateTable(ast::CreateTable { query: Some(query.clone()), ..create.clone() })).parsed)
+}
+
+/// Returns a named statement and the values of its parameters.
+async fn with_arguments(
+    session: &mut Session,
+    name: &str,
+    parameters: &[ast::Expr],
+) -> Result<(Arc<Prepared>, Vec<Value>)> {
+    let prepared = session.statements.named(name)?;
     if parameters.len() != prepared.parameters.len() {
         let message = format!("wrong number of parameters for prepared statement \"{name}\"");
         let detail = format!("Expected {} parameters but got {}.", prepared.parameters.len(), parameters.len());
@@ -74,8 +99,7 @@ pub(super) async fn execute_named(
             bound.eval(&[], &context)
         })
         .collect::<Result<Vec<Value>>>()?;
-    start_plan(session, portal, &prepared, values.into()).await?;
-    advance_plan(session, portal, max_rows).await
+    Ok((prepared, values))
 }
 
 /// A statement made from syntax alone: its text is printed from the tree.

@@ -74,7 +74,18 @@ fn set_value(session: &mut Session, name: &str, value: Option<&str>, local: bool
     if set_characteristic(session, &name.to_ascii_lowercase(), value)? {
         return Ok(());
     }
+    if name.eq_ignore_ascii_case("seed") {
+        return value.map_or(Ok(()), |value| set_seed(session, value));
+    }
     session.variables.settings.set(name, value, local)
+}
+
+/// `SET seed` is `setseed`: nothing is kept that could be shown or reset.
+fn set_seed(session: &mut Session, value: &str) -> Result<()> {
+    session.variables.seeded.set(settings::real("seed", value, -1.0, 1.0)?)?;
+    // A repetition of the transaction would begin the series anew, after its numbers were told.
+    session.indelible += 1;
+    Ok(())
 }
 
 pub(super) fn reset_variable(session: &mut Session, reset: &ast::ResetStatement) -> Result<()> {

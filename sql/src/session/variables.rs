@@ -10,6 +10,7 @@ use crate::{
     access::schema_held,
     catalog::{RoleSet, SessionCatalog, Snapshot, snapshot::TEMPORARY, system::is_system_schema},
     error::{Result, SqlError, SqlState},
+    expr::Seeded,
     parse::Level,
     settings::{Characteristics, Identity, Settings},
     shared::{Database, activity::Activity},
@@ -23,6 +24,7 @@ pub(super) struct Variables {
     database: Arc<Database>,
     activity: Arc<Activity>,
     pub settings: Settings,
+    pub seeded: Arc<Seeded>,
     /// Settings changed by functions (`set_config`) of the running statement.
     pending_settings: Arc<Mutex<Vec<PendingSetting>>>,
     temporary_schema: Option<String>,
@@ -45,6 +47,7 @@ impl Variables {
             database,
             activity,
             settings,
+            seeded: Arc::default(),
             pending_settings: Arc::default(),
             temporary_schema: None,
             view: None,

@@ -70,6 +70,15 @@ pub struct ClientInfo {
     /// `None`: within this process.
     pub address: Option<std::net::IpAddr>,
     pub encrypted: bool,
+    /// The gateway that it has reached. `None`: within this process.
+    pub listener: Option<ListenerInfo>,
     pub factors: auth::Factors,
     pub superuser: bool,
+}
+
+/// What the settings `port` and `ssl` show.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ListenerInfo {
+    pub port: u16,
+    pub offers_tls: bool,
 }

@@ -36,7 +36,7 @@ pub mod user;
 
 pub use array::Array;
 pub use binary::{decode_binary, encode_binary};
-pub use context::{CatalogFunctions, ClientInfo, SessionView};
+pub use context::{CatalogFunctions, ClientInfo, ListenerInfo, SessionView};
 pub use described::Described;
 pub use enumeration::EnumValue;
 pub use format::FormatOptions;

@@ -175,7 +175,9 @@ impl SessionFunctions {
             relation.columns().iter().find(owned).cloned()
         });
         let shown = column.and_then(|column| shown_default(&self.catalog, &column));
-        // That of a domain is about no relation.
+        // That of a domain is about no relation; `pg_dump` names `pg_type`.
+        let is_of_type = self.snapshot().get(TableId(oid)).is_none();
+        let shown = shown.or_else(|| is_of_type.then(|| with_relation_names(&self.catalog, stored)));
         let domains = self.snapshot().types().filter_map(|ty| ty.domain()).filter(|_| oid == 0);
         let base = domains
             .filter(|domain| domain.checks.iter().any(|check| check.expression == **stored))
@@ -494,10 +496,15 @@ fn is_visible(catalog: &SessionCatalog, function: &str, oid: u32) -> bool {
 
 /// A default as it is shown: relations and types by their names of today, qualified only where the search path does not find them.
 pub fn shown_default(catalog: &SessionCatalog, column: &Column) -> Option<String> {
-    let SessionCatalog { snapshot, search_path } = catalog;
     if column.identity.is_some() {
         return None;
     }
+    Some(with_relation_names(catalog, column.default.as_ref()?))
+}
+
+/// Returns a kept default with names where it has the OIDs of relations and types.
+pub(super) fn with_relation_names(catalog: &SessionCatalog, default: &str) -> String {
+    let SessionCatalog { snapshot, search_path } = catalog;
     let name = |oid: &str| {
         let relation = snapshot.get(TableId(oid.parse().ok()?))?;
         let visible = search_path.iter().find_map(|schema| snapshot.named(schema, &relation.name))
@@ -505,7 +512,6 @@ pub fn shown_default(catalog: &SessionCatalog, column: &Column) -> Option<String
         let name = quote_identifier(&relation.name);
         Some(if visible { name } else { format!("{}.{name}", quote_identifier(&relation.schema)) })
     };
-    let default = column.default.as_ref()?;
     let mut parts = default.split("'::regclass").peekable();
     let mut shown = String::new();
     while let Some(part) = parts.next() {
@@ -518,7 +524,7 @@ pub fn shown_default(catalog: &SessionCatalog, column: &Column) -> Option<String
             shown.push_str("'::regclass");
         }
     }
-    Some(with_names(&shown, catalog).into_owned())
+    with_names(&shown, catalog).into_owned()
 }
 
 fn action_text(action: ForeignKeyAction) -> &'static str {

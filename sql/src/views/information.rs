@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use super::{
     Output, SystemViews, definition,
-    functions::shown_default,
+    functions::{shown_default, with_relation_names},
     int4, members,
     objects::{collation_of, shown_indexes},
     standard, text, usage, yes_no,
@@ -20,7 +20,7 @@ use crate::{
     },
     names::is_temporary,
     parse::Event,
-    types::{DataType, Value, format_type, registry, user::with_names},
+    types::{DataType, Value, format_type, registry},
 };
 
 /// Whether a relation is listed here. The standard knows no materialized views, and shows nobody what is of no use to them.
@@ -384,7 +384,7 @@ impl SystemViews {
             let Some(domain) = ty.domain() else { continue };
             let column = Column::plain(ColumnId(1), String::new(), domain.over.unwrap_or(domain.base), domain.typmod);
             let length = type_figures(&column).into_iter().filter(|_| domain.over.is_none());
-            let default = domain.default.as_ref().map(|default| with_names(default, &self.catalog).into_owned());
+            let default = domain.default.as_ref().map(|default| with_relation_names(&self.catalog, default));
             let own = [
                 ("domain_catalog", output.catalog()),
                 ("domain_schema", text(ty.schema.as_str())),

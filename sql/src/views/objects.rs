@@ -226,7 +226,9 @@ impl SystemViews {
                     let shown = index_column(&relation, index, position, plain);
                     // Values of a domain are stored as those of its base type.
                     let stored = Column { ty: base_type((shown.ty, -1), &self.catalog).0, ..shown.clone() };
-                    let row = attribute(index.oid, &stored, position as u16 + 1);
+                    let mut row = attribute(index.oid, &stored, position as u16 + 1);
+                    let target = table.details.remarks.indexes.get(&index.oid).and_then(|own| own.statistics(position));
+                    row.extend(target.map(|target| ("attstattarget", int4(i64::from(target)))));
                     output.row(row.into_iter().chain([collation, ("atttypid", oid(shown.ty.0))]));
                 }
             }

@@ -1,18 +1,14 @@
 //! Types; and functions, access methods, collations, which are the same in every cluster.
 
 use super::{
-    Output, SystemViews, flag, int2, int4, letter, members, objects::collation, oid, support, text, type_functions,
+    Output, SystemViews, flag, functions::with_relation_names, int2, int4, letter, members, objects::collation, oid,
+    support, text, type_functions,
 };
 use crate::{
     bind::extension_of,
     catalog::{details::Method, remarks::COLLATIONS, role::BOOTSTRAP_OID, system::PG_CATALOG_OID, types::row_type},
     expr::function::{self, Volatility},
-    types::{
-        DataType, Value,
-        described::range,
-        registry,
-        user::{Domain, with_names},
-    },
+    types::{DataType, Value, described::range, registry, user::Domain},
 };
 
 /// `typalign`, which tells nothing here: values are not laid out as in PostgreSQL.
@@ -120,7 +116,7 @@ impl SystemViews {
                 row.extend(ty.collation.map(|collation| ("typcollation", oid(collation))));
                 let default = domain.default.as_ref();
                 row.extend(default.map(|default| ("typdefaultbin", text(default.as_str()))));
-                row.extend(default.map(|text_| ("typdefault", text(&*with_names(text_, &self.catalog)))));
+                row.extend(default.map(|text_| ("typdefault", text(with_relation_names(&self.catalog, text_)))));
             }
             output.row(row);
             if let Some(array) = ty.oid.array() {

@@ -42,6 +42,13 @@ pub(super) enum Binding {
 impl Binding {
     fn of(syntax: &Syntax) -> Binding {
         match bare(syntax) {
+            Syntax::Between { negated, low, .. } if crate::parse::first_bound(low).1 => {
+                if *negated {
+                    Binding::And
+                } else {
+                    Binding::Or
+                }
+            }
             Syntax::BinaryOp { op: BinaryOperator::Or, .. } | Syntax::Between { negated: true, .. } => Binding::Or,
             Syntax::BinaryOp { op: BinaryOperator::And, .. }
             | Syntax::Between { .. }
@@ -187,6 +194,9 @@ impl<'p> ExprPrinter<'p> {
                 self.operator(expr, if *negated { "!~~*" } else { "~~*" }, pattern)
             }
             Syntax::Between { expr, negated, low, high } => {
+                if let Some(both) = crate::parse::both_orders(syntax) {
+                    return self.expr(&both);
+                }
                 let [first, joint, second] = if *negated { ["<", " OR ", ">"] } else { [">=", " AND ", "<="] };
                 self.enclosed(&mut |this| {
                     this.operator(expr, first, low)?;

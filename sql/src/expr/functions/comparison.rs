@@ -4,9 +4,9 @@
 use std::cmp::Ordering;
 
 use crate::{
-    error::Result,
+    error::{Result, SqlError, SqlState},
     expr::function::{Body, Call, Registry},
-    types::{Value, datetime},
+    types::{DataType, Value, datetime},
 };
 
 type Test = fn(&Call<'_>, &Value, &Value) -> Result<Value>;
@@ -43,7 +43,6 @@ const PAIRS: &[(&str, &str)] = &[
     ("\"char\"", "\"char\""),
     ("anyarray", "anyarray"),
     ("anyenum", "anyenum"),
-    ("record", "record"),
     ("jsonb", "jsonb"),
     ("inet", "inet"),
     // Not in PostgreSQL, where a `cidr` is an `inet` without a conversion: so that an index on one is used.
@@ -82,6 +81,7 @@ pub(super) fn register(registry: &mut Registry) {
         registry.add(super::leak(format!("~{name}~(text, text) bool")), Body::Two(*test));
     }
     zoned(registry);
+    records(registry);
     registry.add("is_distinct_from(any, any) bool", Body::Two(|_, a, b| Ok(Value::Bool(a != b)))).null_aware();
     registry.add("is_not_distinct_from(any, any) bool", Body::Two(|_, a, b| Ok(Value::Bool(a == b)))).null_aware();
     registry
@@ -145,4 +145,53 @@ fn instant(call: &Call<'_>, value: &Value) -> Result<i64> {
         _ => 0,
     };
     datetime::from_local(local, &call.context.format().time_zone)
+}
+
+fn records(registry: &mut Registry) {
+    let tests: [Test; 6] = [
+        |call, a, b| order_of_records(call, a, b).map(|order| Value::Bool(order.is_eq())),
+        |call, a, b| order_of_records(call, a, b).map(|order| Value::Bool(order.is_ne())),
+        |call, a, b| order_of_records(call, a, b).map(|order| Value::Bool(order.is_lt())),
+        |call, a, b| order_of_records(call, a, b).map(|order| Value::Bool(order.is_le())),
+        |call, a, b| order_of_records(call, a, b).map(|order| Value::Bool(order.is_gt())),
+        |call, a, b| order_of_records(call, a, b).map(|order| Value::Bool(order.is_ge())),
+    ];
+    for ((name, _), test) in OPERATORS.iter().zip(tests) {
+        registry.add(super::leak(format!("{name}(record, record) bool")), Body::Two(test));
+    }
+}
+
+/// Fails with 42804 if the types or the numbers of the fields differ before their values do.
+fn order_of_records(call: &Call<'_>, a: &Value, b: &Value) -> Result<Ordering> {
+    let (Value::Record(left), Value::Record(right), [left_arg, right_arg]) = (a, b, call.args) else {
+        return Ok(a.cmp(b));
+    };
+    if left_arg.ty().is_composite() && left_arg.ty() == right_arg.ty() {
+        return Ok(a.cmp(b));
+    }
+    // Values do not tell their types exactly, so a record whose type is lost passes.
+    let types = |record: &crate::types::Record, ty| match call.context.format().attributes(ty) {
+        Some(fields) => Vec::from_iter(fields.iter().map(|field| field.ty)),
+        None => record.row_type.types(),
+    };
+    let (left_types, right_types) = (types(left, left_arg.ty()), types(right, right_arg.ty()));
+    if left_types.is_empty() || right_types.is_empty() {
+        return Ok(a.cmp(b));
+    }
+    let mismatch = |message: String| Err(SqlError::new(SqlState::DATATYPE_MISMATCH, message));
+    for (position, (one, other)) in left_types.iter().zip(&right_types).enumerate() {
+        if one != other && ![*one, *other].contains(&DataType::UNKNOWN) {
+            let column = position + 1;
+            return mismatch(format!(
+                "cannot compare dissimilar column types {one} and {other} at record column {column}"
+            ));
+        }
+        if left.get(position) != right.get(position) {
+            return Ok(a.cmp(b));
+        }
+    }
+    if left_types.len() != right_types.len() {
+        return mismatch("cannot compare record types with different numbers of columns".to_owned());
+    }
+    Ok(Ordering::Equal)
 }

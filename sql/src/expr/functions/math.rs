@@ -186,9 +186,15 @@ fn numbers(registry: &mut Registry) {
     define!(registry, "factorial(int8) numeric", |_, n: i64| numeric_math::factorial(n));
     define!(registry, "random() float8", |call| {
         // 53 random bits, as PostgreSQL draws them.
-        call.context.runtime().map(|runtime| (runtime.random_u64() >> 11) as f64 / (1u64 << 53) as f64)
+        let fresh = || call.context.runtime().map(|runtime| (runtime.random_u64() >> 11) as f64 / (1u64 << 53) as f64);
+        call.context.seeded.as_ref().and_then(|seeded| seeded.draw()).map_or_else(fresh, Ok)
     })
     .volatile();
+    let set_seed = Body::One(|call, seed| match (&call.context.seeded, seed) {
+        (Some(seeded), Value::Float8(seed)) => seeded.set(*seed).map(|()| Value::text("")),
+        _ => Err(SqlError::unsupported("setseed outside of a session")),
+    });
+    registry.add("setseed(float8) void", set_seed).volatile();
     registry.add(
         "width_bucket(float8, float8, float8, int4) int4",
         Body::Many(|_, args| match args {

@@ -6,8 +6,8 @@ use crate::{
         advisory::Advisory,
         function::{Body, Call, Registry, define},
     },
-    names::{RESERVED, is_temporary},
-    types::{Array, DataType, Value, convert::Oid, described::Inet, parse_type_name, registry as types},
+    names::{RESERVED, TEMPORARY, is_temporary, split_identifiers},
+    types::{Array, DataType, SessionView, Value, convert::Oid, described::Inet, parse_type_name, registry as types},
 };
 
 /// What `version()` says: drivers look for the first number.
@@ -21,6 +21,23 @@ pub(super) fn register(registry: &mut Registry) {
     identifiers(registry);
 }
 
+/// The schemas that are searched; with `implicit` also those that the setting does not name.
+fn schemas(session: &SessionView, implicit: bool) -> Vec<&str> {
+    let named = session.settings.get("search_path").map(|path| split_identifiers(path)).unwrap_or_default();
+    let place = named.iter().position(|name| name == TEMPORARY);
+    let mut path: Vec<&str> = session.search_path.iter().map(String::as_str).collect();
+    path.retain(|name| !name.starts_with('$') && (implicit || place.is_some() || !is_temporary(name)));
+    let has_temporary = path.iter().any(|name| is_temporary(name));
+    // New objects would go there, and it has no other name until one does.
+    if place == Some(0) && !has_temporary {
+        path.insert(0, TEMPORARY);
+    }
+    if implicit && !path.contains(&"pg_catalog") {
+        path.insert(usize::from(has_temporary && place.is_none()), "pg_catalog");
+    }
+    path
+}
+
 fn session(registry: &mut Registry) {
     define!(registry, "version() text", |_| VERSION);
     define!(registry, "session_user() name", |call| call.context.session.session_user.as_str()).stable();
@@ -31,20 +48,9 @@ fn session(registry: &mut Registry) {
         define!(registry, super::leak(format!("{name}() name")), |call| call.context.session.database.as_str())
             .stable();
     }
-    define!(registry, "current_schema() name", |call| {
-        let mut path = call.context.session.search_path.iter();
-        path.find(|name| !name.starts_with('$') && !is_temporary(name)).map(String::as_str)
-    })
-    .stable();
+    define!(registry, "current_schema() name", |call| schemas(&call.context.session, false).first().copied()).stable();
     define!(registry, "current_schemas(bool) name[]", |call, implicit: bool| {
-        let path = &call.context.session.search_path;
-        let mut values: Vec<Value> = Vec::new();
-        if implicit && path.iter().all(|name| name != "pg_catalog") {
-            values.push(Value::text("pg_catalog"));
-        }
-        let counts = |name: &&String| !name.starts_with('$') && (implicit || !is_temporary(name));
-        values.extend(path.iter().filter(counts).map(|name| Value::text(name.as_str())));
-        Array::new(DataType::NAME, values)
+        Array::new(DataType::NAME, schemas(&call.context.session, implicit).into_iter().map(Value::text).collect())
     })
     .stable();
     define!(registry, "pg_backend_pid() int4", |call| call.context.session.backend_pid).stable();
