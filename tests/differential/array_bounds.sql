@@ -67,3 +67,17 @@ SELECT count(DISTINCT a), count(*) FILTER (WHERE a = '{1,2}'), count(*) FILTER (
 -- The vectors of the catalog begin at 0.
 SELECT indkey, indkey[0], indkey[0:0], indkey::int2[], array_dims(indkey), array_position(indkey, 1::int2)
   FROM pg_index WHERE indrelid = 'shelves'::regclass;
+
+-- PL/pgSQL assigns to slices.
+CREATE FUNCTION spliced(low int) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+    line int[] := '{1,2,3}';
+    grid int[] := '{{1,2},{3,4}}';
+BEGIN
+    line[low:low + 1] := '{8,9}';
+    line[:1] := ARRAY[0];
+    line[4:] := ARRAY[7];
+    grid[2][2:2] := '{{5},{6}}';
+    RETURN line::text || grid::text;
+END $$;
+SELECT spliced(3);

@@ -50,11 +50,7 @@ impl ExprBinder<'_> {
         if ty.is_array() {
             crate::types::array::check_dimensions(chain.len())?;
         }
-        match Subscripts::new(ty, exprs)? {
-            Subscripts::Element(bounds) if is_slice => Ok(Subscripts::Slice(bounds)),
-            _ if is_slice => Err(mismatch("jsonb subscript does not support slices")),
-            subscripts => Ok(subscripts),
-        }
+        Subscripts::new(ty, exprs)?.sliced_if(is_slice)
     }
 }
 
@@ -83,6 +79,15 @@ impl Subscripts {
             return Err(mismatch("array subscript must have type integer"));
         }
         Ok(Subscripts::Element(subscripts))
+    }
+
+    /// Takes them for the bounds of a slice, if they are. Fails with 42804 unless they are those of an array.
+    pub fn sliced_if(self, is_slice: bool) -> Result<Subscripts> {
+        match self {
+            Subscripts::Element(bounds) if is_slice => Ok(Subscripts::Slice(bounds)),
+            _ if is_slice => Err(mismatch("jsonb subscript does not support slices")),
+            subscripts => Ok(subscripts),
+        }
     }
 
     /// Returns the type of what they select of a value of type `ty`.

@@ -232,15 +232,32 @@ impl Parser<'_> {
         }
         let mut rest = names.split_off(count).into_iter();
         let field = rest.next();
-        let (mut subscripts, mut subfields) = (Vec::new(), Vec::from_iter(rest));
-        while subfields.is_empty() && self.sign("[") {
-            subscripts.push(self.sql_until(&["]"])?);
-            self.expect_sign("]")?;
-        }
+        let mut subfields = Vec::from_iter(rest);
+        let (subscripts, is_slice) = if subfields.is_empty() { self.subscripts()? } else { Default::default() };
         while self.sign(".") {
             subfields.push(self.name()?);
         }
-        Ok(Target { variable, field, subscripts, subfields })
+        Ok(Target { variable, field, subscripts, is_slice, subfields })
+    }
+
+    /// Reads `[1][2:3]`, and tells whether it is a slice. One slice makes slices of all, a plain `[n]` then being `[1:n]`.
+    fn subscripts(&mut self) -> Result<(Vec<Sql>, bool)> {
+        let mut bounds = Vec::new();
+        while self.sign("[") {
+            let first = if self.is_sign(":") { self.sql(i32::MIN.to_string()) } else { self.sql_until(&["]", ":"])? };
+            bounds.push(match self.sign(":") {
+                false => (None, first),
+                true if self.is_sign("]") => (Some(first), self.sql(i32::MAX.to_string())),
+                true => (Some(first), self.sql_until(&["]"])?),
+            });
+            self.expect_sign("]")?;
+        }
+        let (is_slice, mut subscripts) = (bounds.iter().any(|(lower, _)| lower.is_some()), Vec::new());
+        for (lower, upper) in bounds {
+            subscripts.extend(lower.or_else(|| is_slice.then(|| self.sql("1".to_owned()))));
+            subscripts.push(upper);
+        }
+        Ok((subscripts, is_slice))
     }
 
     pub fn targets(&mut self) -> Result<Vec<Target>> {

@@ -203,6 +203,8 @@ pub struct Target {
     pub variable: usize,
     pub field: Option<String>,
     pub subscripts: Vec<Sql>,
+    /// There are two subscripts for each dimension then, as in [`Subscripts::Slice`](crate::bind::Subscripts).
+    pub is_slice: bool,
     /// Fields within the part that `field` and `subscripts` lead to: `x` in `a[1].x` and in `r.point.x`.
     pub subfields: Vec<String>,
 }

@@ -333,7 +333,7 @@ impl<'s> Frame<'s> {
             let mut values = if let Value::Record(record) = &slot.value { record.values.clone() } else { Vec::new() };
             values.resize(slot.shape.as_ref().map_or(0, |shape| shape.0.len()), Value::Null);
             values[position] =
-                self.with_part(&values[position], (column.ty, column.typmod), subscripts, subfields, typed)?;
+                self.with_part(&values[position], (column.ty, column.typmod), subscripts, target, typed)?;
             return self.put(target.variable, record(values, slot.ty, slot.shape.as_ref())).await;
         }
         // Loops fill arrays this way, so it is done in place.
@@ -347,10 +347,7 @@ impl<'s> Frame<'s> {
         }
         if !subscripts.is_empty() {
             return self
-                .put(
-                    target.variable,
-                    self.with_part(&slot.value, (slot.ty, slot.typmod), subscripts, subfields, typed)?,
-                )
+                .put(target.variable, self.with_part(&slot.value, (slot.ty, slot.typmod), subscripts, target, typed)?)
                 .await;
         }
         if variable.not_null && typed.value.is_null() {
@@ -366,13 +363,13 @@ impl<'s> Frame<'s> {
         whole: &Value,
         (ty, typmod): (DataType, i32),
         subscripts: Vec<Expr>,
-        subfields: &[String],
+        Target { is_slice, subfields, .. }: &Target,
         part: Typed,
     ) -> Result<Value> {
         if subscripts.is_empty() {
             return self.with_field(whole, (ty, typmod), subfields, part);
         }
-        let subscripts = Subscripts::new(ty, subscripts)?;
+        let subscripts = Subscripts::new(ty, subscripts)?.sliced_if(*is_slice)?;
         let wanted = subscripts.result_type(ty);
         let whole = Expr::constant(whole.clone(), ty);
         let before =

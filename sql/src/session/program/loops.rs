@@ -53,7 +53,13 @@ impl Frame<'_> {
                 self.open_bound(*cursor, arguments).await?;
                 self.pin(*cursor)?;
 
-                let target = Target { variable: *variable, field: None, subscripts: Vec::new(), subfields: Vec::new() };
+                let target = Target {
+                    variable: *variable,
+                    field: None,
+                    subscripts: Vec::new(),
+                    is_slice: false,
+                    subfields: Vec::new(),
+                };
                 let (mut flow, mut found) = (None, false);
                 while flow.is_none() && self.next_row(*cursor, &target).await? {
                     (flow, found) = (self.once(repeated, returning).await?, true);

@@ -313,7 +313,13 @@ impl Frame<'_> {
             let target = variable_for(call, place, &parameter.name).and_then(|names| {
                 let (variable, count) = crate::plpgsql::find(&function.scopes, sql.scope, &names)?;
                 let (field, subscripts, subfields) = (names.get(count).cloned(), Vec::new(), Vec::new());
-                (!function.variables[variable].constant).then_some(Target { variable, field, subscripts, subfields })
+                (!function.variables[variable].constant).then_some(Target {
+                    variable,
+                    field,
+                    subscripts,
+                    is_slice: false,
+                    subfields,
+                })
             });
             targets.push(target.ok_or_else(|| {
                 let message = format!(
