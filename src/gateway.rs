@@ -26,6 +26,9 @@ use crate::{
 pub const INSECURE: &str =
     "INSECURE: every client on this machine is trusted to be who it says it is, and nothing is encrypted";
 
+/// How long a gateway that stops goes on releasing what its sessions have held.
+const RELEASE_PATIENCE: Duration = Duration::from_secs(2);
+
 #[derive(Args)]
 pub struct GatewayArgs {
     /// Where to listen for PostgreSQL clients [default: 127.0.0.1:7432]
@@ -92,7 +95,7 @@ pub async fn serve(
     let mut options = sql::session::Options { gateway: address.to_string(), ..settings.database()? };
     let mut front = settings.gateway();
     prepare_security(settings, address, &mut options.security, &mut front)?;
-    let database = Database::new(transactions, options);
+    let database = Database::new(transactions.clone(), options);
     metrics.add_gateway(database.clone());
     tokio::select! {
         () = bootstrap(&database) => {}
@@ -107,6 +110,11 @@ pub async fn serve(
     // Programs wait for this line and read no further.
     println!("SQL: postgresql://locus@{address}/locus");
     Arc::new(Gateway::new(database, runtime, front)).serve(listener, stop.receiver()).await;
+    // Else others would wait until the locks of its last transactions have expired.
+    let (runtime, until) = (&transactions.runtime, transactions.runtime.now() + RELEASE_PATIENCE);
+    while transactions.has_background_work() && runtime.now() < until {
+        runtime.sleep(Duration::from_millis(5)).await;
+    }
     tracing::info!("gateway stopped");
     Ok(())
 }

@@ -2,6 +2,7 @@
 //! `locus.metrics`: numbers only, nothing out of anybody's tables, so nobody is asked to sign in.
 
 use std::{
+    collections::VecDeque,
     convert::Infallible,
     fmt::Write,
     net::SocketAddr,
@@ -29,7 +30,7 @@ use tokio::{
 
 use crate::{config::File, web::plain};
 
-/// Scrapers served at the same time; further ones wait to be accepted.
+/// Scrapers served at the same time; one more displaces the oldest, which is most likely idle.
 const CONNECTIONS_MAX: usize = 32;
 /// How long one connection may last.
 const SCRAPE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -98,18 +99,18 @@ impl Sources {
 }
 
 async fn accept(listener: TcpListener, sources: Arc<Sources>) {
-    let mut connections = JoinSet::new();
+    let (mut connections, mut latest) = (JoinSet::new(), VecDeque::new());
     loop {
-        tokio::select! {
-            Some(_) = connections.join_next() => {}
-            accepted = listener.accept(), if connections.len() < CONNECTIONS_MAX => match accepted {
-                Ok((stream, _)) => drop(connections.spawn(scrape(stream, sources.clone()))),
-                Err(error) => {
-                    tracing::warn!(%error, "cannot accept a scraper of metrics");
-                    tokio::time::sleep(ACCEPT_PAUSE).await;
-                }
-            },
+        while connections.try_join_next().is_some() {}
+        match listener.accept().await {
+            Ok((stream, _)) => latest.push_back(connections.spawn(scrape(stream, sources.clone()))),
+            Err(error) => {
+                tracing::warn!(%error, "cannot accept a scraper of metrics");
+                tokio::time::sleep(ACCEPT_PAUSE).await;
+            }
         }
+        latest.retain(|task| !task.is_finished());
+        latest.drain(..latest.len().saturating_sub(CONNECTIONS_MAX)).for_each(|oldest| oldest.abort());
     }
 }
 

@@ -198,3 +198,22 @@ async fn a_stopped_node_has_handed_over_its_ranges() {
     types.sort_unstable();
     assert!(types.is_sorted_by(|a, b| a < b), "Prometheus refuses a name that comes twice: {page}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_stopped_gateway_leaves_no_lock_and_strangers_get_few_connections() {
+    let site = Site::new(false);
+    let node = site.start(1, &[]);
+    let [mut stopped, other] = [(); 2].map(|()| Process::gateway(&site.list(&[1]), &["--insecure"]));
+    let (holder, client) = (connect(&stopped.url()).await, connect(&other.url()).await);
+    holder.batch_execute("CREATE TABLE t (k int PRIMARY KEY); INSERT INTO t VALUES (1)").await.expect("a table");
+    holder.batch_execute("BEGIN; SELECT * FROM t WHERE k = 1 FOR UPDATE").await.expect("a lock");
+    stopped.terminate();
+    eventually("the gateway ends", async || stopped.has_ended().then_some(())).await;
+    assert_eq!(one(&client, "SELECT k FROM t WHERE k = 1 FOR UPDATE NOWAIT").await, "1");
+
+    // The oldest is closed long before its five seconds for a hello are over.
+    let mut silent: Vec<TcpStream> = (0..140).map(|_| TcpStream::connect(node.1).expect("it listens")).collect();
+    silent[0].set_read_timeout(Some(std::time::Duration::from_secs(2))).expect("a timeout");
+    assert_eq!(silent[0].read(&mut [0]).ok(), Some(0));
+    assert_eq!(one(&client, "SELECT count(*) FROM t").await, "1");
+}

@@ -1,6 +1,12 @@
 //! The way in: connections of other nodes and of gateways.
 
-use std::{collections::BTreeMap, io, net::SocketAddr, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, VecDeque},
+    io,
+    net::SocketAddr,
+    sync::{Arc, Weak},
+    time::Duration,
+};
 
 use base::NodeId;
 use parking_lot::Mutex;
@@ -8,7 +14,7 @@ use tokio::{
     net::{TcpListener, TcpStream},
     runtime::Handle,
     sync::watch,
-    task::JoinSet,
+    task::{AbortHandle, JoinSet},
     time::timeout,
 };
 
@@ -26,6 +32,9 @@ use crate::{
 };
 
 const CONNECTIONS_MAX: usize = 4096;
+/// Connections that have not said who they are; one more displaces the oldest. Strangers must not take the descriptors that the log
+/// and the engine need.
+const GREETINGS_MAX: usize = 128;
 /// Who connects must say who he is within this time.
 const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
 /// Dialers ping twice a second: a connection that is silent for so long is half-open.
@@ -51,6 +60,8 @@ impl Server {
     /// Accepts until the task is aborted; that ends all connections, too.
     pub async fn run(self: Arc<Self>, listener: TcpListener) {
         let mut connections = JoinSet::new();
+        // Each task holds its token until its hello is accepted.
+        let mut greeting: VecDeque<(AbortHandle, Weak<()>)> = VecDeque::new();
         loop {
             while connections.try_join_next().is_some() {}
             match listener.accept().await {
@@ -58,7 +69,16 @@ impl Server {
                     tracing::warn!(%address, "too many connections");
                 }
                 Ok((tcp, address)) => {
-                    connections.spawn_on(self.clone().connection(tcp, address), &self.tokio);
+                    greeting.retain(|(_, token)| token.strong_count() > 0);
+                    if greeting.len() >= GREETINGS_MAX
+                        && let Some((oldest, _)) = greeting.pop_front()
+                    {
+                        oldest.abort();
+                    }
+                    let token = Arc::new(());
+                    let held = Arc::downgrade(&token);
+                    let task = connections.spawn_on(self.clone().connection(tcp, address, token), &self.tokio);
+                    greeting.push_back((task, held));
                 }
                 // Out of file descriptors, most likely: others will be closed.
                 Err(error) => {
@@ -69,16 +89,17 @@ impl Server {
         }
     }
 
-    async fn connection(self: Arc<Self>, tcp: TcpStream, address: SocketAddr) {
-        match self.serve(tcp).await {
+    async fn connection(self: Arc<Self>, tcp: TcpStream, address: SocketAddr, token: Arc<()>) {
+        match self.serve(tcp, token).await {
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {}
             Err(error) => tracing::info!(%address, %error, "connection closed"),
             Ok(()) => {}
         }
     }
 
-    async fn serve(&self, tcp: TcpStream) -> io::Result<()> {
+    async fn serve(&self, tcp: TcpStream, token: Arc<()>) -> io::Result<()> {
         let greeted = timeout(HELLO_TIMEOUT, self.greet(tcp)).await;
+        drop(token);
         let (mut reader, connection, role, peer) = greeted.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))?;
         let link = connection.0.clone();
         tokio::select! {

@@ -25,6 +25,11 @@ struct State {
 }
 
 impl TxnClient {
+    /// Returns true while locks are being released or intents resolved. A gateway that stops waits a moment for that.
+    pub fn has_background_work(&self) -> bool {
+        self.shared.background.state.lock().running > 0
+    }
+
     pub(crate) fn background(&self, task: BoxFuture<'static, ()>) {
         {
             let mut state = self.shared.background.state.lock();
