@@ -205,6 +205,10 @@ impl Session {
 
     /// Runs a portal, at most `max_rows` rows (0: all) before `Step::Suspended`. Rows come in batches of bounded size.
     pub async fn execute(&mut self, portal: &mut Portal, max_rows: usize, ending: Ending) -> Result<Step> {
+        if matches!((&portal.run, &self.state), (Run::Suspended(_), State::Failed(_))) {
+            // It stays as it is: a savepoint may bring the block back.
+            return Err(state::failed_block());
+        }
         suspended::resume(portal);
         let first = matches!(portal.run, Run::Ready);
         let now = self.database.client.runtime.now();

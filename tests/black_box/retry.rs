@@ -97,6 +97,26 @@ async fn what_has_left_and_still_holds_is_no_conflict() {
     assert_eq!(one(&other, "SELECT n FROM still WHERE id = 2").await, "8");
 }
 
+#[tokio::test]
+async fn rows_that_a_portal_has_yet_to_give_are_not_those_of_a_failed_attempt() {
+    let other = connect(&shared().url).await;
+    let setup = "CREATE TABLE ahead (id int PRIMARY KEY, n int); INSERT INTO ahead VALUES (1, 7), (2, 0)";
+    other.batch_execute(setup).await.unwrap();
+    let mut client = connect(&shared().url).await;
+    let transaction = client.transaction().await.unwrap();
+    let portal = transaction.bind("SELECT n FROM ahead ORDER BY id", &[]).await.unwrap();
+    transaction.query_portal(&portal, 1).await.unwrap();
+    other.batch_execute("UPDATE ahead SET n = 5 WHERE id = 2").await.unwrap();
+    let changed = transaction.execute("UPDATE ahead SET n = n + 1 WHERE id = 2", &[]).await;
+    assert_eq!(changed.unwrap_err().code().unwrap().code(), "40001");
+    transaction.rollback().await.unwrap();
+
+    client.batch_execute("BEGIN; DECLARE c CURSOR FOR SELECT n FROM ahead ORDER BY id; FETCH c").await.unwrap();
+    other.batch_execute("UPDATE ahead SET n = 6 WHERE id = 2").await.unwrap();
+    let changed = client.batch_execute("UPDATE ahead SET n = n + 1 WHERE id = 2").await;
+    assert_eq!(changed.unwrap_err().code().unwrap().code(), "40001");
+}
+
 #[test]
 fn idle_connections_end() {
     let mut raw = Raw::session(shared().addr);

@@ -189,7 +189,8 @@ impl ExprBinder<'_> {
         let (mut names, mut args) = (Vec::new(), Vec::new());
         for arg in &list.args {
             let (name, arg) = match arg {
-                ast::FunctionArg::Named { name, arg, .. } => (Some(fold(name)), arg),
+                ast::FunctionArg::Named { name, arg, .. }
+                | ast::FunctionArg::ExprNamed { name: ast::Expr::Identifier(name), arg, .. } => (Some(fold(name)), arg),
                 ast::FunctionArg::Unnamed(_) if names.last().is_some_and(Option::is_some) => {
                     let message = "positional argument cannot follow named argument";
                     return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));

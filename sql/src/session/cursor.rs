@@ -213,10 +213,18 @@ pub(super) async fn take_pinned(session: &mut Session) -> Result<Vec<(String, Na
 /// Returns the remaining rows of a portal and their number, for the sake of the statement that is about to write.
 pub(super) async fn rows_before_change(session: &mut Session, portal: &mut Portal) -> Result<(IndexedRows, usize)> {
     session.indelible += 1;
-    session.ask(|| Request::Once("a change under an open cursor"));
+    let once = || Request::Once("a change under an open cursor");
+    if !session.transaction().ok_or_else(failed_block)?.transcript.is_settled() {
+        // The reads below cannot be kept without the unfinished requests before them: this rules a repetition out.
+        session.ask(once);
+    }
     // The time of the statement that writes is drawn first, so that the cursor keeps its own.
     session.transaction().ok_or_else(failed_block)?.txn.stamp().await?;
-    remaining_rows(session, portal).await
+    let rows = remaining_rows(session, portal).await?;
+    // The rows outlive an attempt that fails in the statement that writes, so the next attempt must read the same.
+    session.settle();
+    session.ask(once);
+    Ok(rows)
 }
 
 async fn remaining_rows(session: &mut Session, portal: &mut Portal) -> Result<(IndexedRows, usize)> {

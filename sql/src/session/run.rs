@@ -57,7 +57,6 @@ pub(super) async fn execute_portal(
             let left = running.portion.left(max_rows);
             return run_transactional(session, portal, left, ending).await;
         }
-        Run::Computed(_) if matches!(session.state, State::Failed(_)) => return Err(failed_block()),
         Run::Computed(rest) => {
             let advance = Box::pin(rest.advance(session, max_rows)).await?;
             return conclude(session, advance, ending).await;

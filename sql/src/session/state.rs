@@ -58,6 +58,8 @@ pub(super) struct Transaction {
     pub txn: Txn,
     /// Names it among the session's transactions: portals belong to one.
     pub serial: u64,
+    /// The `serial` of its first attempt.
+    pub first_serial: u64,
     /// The catalog as of the current timestamp, with the stamp at which it was found to be true.
     catalog: Option<(Stamp, Arc<Snapshot>)>,
     pub changes: ChangeState,
@@ -120,6 +122,7 @@ impl Transaction {
         Transaction {
             txn,
             serial,
+            first_serial: serial,
             catalog: None,
             changes: ChangeState::default(),
             savepoints: Vec::new(),

@@ -28,7 +28,7 @@ pub(super) struct Rest {
 
 /// Puts a portal that is still reading where the session can reach it.
 pub(super) fn suspend(session: &mut Session, portal: &mut Portal) {
-    if let Run::Rows(_) = portal.run {
+    if let Run::Rows(_) | Run::Computed(_) = portal.run {
         let mut inner = Portal::new(Arc::clone(&portal.prepared), Arc::clone(&portal.parameters));
         std::mem::swap(&mut inner.run, &mut portal.run);
         let suspended = Arc::new(Mutex::new(Some(inner)));
@@ -74,7 +74,8 @@ pub(super) async fn finish_portals_on(session: &mut Session, relations: &[u32]) 
 impl Rest {
     /// Hands out rows as `advance_plan` does: to the end, to `max_rows` rows (0: any number), or until a step is full.
     pub(super) async fn advance(&mut self, session: &mut Session, max_rows: usize) -> Result<Advance> {
-        if session.transaction().is_none_or(|transaction| transaction.serial != self.serial) {
+        // The rows outlive an attempt: they are in the transcript, so the next one has read the same or has failed.
+        if session.transaction().is_none_or(|transaction| transaction.first_serial > self.serial) {
             return Err(portal_gone());
         }
         let limit = Some(self.portion.left(max_rows)).filter(|left| *left > 0).unwrap_or(usize::MAX);

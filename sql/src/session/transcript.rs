@@ -124,6 +124,11 @@ impl Transcript {
         self.memory.is_some()
     }
 
+    /// Whether every request so far is one that a repetition makes again.
+    pub(super) fn is_settled(&self) -> bool {
+        self.answered == self.entries.len()
+    }
+
     pub(super) fn is_off(&self) -> bool {
         self.is_off
     }
