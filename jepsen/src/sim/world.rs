@@ -192,12 +192,12 @@ impl World {
         }
     }
 
-    /// Stops a process as SIGSTOP does, in the middle of whatever it does.
     /// Tells a node that it is about to stop.
     pub fn announce_stop(&mut self, id: NodeId) {
         self.step(id, Event::Stopping);
     }
 
+    /// Stops a process as SIGSTOP does, in the middle of whatever it does.
     pub fn pause_node(&mut self, id: NodeId) {
         let now = self.now();
         if let Some(node) = self.nodes.get_mut(&id).filter(|node| node.is_up() && node.paused.is_none()) {

@@ -25,6 +25,7 @@ use super::reach::Reach;
 use crate::{
     error::{Result, SqlError, SqlState},
     security::Security,
+    types::text::hex_digits,
 };
 
 const MAGIC: &[u8; 8] = b"LOCUSBAK";
@@ -74,8 +75,7 @@ impl DataFile {
     pub const FOLDER: &str = "data";
 
     pub fn name(&self) -> String {
-        let digits: String = self.checksum[..16].iter().map(|byte| format!("{byte:02x}")).collect();
-        format!("{}/{digits}", DataFile::FOLDER)
+        format!("{}/{}", DataFile::FOLDER, hex_digits(&self.checksum[..16]))
     }
 }
 

@@ -164,10 +164,7 @@ impl ExprBinder<'_> {
                     self.binder.needs.borrow_mut().schema(routine.schema_oid);
                 }
                 let args = self.binder.complete(&routine, names, args, &chosen.declared)?;
-                // In FROM the name of its result counts, which an expression would lose.
-                let is_named =
-                    matches!(self.clause, Clause::From) && routine.outputs().any(|output| !output.name.is_empty());
-                self.binder.routine_expr(&routine, args, !is_named)?
+                self.binder.routine_expr(&routine, args)?
             }
         };
         let expr = self.set_returning(expr)?;
@@ -302,7 +299,7 @@ impl Binder<'_> {
     }
 
     /// A call with an argument for each input, or what it stands for.
-    fn routine_expr(&self, routine: &Arc<Routine>, args: Vec<Expr>, may_inline: bool) -> Result<Expr> {
+    fn routine_expr(&self, routine: &Arc<Routine>, args: Vec<Expr>) -> Result<Expr> {
         let types: Vec<DataType> = args.iter().map(Expr::ty).collect();
         let ty = super::instantiate(routine, &types, self.catalog).returns;
         self.routines.borrow_mut().insert(routine.oid);
@@ -311,7 +308,7 @@ impl Binder<'_> {
         if let Some(relation) = ty.relation().and_then(|id| self.catalog.relation_by_id(id)) {
             self.note(&relation);
         }
-        if may_inline && let Some(expr) = self.inlined(routine, &args, ty) {
+        if let Some(expr) = self.inlined(routine, &args, ty) {
             // An argument that the text does not use has told the type of a parameter all the same.
             let unused = |arg: &&Expr| matches!(arg, Expr::Parameter { .. }) && !expr.any(&mut |part| part == *arg);
             args.iter().filter(unused).for_each(|arg| self.note_parameters(arg));

@@ -14,8 +14,7 @@ use crate::{
     types::{DataType, Value, convert::CastContext, registry},
 };
 
-pub(super) fn apply(plan: Plan) -> Result<Plan> {
-    let mut plan = plan;
+pub(super) fn apply(mut plan: Plan) -> Result<Plan> {
     choose_below_calls(&mut plan);
     bottom_up(plan, &mut |plan| match plan {
         Plan::Scan(scan) => Ok(Plan::Scan(Box::new(choose(*scan, Vec::new())))),

@@ -11,7 +11,7 @@ use crate::{
     error::{Result, SqlError, SqlState},
     names::{fold, quote_identifier},
     settings,
-    types::{DataType, FormatOptions, Interval, Row, Value, decode_text, timezone},
+    types::{DataType, FormatOptions, Row, Value, decode_text, timezone},
     views::functions::PendingSetting,
 };
 
@@ -30,10 +30,7 @@ pub(super) fn set_variable(session: &mut Session, set: &Set) -> Result<()> {
             assign(session, &variable_name(&assignment.name), Some(&value), is_local(assignment.scope.as_ref()))
         }),
         Set::SetTimeZone { local, value } => {
-            let value = match value {
-                ast::Expr::Interval(offset) => zone_of_offset(offset)?,
-                other => value_text(other)?,
-            };
+            let value = value_text(value)?;
             assign(session, "TimeZone", Some(&value), *local)
         }
         Set::SetNames { charset_name, .. } => assign(session, "client_encoding", Some(&charset_name.value), false),
@@ -197,27 +194,10 @@ fn value_text(value: &ast::Expr) -> Result<String> {
         }),
         ast::Expr::UnaryOp { op: ast::UnaryOperator::Minus, expr } => Ok(format!("-{}", value_text(expr)?)),
         ast::Expr::UnaryOp { op: ast::UnaryOperator::Plus, expr } => value_text(expr),
-        ast::Expr::Interval(interval) => zone_of_interval(interval),
+        ast::Expr::Interval(interval) => zone_of_offset(interval),
         other => {
             let message = format!("syntax error at or near \"{other}\"");
             Err(SqlError::new(SqlState::SYNTAX_ERROR, message))
         }
     }
-}
-
-/// `SET TIME ZONE INTERVAL '-08:00'`, which counts to the east, unlike the same text by itself.
-fn zone_of_interval(interval: &ast::Interval) -> Result<String> {
-    let text = value_text(&interval.value)?;
-    // A number by itself is hours for the setting too.
-    if interval.leading_field.is_some() && text.trim().parse::<f64>().is_ok() {
-        return Ok(text);
-    }
-    let seconds = match decode_text(&text, DataType::INTERVAL, -1, &FormatOptions::default())? {
-        Value::Interval(Interval { months: 0, days: 0, micros }) => i32::try_from(micros / 1_000_000).ok(),
-        _ => None,
-    };
-    seconds.filter(|seconds| timezone::fixed(*seconds).is_some()).map(timezone::posix_name).ok_or_else(|| {
-        let message = format!("invalid value for parameter \"TimeZone\": \"INTERVAL '{text}'\"");
-        SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message)
-    })
 }

@@ -117,7 +117,7 @@ pub(super) fn write(value: &EnumValue, options: &FormatOptions, out: &mut String
     match found.and_then(|found| found.label_of(value.rank.bytes())) {
         Some(label) => out.push_str(label),
         None => {
-            let rank: String = value.rank.bytes().iter().map(|byte| format!("{byte:02x}")).collect();
+            let rank = super::text::hex_digits(value.rank.bytes());
             out.push_str(&format!("\"#{}.{rank}\"", value.ty.0));
         }
     }

@@ -96,8 +96,8 @@ impl DataType {
     pub const JSONB: DataType = DataType(3802);
     pub const TSVECTOR: DataType = DataType(3614);
     pub const TSQUERY: DataType = DataType(3615);
-    /// Types of extensions. PostgreSQL numbers them as it creates them; clients ask `pg_type`.
     pub const REFCURSOR: DataType = DataType(1790);
+    /// Types of extensions. PostgreSQL numbers them as it creates them; clients ask `pg_type`.
     pub const CITEXT: DataType = DataType(9000);
     pub const HSTORE: DataType = DataType(9002);
     pub const REGCONFIG: DataType = DataType(3734);

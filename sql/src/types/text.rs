@@ -280,6 +280,11 @@ pub(crate) fn parse_bytea(text: &str) -> Result<Vec<u8>> {
     }
 }
 
+/// Returns two small hexadecimal digits for each byte.
+pub(crate) fn hex_digits(bytes: &[u8]) -> String {
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
 pub(crate) fn parse_hex(hex: &str) -> Result<Vec<u8>> {
     let invalid = |message: String| SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message);
     let mut bytes = Vec::with_capacity(hex.len() / 2);

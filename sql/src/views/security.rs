@@ -15,7 +15,7 @@ fn millis(unix_millis: u64) -> Value {
 }
 
 fn hex(bytes: &[u8]) -> Value {
-    text(bytes.iter().map(|byte| format!("{byte:02x}")).collect::<String>())
+    text(crate::types::text::hex_digits(bytes))
 }
 
 impl SystemViews {
