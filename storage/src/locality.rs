@@ -34,6 +34,10 @@ impl FromStr for Locality {
         if text.len() > BYTES_MAX || text.split(',').count() > TIERS_MAX {
             return Err(format!("a locality has at most {TIERS_MAX} tiers and {BYTES_MAX} bytes"));
         }
+        let names: Vec<&str> = text.split(',').filter_map(|tier| Some(tier.split_once('=')?.0)).collect();
+        if let Some((_, name)) = names.iter().enumerate().find(|(at, name)| names[..*at].contains(name)) {
+            return Err(format!("the tier \"{name}\" is given twice"));
+        }
         match text.split(',').find(|tier| !text.is_empty() && !is_tier(tier)) {
             Some(tier) => Err(format!("\"{tier}\" is not NAME=VALUE; a locality is like region=eu,zone=eu-1")),
             None => Ok(Locality(text.to_owned())),
@@ -76,7 +80,8 @@ mod tests {
 
     #[test]
     fn slips_of_the_pen_are_refused() {
-        for text in ["eu", "region=", "region=eu,", "region=eu, zone=a", "a=b=c", &["a=b"; 9].join(",")] {
+        let nine = (1..=9).map(|tier| format!("t{tier}=a")).collect::<Vec<_>>().join(",");
+        for text in ["eu", "region=", "region=eu,", "region=eu, zone=a", "a=b=c", "zone=a,zone=b", &nine] {
             assert!(text.parse::<Locality>().is_err(), "{text}");
         }
     }

@@ -2,6 +2,7 @@
 //! acknowledged items survive, reads are never stale, all replicas end up equal. In [`moves`] members and replicas come and go.
 
 mod moves;
+mod splits;
 
 use std::{collections::BTreeMap, time::Duration};
 

@@ -82,12 +82,9 @@ pub(super) async fn fill_index(change: &mut SchemaChange<'_>, relation: &Relatio
 pub(super) async fn run_pass(change: &mut SchemaChange<'_>, relation: &Arc<Relation>, oid: u32) -> Result<()> {
     let target = bind::bind_target(relation, &change.catalog)?;
     let view = watch(change, target.layouts[0].span());
-    let mut pass = Pass::new(&target, &[oid], &change.environment.eval)?;
-    let routines = &mut **change.routines.get_mut();
-    routines.act_for(Some(&relation.owner));
-    let done = pass.run_to_end(change.txn, &mut *routines, &*change.database.client.runtime).await;
-    routines.act_for(None);
-    done.and_then(|()| must_be_unwritten(&view, relation, &target.layouts[0].span()))
+    let mut pass = Pass::new(&target, &[oid], &change.environment.eval, &mut **change.routines.get_mut())?;
+    pass.run_to_end(change.txn, &*change.database.client.runtime).await?;
+    must_be_unwritten(&view, relation, &target.layouts[0].span())
 }
 
 fn watch(change: &mut SchemaChange<'_>, rows: Span) -> View {

@@ -296,9 +296,13 @@ pub(super) async fn add_check(
     Ok(oid)
 }
 
-pub(super) fn calls_routine(change: &SchemaChange<'_>, relation: &Relation, check: &CheckConstraint) -> Result<bool> {
+pub(super) fn calls_volatile_routine(
+    change: &SchemaChange<'_>,
+    relation: &Relation,
+    check: &CheckConstraint,
+) -> Result<bool> {
     Ok(bind::bind_expression(&check.expression, Some(&Arc::new(relation.clone())), None, &change.catalog)?
-        .calls_routine())
+        .calls_volatile_routine())
 }
 
 /// Fails when a row violates the check.

@@ -38,8 +38,7 @@ pub(super) async fn create_index(change: &mut SchemaChange<'_>, create: &ast::Cr
         change.is_online = true;
         change.hold(relation.id, SpanMode::Share).await?;
     }
-    // A job cannot call functions of users.
-    let later = !key.calls_routine && is_for_job(change, &relation).await?;
+    let later = is_for_job(change, &relation).await?;
     change.hold(relation.id, SpanMode::Share).await?;
     let include: Vec<String> = create.include.iter().map(fold).collect();
     let names = [&key.names[..], &include].concat();

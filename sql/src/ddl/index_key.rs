@@ -35,8 +35,6 @@ pub(super) struct IndexKey {
     pub names: Vec<String>,
     expressions: Vec<IndexExpression>,
     predicate: Option<String>,
-    /// An expression or the predicate calls a function of a user.
-    pub calls_routine: bool,
     options: IndexOptions,
     remarks: IndexRemarks,
 }
@@ -84,8 +82,7 @@ pub(super) fn key_of(
                 (found.id, found.ty)
             }
             expr => {
-                let (expression, calls_routine) = index_expression(change, relation, expr)?;
-                key.calls_routine |= calls_routine;
+                let expression = index_expression(change, relation, expr)?;
                 key.names.push(expression.name.clone());
                 let ty = expression.ty;
                 key.expressions.push(expression);
@@ -106,18 +103,12 @@ pub(super) fn key_of(
         let bound = bind::bind_expression(&text, Some(relation), None, &change.catalog)?;
         must_be_immutable(&bound, "predicate")?;
         must_be_callable(change, &text, Some(relation))?;
-        key.calls_routine |= bound.calls_routine();
         key.predicate = Some(text);
     }
     Ok(key)
 }
 
-/// Returns the expression, and whether it calls a function of a user.
-fn index_expression(
-    change: &SchemaChange<'_>,
-    relation: &Arc<Relation>,
-    expr: &ast::Expr,
-) -> Result<(IndexExpression, bool)> {
+fn index_expression(change: &SchemaChange<'_>, relation: &Arc<Relation>, expr: &ast::Expr) -> Result<IndexExpression> {
     let text = kept_text(change, relation, expr)?;
     let bound = bind::bind_index_expression(&text, relation, &change.catalog)?;
     must_be_immutable(&bound, "expression")?;
@@ -130,10 +121,7 @@ fn index_expression(
         },
         _ => None,
     };
-    Ok((
-        IndexExpression { name: name.unwrap_or_else(|| "expr".to_owned()), text, ty: bound.ty() },
-        bound.calls_routine(),
-    ))
+    Ok(IndexExpression { name: name.unwrap_or_else(|| "expr".to_owned()), text, ty: bound.ty() })
 }
 
 /// The text of an expression, with its dates and times as this session reads them.

@@ -30,14 +30,10 @@
 //! How far a build has come is a record ([`Build`]), written with each step. Any gateway can go on from there: what two of them do
 //! twice is the same.
 
-use std::{
-    collections::BTreeSet,
-    slice,
-    sync::{Arc, Weak},
-    time::Duration,
-};
+use std::{collections::BTreeSet, slice, sync::Arc, time::Duration};
 
 use bytes::Bytes;
+use futures::lock::Mutex;
 use txn::{Lane, LockMode, SpanMode, Txn, WaitPolicy};
 
 use super::{backfill::not_unique, pass::Pass, table_of};
@@ -52,19 +48,14 @@ use crate::{
     error::{Result, SqlError, SqlState},
     exec::{
         bulk::{LoadError, Loader},
-        routine::Through,
+        routine::Routines,
     },
     expr::EvalContext,
     plan::Target,
-    shared::{
-        Database,
-        database::{may_succeed_later, retrying},
-    },
-    types::{Row, SessionView},
+    shared::{Database, database::retrying},
+    types::Row,
 };
 
-/// How often each gateway looks for builds whose gateway is gone.
-const LOOK_EVERY: Duration = Duration::from_secs(10);
 /// A build that has not moved for so long belongs to nobody any more. Above what one step may take.
 const LEFT_ALONE_MILLIS: u64 = 60_000;
 
@@ -98,14 +89,20 @@ enum Concluded {
 
 impl Job {
     /// Does the job and makes its result known. After an error it is still there: to be gone on with, or given up.
-    pub async fn run(&self, database: &Arc<Database>) -> Result<()> {
+    ///
+    /// `routines` runs the functions that an index or check calls, with the privileges of the table's owner and at the time of the rows.
+    pub async fn run(&self, database: &Arc<Database>, routines: &mut dyn Routines) -> Result<()> {
+        // Attempts take turns with it.
+        let routines = &Mutex::new(routines);
         let mut is_careful = false;
         loop {
-            match retrying(database, || self.step(database, is_careful)).await? {
+            let step = || async move { self.step(database, *routines.lock().await, is_careful).await };
+            match retrying(database, step).await? {
                 Stepped::Further => {}
                 Stepped::Doubtful => is_careful = true,
                 Stepped::ToTheEnd => {
-                    retrying(database, || self.count_entries(database)).await?;
+                    let count = || async move { self.count_entries(database, *routines.lock().await).await };
+                    retrying(database, count).await?;
                     match retrying(database, || conclude(database, self.id, true)).await? {
                         Concluded::Done => return Ok(()),
                         Concluded::Gone => return Err(gone(self.id)),
@@ -129,10 +126,10 @@ impl Job {
     }
 
     /// Fails if the job is about a unique key, and a row lacks an entry.
-    async fn count_entries(&self, database: &Database) -> Result<()> {
+    async fn count_entries(&self, database: &Database, routines: &mut dyn Routines) -> Result<()> {
         let mut txn = database.client.begin();
         let Some((target, oids)) = self.look_up(database, &mut txn).await? else { return Ok(()) };
-        let mut pass = Pass::new(&target, &oids, &self.eval)?;
+        let mut pass = Pass::new(&target, &oids, &self.eval, routines)?;
         if !pass.layouts.iter().any(IndexLayout::is_unique)
             || pass.has_all_entries(&mut txn, &*database.client.runtime).await?
         {
@@ -149,7 +146,7 @@ impl Job {
     }
 
     /// Deals with the next rows.
-    async fn step(&self, database: &Arc<Database>, is_careful: bool) -> Result<Stepped> {
+    async fn step(&self, database: &Arc<Database>, routines: &mut dyn Routines, is_careful: bool) -> Result<Stepped> {
         let (id, mut txn) = (self.id, database.client.begin());
         let key = store::build_key(id);
         let locked = txn.lock(slice::from_ref(&key), LockMode::Update, WaitPolicy::Wait).await?;
@@ -158,7 +155,7 @@ impl Job {
         let mut build: Build = store::decode(record)?;
         // All of this is at one timestamp: what is known of the table, its rows, and their entries.
         let Some((target, oids)) = self.look_up(database, &mut txn).await? else { return Ok(Stepped::ToTheEnd) };
-        let mut pass = Pass::new(&target, &oids, &self.eval)?;
+        let mut pass = Pass::new(&target, &oids, &self.eval, routines)?;
         // After TRUNCATE, and when the table was rewritten, the rows lie elsewhere.
         if let Some((rest, next)) = pass.rest.as_mut().zip(build.next).filter(|(rest, next)| rest.contains(next)) {
             rest.start = next;
@@ -172,7 +169,7 @@ impl Job {
             Err(LoadError::Duplicate(..)) if !is_careful => return Ok(Stepped::Doubtful),
             filled => filled.map_err(|error| pass.worded(error))?,
         };
-        build.next = pass.rest.map(|rest| rest.start);
+        build.next = pass.rest.take().map(|rest| rest.start);
         build.passed = Some(table_of(&target.relation)?.primary().id).filter(|_| build.next.is_none());
         txn.put(key, store::encode(&build)?)?;
         txn.commit().await?;
@@ -199,7 +196,7 @@ async fn fill(database: &Database, pass: &mut Pass<'_>, reader: &mut Txn, txn: &
     let until = runtime.now() + STEP_TIME;
     let (mut loader, mut rows) = (Loader::unseen(txn, &pass.layouts).await?, 0);
     loop {
-        rows += pass.page((reader, None), page_rows, runtime, &mut |row| loader.insert(row)).await?;
+        rows += pass.page(reader, page_rows, runtime, &mut |row| loader.insert(row)).await?;
         if pass.rest.is_none() || page_rows > 0 || runtime.now() >= until {
             return loader.finish(txn).await.map(|()| rows);
         }
@@ -212,27 +209,28 @@ async fn fill_carefully(database: &Database, pass: &mut Pass<'_>, reader: &mut T
     let mut loader =
         Loader::open(txn, &pass.layouts, vec![Lane::Versions { unique: false }; pass.layouts.len()]).await?;
     let mut rows = Vec::new();
-    pass.page((reader, None), page_rows, &*database.client.runtime, &mut |row| {
+    pass.page(reader, page_rows, &*database.client.runtime, &mut |row| {
         loader.insert(row).map(|()| rows.push(row.clone()))
     })
     .await?;
-    let check = async || {
-        for (position, layout) in pass.layouts.iter().enumerate() {
-            if let Some(row) = find_duplicate(database, pass, layout, &rows).await? {
-                return Err(LoadError::Duplicate(position, row));
-            }
-        }
-        Ok(rows.len() as u64)
-    };
-    check().await?;
+    check_unique(database, pass, &rows).await?;
     loader.finish(txn).await?;
-    check().await
+    check_unique(database, pass, &rows).await
+}
+
+async fn check_unique(database: &Database, pass: &mut Pass<'_>, rows: &[Row]) -> Filled {
+    for (position, layout) in pass.layouts.clone().iter().enumerate() {
+        if let Some(row) = find_duplicate(database, pass, layout, rows).await? {
+            return Err(LoadError::Duplicate(position, row));
+        }
+    }
+    Ok(rows.len() as u64)
 }
 
 /// Returns one of these rows whose key in the index leads to another row.
 async fn find_duplicate(
     database: &Database,
-    pass: &Pass<'_>,
+    pass: &mut Pass<'_>,
     target: &IndexLayout,
     rows: &[Row],
 ) -> Result<Option<Row>> {
@@ -253,13 +251,12 @@ async fn find_duplicate(
         suspects.map(|((row, (key, _)), found)| (row, key, found)).collect();
     let places = suspects.iter().map(|(row, ..)| source.encode_key(row)).collect::<Result<Vec<Bytes>>>()?;
     let now = txn.get(&places).await?;
-    txn.rollback().await;
     for ((row, key, found), (place, value)) in suspects.into_iter().zip(places.iter().zip(now)) {
         // It may have gone, or have changed, since its entry was written.
         let Some(value) = value else { continue };
         let mut changed = source.empty_row();
         source.decode(place, &value, &mut changed, None)?;
-        pass.complete(&mut changed, &mut Through::new(None, &mut database.client.begin())).await?;
+        pass.complete(&mut changed, &mut txn).await?;
         if !target.has_entry(&changed)? {
             continue;
         }
@@ -369,52 +366,19 @@ fn gone(id: BuildId) -> SqlError {
     SqlError::new(SqlState::UNDEFINED_OBJECT, message)
 }
 
-/// Goes on with builds whose gateway is gone, until this one is.
-pub async fn run(database: Weak<Database>) {
-    loop {
-        let Some(strong) = database.upgrade() else { return };
-        let runtime = Arc::clone(&strong.client.runtime);
-        let some = strong.catalog.latest().is_some_and(|catalog| catalog.has_builds());
-        if some && let Err(error) = resume(&strong).await {
-            tracing::warn!(%error, "a job is left to the next look");
-        }
-        drop(strong);
-        // Gateways that start together spread out.
-        let jitter = Duration::from_millis(runtime.random_u64() % LOOK_EVERY.as_millis() as u64);
-        runtime.sleep(LOOK_EVERY / 2 + jitter).await;
+/// Returns the jobs that are under way, here or elsewhere.
+pub async fn begun(database: &Database) -> Result<Vec<BuildId>> {
+    if !database.catalog.latest().is_some_and(|catalog| catalog.has_builds()) {
+        return Ok(Vec::new());
     }
-}
-
-/// Takes up what others have left.
-pub async fn resume(database: &Arc<Database>) -> Result<()> {
     let mut txn = database.client.begin();
     let begun = store::builds(&mut txn).await?;
     txn.rollback().await;
-    for (id, _) in begun {
-        if !is_left_alone(database, id).await? {
-            continue;
-        }
-        let now = database.client.runtime.wall_micros();
-        let eval = EvalContext {
-            transaction_micros: now,
-            statement_micros: now,
-            ..EvalContext::new(Arc::new(SessionView::default()))
-        };
-        let job = Job { id, eval };
-        tracing::info!(table = id.table.0, index = id.index, "going on with a job that another gateway has begun");
-        if let Err(error) = job.run(database).await {
-            if may_succeed_later(&error) {
-                return Err(error);
-            }
-            // Whoever wanted it is not there to be told.
-            tracing::warn!(%error, table = id.table.0, index = id.index, "the job has failed");
-            job.give_up(database).await?;
-        }
-    }
-    Ok(())
+    Ok(begun.into_iter().map(|(id, _)| id).collect())
 }
 
-async fn is_left_alone(database: &Database, id: BuildId) -> Result<bool> {
+/// Returns true if no gateway has worked on a job for long.
+pub async fn is_left_alone(database: &Database, id: BuildId) -> Result<bool> {
     let mut txn = database.client.begin();
     let now = txn.stamp().await?.timestamp;
     let locked = txn.lock(&[store::build_key(id)], LockMode::Update, WaitPolicy::NoWait).await;

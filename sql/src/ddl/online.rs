@@ -11,8 +11,8 @@ use super::{
     SchemaChange, always_quoted,
     backfill::{Rebuild, fill_index, rebuild_table, run_pass},
     constraint::{
-        Constraint, KeySpec, add_check, calls_routine, include_columns, install_key, key_index, timing, verify_check,
-        verify_not_null, verify_unique,
+        Constraint, KeySpec, add_check, calls_volatile_routine, include_columns, install_key, key_index, timing,
+        verify_check, verify_not_null, verify_unique,
     },
     drop::{discard, users_of_index},
     exclusion::add_exclusion,
@@ -22,7 +22,6 @@ use super::{
     table_mut, table_of,
 };
 use crate::{
-    bind,
     catalog::{
         Index, IndexKind, Relation,
         details::{Rekeying, Unvalidated},
@@ -30,7 +29,6 @@ use crate::{
     },
     encode::index_span,
     error::{Result, SqlError, SqlState},
-    expr::Expr,
     names::fold,
 };
 
@@ -51,10 +49,10 @@ pub(super) async fn is_for_job(change: &mut SchemaChange<'_>, relation: &Relatio
     Ok(is_for_job)
 }
 
-/// As [`is_for_job`], for a check or foreign key. A job cannot call functions of users.
+/// As [`is_for_job`], for a check or foreign key. A job only reads, which a VOLATILE function need not do.
 async fn is_verified_by_job(change: &mut SchemaChange<'_>, relation: &Relation, oid: u32) -> Result<bool> {
     match table_of(relation)?.checks.iter().find(|check| check.oid == oid) {
-        Some(check) if calls_routine(change, relation, check)? => Ok(false),
+        Some(check) if calls_volatile_routine(change, relation, check)? => Ok(false),
         _ => is_for_job(change, relation).await,
     }
 }
@@ -178,11 +176,9 @@ async fn stand_in_for_not_null(
 async fn add_key(change: &mut SchemaChange<'_>, old: Relation, spec: KeySpec) -> Result<()> {
     let mut new = old.clone();
     let mut index = key_index(change, &mut new, &spec).await?;
+    // A primary key has all indexes built anew.
     let is_alone = !spec.primary || table_of(&old)?.indexes.iter().all(Index::is_whole);
-    // A job cannot call functions of users, and a primary key has all indexes built anew.
-    let calls = spec.primary
-        && bind::bind_target(&Arc::new(old.clone()), &change.catalog)?.computed.iter().any(Expr::calls_routine);
-    if spec.deferrable.is_none() && is_alone && !calls && is_for_job(change, &old).await? {
+    if spec.deferrable.is_none() && is_alone && is_for_job(change, &old).await? {
         index.kind = IndexKind::Building;
         if spec.primary {
             let remarks = table_of(&new)?.details.remarks.clone();

@@ -24,6 +24,8 @@ use crate::{
 pub(super) struct Pass<'p> {
     pub target: &'p Target,
     pub eval: &'p EvalContext,
+    /// Acts for the table's owner while the pass exists.
+    routines: &'p mut dyn Routines,
     table: &'p Table,
     indexes: Vec<&'p Index>,
     /// Of `indexes`.
@@ -40,7 +42,12 @@ pub(super) struct Pass<'p> {
 
 impl<'p> Pass<'p> {
     /// Prepares a pass for the indexes, checks and foreign keys of `target` that have these OIDs.
-    pub fn new(target: &'p Target, oids: &[u32], eval: &'p EvalContext) -> Result<Pass<'p>> {
+    pub fn new(
+        target: &'p Target,
+        oids: &[u32],
+        eval: &'p EvalContext,
+        routines: &'p mut dyn Routines,
+    ) -> Result<Pass<'p>> {
         let (table, source) = (table_of(&target.relation)?, &target.layouts[0]);
         let indexes = table.indexes.iter().zip(target.layouts.iter().cloned());
         let (indexes, layouts): (_, Vec<_>) = indexes.filter(|(index, _)| oids.contains(&index.oid)).unzip();
@@ -55,9 +62,11 @@ impl<'p> Pass<'p> {
         slots.extend(layouts.iter().flat_map(IndexLayout::inverted_parts).map(|part| part.slot));
         let is_needed = |slot| slots.contains(&slot) || layouts.iter().any(|layout| layout.provides(slot));
         let needed = (0..source.width()).map(is_needed).collect();
+        routines.act_for(Some(&target.relation.owner));
         Ok(Pass {
             target,
             eval,
+            routines,
             table,
             indexes,
             layouts,
@@ -70,16 +79,11 @@ impl<'p> Pass<'p> {
     }
 
     /// Does all of it within a transaction, which then depends on every row.
-    pub async fn run_to_end(
-        &mut self,
-        txn: &mut Txn,
-        routines: &mut dyn Routines,
-        runtime: &dyn Runtime,
-    ) -> Result<()> {
+    pub async fn run_to_end(&mut self, txn: &mut Txn, runtime: &dyn Runtime) -> Result<()> {
         let mut loader = Loader::unseen(txn, &self.layouts).await?;
         while self.rest.is_some() {
             txn.read_for_good(true);
-            let read = self.page((txn, Some(&mut *routines)), 0, runtime, &mut |row| loader.insert(row)).await;
+            let read = self.page(txn, 0, runtime, &mut |row| loader.insert(row)).await;
             txn.read_for_good(false);
             read?;
             loader.make_room(txn).await.map_err(|error| self.worded(error))?;
@@ -90,7 +94,7 @@ impl<'p> Pass<'p> {
     /// Reads and verifies the next rows, at most `limit_rows` unless that is 0, and hands each on. Returns how many they were.
     pub async fn page(
         &mut self,
-        (reader, mut routines): (&mut Txn, Option<&mut dyn Routines>),
+        reader: &mut Txn,
         limit_rows: u64,
         runtime: &dyn Runtime,
         take: &mut (dyn FnMut(&Row) -> Result<()> + Send),
@@ -106,10 +110,11 @@ impl<'p> Pass<'p> {
                 pace.step(runtime).await;
                 source.decode(key, value, &mut row, Some(&self.needed))?;
                 if !self.computed.is_empty() {
-                    self.complete(&mut row, &mut Through::new(routines.as_deref_mut(), reader)).await?;
+                    self.complete(&mut row, reader).await?;
                 }
                 for (name, check) in &self.checks {
-                    if let Value::Bool(false) = check.eval(&row, self.eval)? {
+                    let mut calls = Through::new(Some(self.routines), reader);
+                    if let Value::Bool(false) = calls.value(check, &row, self.eval).await? {
                         return Err(violated(&self.target.relation, name, &row));
                     }
                 }
@@ -125,7 +130,8 @@ impl<'p> Pass<'p> {
     }
 
     /// Puts behind a storage row what the indexes of the pass need besides.
-    pub async fn complete(&self, row: &mut Row, calls: &mut Through<'_>) -> Result<()> {
+    pub async fn complete(&mut self, row: &mut Row, reader: &mut Txn) -> Result<()> {
+        let mut calls = Through::new(Some(self.routines), reader);
         row.truncate(self.target.layouts[0].width());
         for expr in &self.computed {
             let value = match expr {
@@ -148,7 +154,7 @@ impl<'p> Pass<'p> {
                 .try_for_each(|(layout, count)| layout.entry_keys(row).map(|keys| *count += keys.len() as i64))
         };
         while self.rest.is_some() {
-            self.page((reader, None), 0, runtime, &mut count).await?;
+            self.page(reader, 0, runtime, &mut count).await?;
         }
         for (layout, count) in layouts.iter().zip(&mut missing) {
             let mut rest = Some(layout.span());
@@ -168,6 +174,12 @@ impl<'p> Pass<'p> {
             let index = self.table.coming_key_for(self.indexes[position]).unwrap_or(self.indexes[position]);
             duplicated(self.table, index, row, self.eval.format())
         })
+    }
+}
+
+impl Drop for Pass<'_> {
+    fn drop(&mut self) {
+        self.routines.act_for(None);
     }
 }
 

@@ -5,14 +5,14 @@ use std::{
     time::Duration,
 };
 
-use super::temporary::drop_orphans;
+use super::{job::adopt_jobs, temporary::drop_orphans};
 use crate::shared::{Database, garbage::collect};
 
 impl Database {
     /// Starts the work that each gateway does in the background: clearing dropped key spaces, dropping old versions, and building indexes
     /// that another gateway has left.
     pub fn start_background(self: &Arc<Database>) {
-        let task = crate::ddl::job::run(Arc::downgrade(self));
+        let task = adopt_jobs(Arc::downgrade(self));
         self.client.runtime.spawn(Box::pin(task));
         if let Some(interval) = self.options.garbage_interval {
             let task = sweep(Arc::downgrade(self), interval);

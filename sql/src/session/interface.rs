@@ -5,7 +5,10 @@ use std::sync::Arc;
 use auth::privilege::RoleId;
 
 use crate::{
-    catalog::DatabaseInfo,
+    catalog::{
+        DatabaseInfo,
+        role::{BOOTSTRAP_OID, BOOTSTRAP_ROLE},
+    },
     types::{ClientInfo, Row},
 };
 
@@ -24,6 +27,14 @@ pub struct Startup {
     /// 0: to be chosen by the session.
     pub backend_pid: i32,
     pub client: ClientInfo,
+}
+
+impl Startup {
+    /// For a session without a client, in which a gateway does work of its own with all rights.
+    pub(super) fn of_system(database: Arc<DatabaseInfo>) -> Startup {
+        let client = ClientInfo { superuser: true, ..ClientInfo::default() };
+        Startup { role: BOOTSTRAP_OID, user: BOOTSTRAP_ROLE.to_owned(), database, client, ..Startup::default() }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

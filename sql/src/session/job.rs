@@ -1,14 +1,23 @@
 //! CREATE INDEX and ALTER TABLE, which outside a block leave the rows to a job and keep nobody from writing the table.
 
-use std::{pin::pin, sync::Arc};
+use std::{
+    pin::pin,
+    sync::{Arc, Weak},
+    time::Duration,
+};
 
 use sqlparser::ast;
 
-use super::{Ending, Portal, Session, Step, run::run_transactional};
+use super::{Ending, Portal, Session, Startup, Step, program::Lent, run::run_transactional, state::failed_block};
 use crate::{
-    ddl::job,
+    catalog::store::BuildId,
+    ddl::job::{self, Job},
     error::{Result, SqlError, SqlState},
+    shared::{Database, database::may_succeed_later},
 };
+
+/// How often each gateway looks for jobs whose gateway is gone.
+const LOOK_EVERY: Duration = Duration::from_secs(10);
 
 /// Whether a statement leaves a job to be done after its transaction.
 #[derive(Default)]
@@ -16,7 +25,7 @@ pub(super) enum Later {
     #[default]
     Not,
     Perhaps,
-    Entered(Arc<job::Job>),
+    Entered(Arc<Job>),
 }
 
 pub(super) async fn change_with_job(
@@ -37,14 +46,65 @@ pub(super) async fn change_with_job(
     let outcome = run_transactional(session, portal, max_rows, ending).await;
     let Later::Entered(job) = std::mem::take(&mut session.job) else { return outcome };
     let step = outcome?;
-    let limits = session.limits();
-    let database = Arc::clone(&session.database);
-    let filled = limits.guard(pin!(job.run(&database))).await;
-    if let Err(error) = filled {
-        if let Err(error) = job.give_up(&database).await {
+    if let Err(error) = Box::pin(run_job(session, &job)).await {
+        if let Err(error) = job.give_up(&session.database).await {
             tracing::warn!(%error, "a job that was not wanted any more is left to the background");
         }
         return Err(error);
     }
     Ok(step)
+}
+
+/// Does a job in a session that is between transactions, within its limits.
+async fn run_job(session: &mut Session, job: &Job) -> Result<()> {
+    let (limits, database) = (session.limits(), Arc::clone(&session.database));
+    // Functions run in the job's transactions, which only read. This one holds their place.
+    session.environment().await?;
+    session.transaction().ok_or_else(failed_block)?.characteristics.read_only = true;
+    let done = {
+        let mut lent = Lent::for_schema_change(session)?;
+        limits.guard(pin!(job.run(&database, &mut lent.parts().1))).await
+    };
+    session.undo().await;
+    done
+}
+
+/// Goes on with jobs whose gateway is gone, until this one is.
+pub(super) async fn adopt_jobs(database: Weak<Database>) {
+    loop {
+        let Some(strong) = database.upgrade() else { return };
+        let runtime = Arc::clone(&strong.client.runtime);
+        if let Err(error) = resume_all(&strong).await {
+            tracing::warn!(%error, "a job is left to the next look");
+        }
+        drop(strong);
+        // Gateways that start together spread out.
+        let jitter = Duration::from_millis(runtime.random_u64() % LOOK_EVERY.as_millis() as u64);
+        runtime.sleep(LOOK_EVERY / 2 + jitter).await;
+    }
+}
+
+async fn resume_all(database: &Arc<Database>) -> Result<()> {
+    for id in job::begun(database).await? {
+        if job::is_left_alone(database, id).await? {
+            Box::pin(resume(database, id)).await?;
+        }
+    }
+    Ok(())
+}
+
+async fn resume(database: &Arc<Database>, id: BuildId) -> Result<()> {
+    tracing::info!(table = id.table.0, index = id.index, "going on with a job that another gateway has begun");
+    // The job of a table that is gone is given up from any database.
+    let home = database.catalog.latest().and_then(|all| all.databases.get(all.home_of(id.table.0)?).cloned());
+    let mut session = Session::new(Arc::clone(database), Startup::of_system(home.unwrap_or_default()))?;
+    let job = Job { id, eval: session.environment().await?.eval };
+    match run_job(&mut session, &job).await {
+        Err(error) if !may_succeed_later(&error) => {
+            // Whoever wanted it is not there to be told.
+            tracing::warn!(%error, table = id.table.0, index = id.index, "the job has failed");
+            job.give_up(database).await
+        }
+        done => done,
+    }
 }

@@ -9,19 +9,12 @@ use txn::{Isolation, LockMode, Txn, TxnClient, WaitPolicy};
 
 use super::{Ending, Session, Startup, Step, change::change_until_settled, constraints::check_deferred};
 use crate::{
-    catalog::{
-        Snapshot,
-        databases::DatabaseInfo,
-        role::{BOOTSTRAP_OID, BOOTSTRAP_ROLE},
-        snapshot::TEMPORARY,
-        store,
-    },
+    catalog::{Snapshot, databases::DatabaseInfo, snapshot::TEMPORARY, store},
     ddl::qualified,
     error::{Result, SqlError, SqlState},
     names::{TEMPORARY_PREFIX, fold, object_name, temporary_number},
     parse::{Body, OwnStatement, RoutineStatement, types::TypeStatement},
     shared::database::Database,
-    types::ClientInfo,
 };
 
 pub(super) struct Temporary {
@@ -197,15 +190,7 @@ fn drop_schema<'a>(
     schema: &'a str,
 ) -> BoxFuture<'a, Result<()>> {
     Box::pin(async move {
-        let client = ClientInfo { superuser: true, ..ClientInfo::default() };
-        let startup = Startup {
-            role: BOOTSTRAP_OID,
-            user: BOOTSTRAP_ROLE.to_owned(),
-            database: Arc::clone(place),
-            client,
-            ..Startup::default()
-        };
-        let mut session = Session::new(Arc::clone(database), startup)?;
+        let mut session = Session::new(Arc::clone(database), Startup::of_system(Arc::clone(place)))?;
         run_to_end(&mut session, &format!("DROP SCHEMA IF EXISTS \"{schema}\" CASCADE")).await
     })
 }

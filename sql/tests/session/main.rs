@@ -4,7 +4,7 @@
 //! `a:> SQL` runs a text in session `a` as the simple protocol does (without a name: session `a`); sessions whose names begin
 //! with `g2` belong to a second gateway, which builds indexes beside writers, a few rows at a time. After COPY FROM STDIN, `a: data "…"` feeds (backslash escapes are the script's) and
 //! `a: done` or `a: fail` ends it. `b: connect shop` begins a session in another database. Tags: `[types]` prints the columns' types first, `[status]` the transaction status after,
-//! `[fetch=2]` runs with a row limit. `a: close` ends a session, `wait 60` lets seconds pass, `settings` prints what was
+//! `[fetch=2]` runs with a row limit. `a: close` ends a session, `a: die` one that waits, `wait 60` lets seconds pass, `settings` prints what was
 //! reported, `heard` what it was told by NOTIFY, `garbage` runs the background job of gateway 1 once, `crash` replaces the leader of the catalog by one that
 //! inherits nothing. A text that waits for another session prints `waits`; its own
 //! output comes below the command that sets it free. `archive …` does things to the files of backups (`archive.rs`); `another` goes on in a new cluster with these files.
@@ -47,6 +47,7 @@ impl Runner for Script {
             "fail" => self.world.fail(&session, argument()),
             "connect" => self.world.connect(&session, argument()),
             "close" => self.world.close(&session),
+            "die" => self.world.die(&session),
             "wait" => self.world.wait(argument().parse()?),
             "crash" => self.world.crash(),
             "heard" => self.world.heard(&session),

@@ -26,6 +26,8 @@ pub struct World {
     sessions: BTreeMap<String, Session>,
     /// Sessions whose statement waits for somebody.
     waiting: BTreeMap<String, Slot>,
+    /// The tasks of each session's last text.
+    groups: BTreeMap<String, Group>,
     copies: BTreeMap<String, Portal>,
     archives: Shelves,
 }
@@ -67,6 +69,7 @@ impl World {
             gateways,
             sessions: BTreeMap::new(),
             waiting: BTreeMap::new(),
+            groups: BTreeMap::new(),
             copies: BTreeMap::new(),
             archives,
         }
@@ -109,7 +112,9 @@ impl World {
         let tags = tags.clone();
         let slot: Slot = Arc::default();
         let result = Arc::clone(&slot);
-        self.inner.executor.runtime(Group(0)).spawn(Box::pin(async move {
+        let group = self.inner.executor.new_group();
+        self.groups.insert(name.to_owned(), group);
+        self.inner.executor.runtime(group).spawn(Box::pin(async move {
             let mut output = String::new();
             let copy = match run_text(&mut session, &text, &tags, &mut output).await {
                 Ok(copy) => copy,
@@ -231,6 +236,14 @@ impl World {
         if let Some(session) = self.sessions.remove(name) {
             self.inner.block_on(async move { session.close().await });
         }
+        String::new()
+    }
+
+    /// Ends a waiting session where it stands, and has gateway 1 look for what it leaves behind.
+    pub fn die(&mut self, name: &str) -> String {
+        self.waiting.remove(name).expect("a session that waits");
+        self.inner.executor.kill(self.groups[name]);
+        self.gateways[0].start_background();
         String::new()
     }
 

@@ -21,11 +21,13 @@ pub(super) struct Voter {
     amnesia: Option<u64>,
     /// An earlier replica of the range has destroyed its log here, and no snapshot has come since: see `range::tombstone`.
     is_buried: bool,
+    /// The end of the last election that another replica has begun, at the latest.
+    contested_until: Monotonic,
 }
 
 impl Voter {
     pub(super) fn new(amnesia: Option<u64>, is_buried: bool, options: &Options, now: Monotonic) -> Voter {
-        Voter { quiet_until: now + options.election_timeout(), amnesia, is_buried }
+        Voter { quiet_until: now + options.election_timeout(), amnesia, is_buried, contested_until: now }
     }
 
     pub(super) fn may_vote(&self, now: Monotonic) -> bool {
@@ -38,6 +40,15 @@ impl Voter {
 
     pub(super) fn is_quiet(&self, now: Monotonic) -> bool {
         now < self.quiet_until
+    }
+
+    /// Another replica asks for votes.
+    pub(super) fn note_campaign(&mut self, options: &Options, now: Monotonic) {
+        self.contested_until = now + options.election_timeout();
+    }
+
+    pub(super) fn is_contested(&self, now: Monotonic) -> bool {
+        now < self.contested_until
     }
 
     /// A snapshot has replaced the replica, which may have echoed a leader's stamp just before.

@@ -28,6 +28,9 @@ impl Replica {
         }
         match message.get_msg_type() {
             MessageType::MsgAppend => self.raft.check_committed(&message)?,
+            MessageType::MsgRequestVote | MessageType::MsgRequestPreVote => {
+                self.voter.note_campaign(cx.options, cx.now)
+            }
             MessageType::MsgHeartbeat => self.raft.limit_commit(&mut message, cx),
             MessageType::MsgAppendResponse | MessageType::MsgHeartbeatResponse => {
                 if let (Some(leading), Some(echo)) = (&mut self.leading, envelope.echo)

@@ -166,11 +166,14 @@ fn size(entry: &Entry) -> u64 {
 }
 
 impl raft::Storage for Log {
+    /// An uninitialised replica can apply nothing, so `raft` is not told what is committed. The log keeps it for the split that
+    /// initialises the replica again: without it the replica would campaign among the voters of many changes ago.
     fn initial_state(&self) -> raft::Result<RaftState> {
         let mut hard_state = RaftHardState::default();
         hard_state.term = self.hard_state.term;
         hard_state.vote = self.hard_state.vote;
-        hard_state.commit = self.hard_state.commit;
+        let is_initialized = !self.configuration.voters.is_empty();
+        hard_state.commit = if is_initialized { self.hard_state.commit } else { self.truncated_index };
         Ok(RaftState::new(hard_state, self.configuration.clone()))
     }
 

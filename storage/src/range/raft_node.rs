@@ -62,15 +62,7 @@ impl RaftNode {
         options: &Options,
     ) -> Result<(RaftNode, Option<LogRecord>)> {
         let mut log = Log::load(log)?;
-        let record = match state {
-            Some(state) => align(&mut log, id, state),
-            None => {
-                // Nothing can be applied yet, so nothing is committed as far as `raft` is concerned. It will learn.
-                let hard_state = HardState { commit: log.truncated().0, ..log.hard_state() };
-                log.set_hard_state(hard_state);
-                None
-            }
-        };
+        let record = state.and_then(|state| align(&mut log, id, state));
         let raw = raw_node(options, log, state)?;
         let mut raft = RaftNode { id, node: options.node, raw, unpersisted: VecDeque::new(), echo: Echo::default() };
         if record.is_some() {
@@ -287,8 +279,9 @@ impl RaftNode {
         }
         let held = ready.take_persisted_messages();
         if let Some(hard_state) = ready.hs() {
-            let hard_state = HardState { term: hard_state.term, vote: hard_state.vote, commit: hard_state.commit };
-            self.raw.mut_store().set_hard_state(hard_state);
+            // `raft` knows less than the log while the replica is uninitialised.
+            let commit = hard_state.commit.max(self.log().hard_state().commit);
+            self.raw.mut_store().set_hard_state(HardState { term: hard_state.term, vote: hard_state.vote, commit });
         }
         if !ready.snapshot().is_empty() {
             return Err(Error::Corrupt(format!("{}: a snapshot inside a Raft message", self.id)));

@@ -314,9 +314,11 @@ impl Replica {
         self.voter.set_quiet_until(until);
     }
 
-    /// Whether this replica waits for somebody to take the lead and could do so itself.
+    /// Whether this replica waits for somebody to take the lead and could do so itself. Not while another campaigns: a second
+    /// election would depose the winner, whose followers then refuse their votes for a whole election timeout.
     pub fn is_leaderless(&self, now: Monotonic) -> bool {
-        self.machine.is_initialized() && !self.raft.knows_leader() && !self.voter.is_quiet(now)
+        let is_free = !self.voter.is_quiet(now) && !self.voter.is_contested(now);
+        self.machine.is_initialized() && !self.raft.knows_leader() && is_free
     }
 
     pub fn remembers_promises(&self) -> bool {
