@@ -2,7 +2,7 @@
 
 use bytes::{Buf, Bytes};
 use pgwire::messages::startup::NegotiateProtocolVersion;
-use sql::{SqlError, SqlState, parse::ONE_TIME_CODE};
+use sql::{SqlError, SqlState, parse::ONE_TIME_CODE, truncate_name};
 
 use crate::{
     error::{End, state},
@@ -15,8 +15,6 @@ const CODE_CANCEL: u32 = 80877102;
 const CODE_SSL: u32 = 80877103;
 const CODE_GSS: u32 = 80877104;
 const PROTOCOL_3_0: i32 = 196608;
-/// Longer names of roles and databases are cut, as PostgreSQL does: there are none.
-const NAME_BYTES_MAX: usize = 63;
 
 /// What a connection turns out to be for.
 pub(crate) enum Opening {
@@ -90,8 +88,8 @@ impl Packet {
             }
             let value = text(&mut body)?;
             match name.as_str() {
-                "user" => result.user = cut(value),
-                "database" => result.database = cut(value),
+                "user" => result.user = truncate_name(&value).to_owned(),
+                "database" => result.database = truncate_name(&value).to_owned(),
                 "options" => result.settings.extend(options(&value)?),
                 "replication" if matches!(value.as_str(), "false" | "off" | "no" | "0") => {}
                 "replication" => return Err(SqlError::unsupported("a replication connection")),
@@ -126,12 +124,6 @@ impl std::fmt::Debug for Packet {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Packet").field("user", &self.user).field("database", &self.database).finish_non_exhaustive()
     }
-}
-
-fn cut(mut name: String) -> String {
-    let end = (0..=NAME_BYTES_MAX.min(name.len())).rev().find(|end| name.is_char_boundary(*end));
-    name.truncate(end.unwrap_or(0));
-    name
 }
 
 fn malformed() -> SqlError {

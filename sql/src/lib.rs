@@ -43,5 +43,6 @@ pub mod types;
 mod views;
 
 pub use error::{Result, SqlError, SqlState};
+pub use names::truncate_name;
 pub use session::{Database, Session};
 pub use types::{DataType, Row, Value};

@@ -4,6 +4,14 @@ use sqlparser::ast;
 
 use crate::error::{Result, SqlError, SqlState};
 
+/// The length of the longest name.
+pub(crate) const NAME_BYTES_MAX: usize = 63;
+
+/// Returns as much of a name as counts: 63 bytes at most, up to a character's boundary.
+pub fn truncate_name(name: &str) -> &str {
+    &name[..name.floor_char_boundary(NAME_BYTES_MAX)]
+}
+
 /// An identifier as it counts: its ASCII letters are small unless it is quoted.
 pub(crate) fn fold(ident: &ast::Ident) -> String {
     if ident.quote_style.is_some() { ident.value.clone() } else { ident.value.to_ascii_lowercase() }
@@ -48,8 +56,7 @@ pub fn split_identifiers(text: &str) -> Vec<String> {
         }
     }
     names.push(name);
-    names.retain(|name| !name.is_empty());
-    names
+    names.iter().filter(|name| !name.is_empty()).map(|name| truncate_name(name).to_owned()).collect()
 }
 
 /// How a session calls the schema of its temporary objects; really it is called by this and a number.

@@ -41,7 +41,10 @@ use sqlparser::{
     tokenizer::{Location, Token, TokenWithSpan, Tokenizer},
 };
 
-use crate::error::{Result, SqlError, SqlState};
+use crate::{
+    error::{Result, SqlError, SqlState},
+    names::{NAME_BYTES_MAX, fold, truncate_name},
+};
 
 pub use comment::{Comment, Commented};
 pub use conflict::ConflictTarget;
@@ -76,6 +79,8 @@ pub struct Parsed {
     pub as_of: Option<Box<ast::Expr>>,
     /// Names of relations that said in which database they are. That part is gone from the body; whoever runs it looks whether it was right.
     pub placed: Vec<Vec<String>>,
+    /// Identifiers that were too long, as they were written.
+    pub truncated: Vec<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -166,7 +171,9 @@ pub(crate) fn weight(text: &str) -> usize {
 pub fn parse(text: &str) -> Result<Vec<Parsed>> {
     let source: Arc<str> = text.into();
     let places = Source::new(text);
-    let tokens = tokenize(text).map_err(|error| backup::without_quotation(text, error))?;
+    let mut tokens = tokenize(text).map_err(|error| backup::without_quotation(text, error))?;
+    // All notices come with the first statement, as in PostgreSQL.
+    let mut truncated = truncate_identifiers(&mut tokens);
     let mut statements = Vec::new();
     for piece in routine::split(&tokens) {
         let (Some(first), Some(last)) = (piece.first(), piece.last()) else { continue };
@@ -183,17 +190,26 @@ pub fn parse(text: &str) -> Result<Vec<Parsed>> {
             Some(tag) => format!("{tag} <hidden>").into(),
             None => text[start..end].into(),
         };
-        statements.push(Parsed { body, text: shown, source: source.clone(), as_of, placed });
+        let truncated = std::mem::take(&mut truncated);
+        statements.push(Parsed { body, text: shown, source: source.clone(), as_of, placed, truncated });
     }
     if statements.is_empty() {
-        statements.push(Parsed { body: Body::Empty, text: "".into(), source, as_of: None, placed: Vec::new() });
+        statements.push(Parsed {
+            body: Body::Empty,
+            text: "".into(),
+            source,
+            as_of: None,
+            placed: Vec::new(),
+            truncated,
+        });
     }
     Ok(statements)
 }
 
 /// Parses a text that must be one scalar expression (defaults and checks, kept as text in descriptors).
 pub fn parse_expression(text: &str) -> Result<ast::Expr> {
-    let tokens = tokenize(text)?;
+    let mut tokens = tokenize(text)?;
+    truncate_identifiers(&mut tokens);
     depth::with_room(&tokens, || {
         let mut parser = parser(rescue::rescue(tokens.clone()));
         let expression = parser.parse_expr().and_then(depth::checked);
@@ -237,6 +253,20 @@ fn tokenize(text: &str) -> Result<Vec<TokenWithSpan>> {
         return Err(SqlError::new(SqlState::SYNTAX_ERROR, message).at(position(text, start)));
     }
     strings::joined(text, tokens).map(signs::separated)
+}
+
+/// Cuts identifiers to the length of a name. Returns those that were longer, folded.
+fn truncate_identifiers(tokens: &mut [TokenWithSpan]) -> Vec<String> {
+    let mut longer = Vec::new();
+    for token in tokens {
+        if let Token::Word(word) = &mut token.token
+            && word.value.len() > NAME_BYTES_MAX
+        {
+            longer.push(fold(&word.to_ident(token.span)));
+            word.value.truncate(truncate_name(&word.value).len());
+        }
+    }
+    longer
 }
 
 /// `123abc` is no number with a name; nor are `1_000`, `123L` and `0x1F` numbers.

@@ -170,6 +170,7 @@ impl Session {
     pub async fn prepare(&mut self, statement: &Statement, types: &[DataType]) -> Result<Arc<Prepared>> {
         self.activity.canceller.clear();
         self.repetitions.settle_conflict(false);
+        self.notices.tell_truncated(&statement.parsed.truncated);
         let mut attempts = repeat::begin_attempts(self);
         loop {
             let error = match prepare::prepare_guarded(self, statement, types).await {

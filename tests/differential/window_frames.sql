@@ -32,3 +32,11 @@ SELECT sum(rest), sum(least), sum(near), max(mean) FROM (
          count(*) FILTER (WHERE g % 3 = 0) OVER (ORDER BY g / 4 GROUPS BETWEEN 2 PRECEDING AND 5000 FOLLOWING) AS near,
          avg(g * 0.5) OVER (ORDER BY g ROWS 9 PRECEDING) AS mean
     FROM generate_series(1, 30000) g) s;
+
+-- Infinite distances from infinite values.
+CREATE TABLE extremes (id int, f float8, n numeric);
+INSERT INTO extremes VALUES (1, '-inf', '-inf'), (2, 0, 0), (3, 'inf', 'inf'), (4, 'nan', 'nan'), (5, NULL, NULL);
+SELECT id, array_agg(id) OVER (ORDER BY f RANGE BETWEEN 'inf' FOLLOWING AND 'inf' FOLLOWING),
+       array_agg(id) OVER (ORDER BY n RANGE BETWEEN 'inf' PRECEDING AND 'inf' PRECEDING),
+       array_agg(id) OVER (ORDER BY f DESC RANGE BETWEEN 'inf' PRECEDING AND 'inf' FOLLOWING)
+  FROM extremes ORDER BY id;

@@ -260,7 +260,10 @@ pub(super) fn index_name(
             Err(SqlError::new(SqlState::DUPLICATE_OBJECT, message))
         }
         Some(name) => Ok(name),
-        None => Ok(free_name(change, &relation.schema, &relation.name, columns, suffix, &taken)),
+        None => {
+            taken.extend(constraint_names(table_of(relation)?));
+            Ok(free_name(change, &relation.schema, &relation.name, columns, suffix, &taken))
+        }
     }
 }
 

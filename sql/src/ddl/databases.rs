@@ -9,7 +9,6 @@ use super::{
     SchemaChange,
     copy::copy_database,
     drop::drop_relation,
-    names::NAME_BYTES_MAX,
     owner::{must_own, new_owner},
     restore::restore_database,
     role::{DENIED, OBJECT_IN_USE, acting, acts_as, audit, find_role, is_superuser},
@@ -21,6 +20,7 @@ use crate::{
         store::{self, Stored},
     },
     error::{Result, SqlError, SqlState},
+    names::NAME_BYTES_MAX,
     parse::{
         databases::{DatabaseOption, DatabaseStatement},
         roles::RoleName,

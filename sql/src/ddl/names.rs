@@ -1,9 +1,7 @@
 //! Names that PostgreSQL makes up for constraints, indexes and sequences.
 
 use super::SchemaChange;
-
-/// The longest identifier, in bytes.
-pub const NAME_BYTES_MAX: usize = 63;
+use crate::names::NAME_BYTES_MAX;
 
 /// A name of the form `first_second_label` that no relation of the schema has, and that is not in `taken`.
 pub(super) fn free_name(

@@ -24,6 +24,7 @@ use crate::{
         store::Stored,
     },
     error::{Result, SqlError, SqlState},
+    names::NAME_BYTES_MAX,
     parse::{
         roles::{FactorChange, Objects, RoleName, RoleOptions, RoleStatement},
         routine::SettingSyntax,
@@ -33,7 +34,6 @@ use crate::{
 
 pub(super) const DENIED: SqlState = SqlState("42501");
 const RESERVED_NAME: SqlState = SqlState("42939");
-const NAME_BYTES_MAX: usize = 63;
 const INVALID_GRANT: SqlState = SqlState("0LP01");
 pub(super) const OBJECT_IN_USE: SqlState = SqlState("55006");
 

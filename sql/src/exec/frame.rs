@@ -188,9 +188,15 @@ async fn edge_by_value(
     let own = key.expr.eval(row, run.eval)?;
     let order = |a: &Value, b: &Value| a.cmp_sort(b, key.descending, key.nulls_first);
     let inwards = if precedes { Ordering::Greater } else { Ordering::Less };
-    // `None`: beyond every value of the type.
+    let mut side_of_all = inwards;
+    // `None`: every value but NULL and NaN lies on the same side of it.
     let limit = match limit.eval(row, run.eval) {
         Ok(Value::Null) if !own.is_null() => return Err(bad_offset(is_end, "22004", "null")),
+        // An infinite distance from an infinite value reaches every number.
+        Ok(limit) if is_nan(&limit) && is_infinite(&own) => {
+            side_of_all = if is_end { Ordering::Less } else { Ordering::Greater };
+            None
+        }
         Ok(limit) if order(&limit, &own) == inwards => {
             return Err(SqlError::new(SqlState("22013"), "invalid preceding or following size in window function"));
         }
@@ -203,12 +209,30 @@ async fn edge_by_value(
         let value = key.expr.eval(partition.row(middle).await?, run.eval)?;
         let side = match &limit {
             Some(limit) => order(&value, limit),
-            None if value.is_null() => order(&value, &own),
-            None => inwards,
+            None if value.is_null() || is_nan(&value) => order(&value, &own),
+            None => side_of_all,
         };
         (low, high) = if side.is_lt() || is_end && side.is_eq() { (middle + 1, high) } else { (low, middle) };
     }
     Ok(low)
+}
+
+fn is_nan(value: &Value) -> bool {
+    match value {
+        Value::Float4(number) => number.is_nan(),
+        Value::Float8(number) => number.is_nan(),
+        Value::Numeric(number) => number.is_nan(),
+        _ => false,
+    }
+}
+
+fn is_infinite(value: &Value) -> bool {
+    match value {
+        Value::Float4(number) => number.is_infinite(),
+        Value::Float8(number) => number.is_infinite(),
+        Value::Numeric(number) => number.is_special() && !number.is_nan(),
+        _ => false,
+    }
 }
 
 fn bad_offset(is_end: bool, state: &'static str, what: &str) -> SqlError {

@@ -178,6 +178,14 @@ pub fn call(name: &str, schema: Option<&str>, args: Vec<Expr>) -> Result<Expr> {
 
 /// Builds the call of an operator; `left` is `None` for a prefix operator.
 pub fn operator(name: &str, left: Option<Expr>, right: Expr) -> Result<Expr> {
+    // Names are compared as texts, but a literal beside one is a name, and so is truncated like it.
+    let is_comparison = matches!(name, "=" | "<>" | "!=" | "<" | "<=" | ">" | ">=");
+    let as_name = |literal| cast::coerce(literal, DataType::NAME, -1, CastContext::Implicit);
+    let (left, right) = match (left.as_ref().map(Expr::ty).filter(|_| is_comparison), right.ty()) {
+        (Some(DataType::NAME), DataType::UNKNOWN) => (left, as_name(right)?),
+        (Some(DataType::UNKNOWN), DataType::NAME) => (left.map(as_name).transpose()?, right),
+        _ => (left, right),
+    };
     let resolved = resolve_operator(name, left.as_ref().map(Expr::ty), right.ty())?;
     build(resolved, left.into_iter().chain([right]).collect())
 }

@@ -1,6 +1,9 @@
 //! Words and signs. Only as much as it takes to find where expressions and statements end: what is in them is the SQL parser's.
 
-use crate::error::{Result, SqlError, SqlState};
+use crate::{
+    error::{Result, SqlError, SqlState},
+    names::truncate_name,
+};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
@@ -181,7 +184,7 @@ impl Lexer<'_> {
             'b' | 'B' | 'x' | 'X' | 'n' | 'N' if next == Some('\'') => self.string(1, false),
             '"' => {
                 let text = self.quoted('"', 0, false).ok_or_else(|| self.error("quoted identifier"))?;
-                Ok(Kind::Name(text))
+                Ok(Kind::Name(truncate_name(&text).to_owned()))
             }
             '$' if next.is_some_and(|next| next.is_ascii_digit()) => {
                 self.at += 1 + rest[1..].find(|c: char| !c.is_ascii_digit()).unwrap_or(rest.len() - 1);
@@ -200,7 +203,7 @@ impl Lexer<'_> {
             }
             c if c.is_alphabetic() || c == '_' => {
                 let end = rest.find(|c: char| !c.is_alphanumeric() && c != '_' && c != '$').unwrap_or(rest.len());
-                let word = rest[..end].to_ascii_lowercase();
+                let word = truncate_name(&rest[..end]).to_ascii_lowercase();
                 self.at += end;
                 Ok(Kind::Word(word))
             }

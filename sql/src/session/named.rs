@@ -111,6 +111,7 @@ pub(super) fn synthetic(syntax: &Ast) -> Statement {
         source: Arc::clone(&text),
         as_of: None,
         placed: Vec::new(),
+        truncated: Vec::new(),
     };
     Statement { text, parsed: Arc::new(parsed), _memory: None }
 }

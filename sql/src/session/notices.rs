@@ -1,5 +1,6 @@
 //! Notices and warnings on their way to the client.
 
+use crate::names::truncate_name;
 use crate::{
     error::{Notice, SqlError, SqlState},
     settings::Settings,
@@ -22,6 +23,14 @@ impl Notices {
 
     pub(super) fn warn(&mut self, state: SqlState, message: impl Into<String>) {
         self.queued.push(Notice { severity: "WARNING", error: SqlError::new(state, message) });
+    }
+
+    /// Tells of identifiers that were too long.
+    pub(super) fn tell_truncated(&mut self, identifiers: &[String]) {
+        for name in identifiers {
+            let message = format!("identifier \"{name}\" will be truncated to \"{}\"", truncate_name(name));
+            self.queued.push(Notice { severity: "NOTICE", error: SqlError::new(SqlState("42622"), message) });
+        }
     }
 
     pub(super) fn extend(&mut self, notices: Vec<Notice>) {

@@ -87,6 +87,8 @@ impl Planned {
         };
         let holds = Arc::ptr_eq(&self.view, view)
             && self.snapshot.has_rights_of(&catalog.snapshot)
+            // A new function may suit a call better than the one that was chosen.
+            && Arc::ptr_eq(&self.snapshot.routines, &catalog.snapshot.routines)
             && self.relations.iter().all(|oid| self.snapshot.shares(&catalog.snapshot, *oid))
             && self.mentions.iter().all(means_the_same);
         holds.then(|| Planned { snapshot: Arc::clone(&catalog.snapshot), ..self.clone() })

@@ -1,7 +1,10 @@
 //! Names of types with their modifiers: reading (`character varying(20)[]`) and writing (`format_type`).
 
 use super::{DataType, described::BITS_MAX, registry, user};
-use crate::error::{Result, SqlError, SqlState};
+use crate::{
+    error::{Result, SqlError, SqlState},
+    names::truncate_name,
+};
 
 /// As [`find_type`], of the types that are built in.
 pub fn parse_type_name(text: &str) -> Result<(DataType, i32)> {
@@ -75,7 +78,7 @@ pub(crate) fn split_qualified(name: &str) -> Vec<String> {
             }
         }
     }
-    parts
+    parts.iter().map(|part| truncate_name(part).to_owned()).collect()
 }
 
 /// `timestamp(3) with time zone` → (`timestamp with time zone`, [3]).

@@ -10,6 +10,7 @@ use super::{
 };
 use crate::{
     error::{Result, SqlError, SqlState},
+    names::truncate_name,
     search::{CONFIGS, Config},
 };
 
@@ -262,15 +263,6 @@ pub(crate) fn parse_bool(text: &str) -> Result<bool> {
         _ if prefix_of("false") || prefix_of("no") => Ok(false),
         _ => Err(invalid_input("boolean", text)),
     }
-}
-
-/// Names have at most 63 bytes; what is longer is cut at a character's boundary.
-pub(crate) fn truncate_name(text: &str) -> &str {
-    let mut end = text.len().min(63);
-    while !text.is_char_boundary(end) {
-        end -= 1;
-    }
-    &text[..end]
 }
 
 pub(crate) fn parse_bytea(text: &str) -> Result<Vec<u8>> {

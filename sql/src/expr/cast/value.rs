@@ -6,9 +6,10 @@ use super::input_typmod;
 use crate::{
     error::{Result, SqlError, SqlState},
     expr::EvalContext,
+    names::truncate_name,
     types::{
         DataType, Jsonb, Numeric, Record, Value, convert::FromValue, datetime, decode_text, described, json::Json,
-        registry, text, to_text, typmod::apply_typmod, user::Attribute,
+        registry, to_text, typmod::apply_typmod, user::Attribute,
     },
 };
 
@@ -97,7 +98,7 @@ fn convert(
             let text = if registry::category(to) == 'S' { text.trim_end_matches(' ') } else { text };
             convert(Cow::Owned(Value::text(text)), DataType::TEXT, to, typmod, explicit, context)?
         }
-        (Value::Text(text), DataType::NAME) => Value::text(text::truncate_name(text)),
+        (Value::Text(text), DataType::NAME) => Value::text(truncate_name(text)),
         (Value::Text(_), DataType::TEXT | DataType::VARCHAR) => value.into_owned(),
         (Value::Text(text), DataType::INTERNAL_CHAR) => Value::Char(text.as_bytes().first().copied().unwrap_or(0)),
         // A literal is read as its type's input function does; a value of type text is read first and then adjusted.

@@ -178,8 +178,8 @@ impl<'s> Frame<'s> {
     pub async fn plan(&mut self, sql: &Sql, used: Use) -> Result<Arc<Inner>> {
         let kept = self.program.plans.lock()[sql.place].clone();
         if let Some(kept) = kept.filter(|kept| self.fits(kept)) {
-            // What looks at no table and calls nobody's function is true for ever.
-            if kept.expression.is_some() && !kept.planned.calls {
+            // An expression that rests on no view, type or function of a user is true for ever.
+            if kept.expression.is_some() && !kept.planned.calls && kept.planned.relations.is_empty() {
                 return Ok(kept);
             }
             let snapshot = self.session.snapshot().await?;

@@ -1,0 +1,30 @@
+-- Plans that a session keeps follow the catalog.
+
+-- A view that is folded into an expression of a function.
+CREATE VIEW setting AS SELECT 1 AS n;
+CREATE FUNCTION current_n() RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN (SELECT n FROM setting); END $$;
+CREATE FUNCTION bare_n() RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN n FROM setting; END $$;
+SELECT current_n(), bare_n();
+CREATE OR REPLACE VIEW setting AS SELECT 2 AS n;
+SELECT current_n(), bare_n();
+
+-- The labels of an enum.
+CREATE TYPE mood AS ENUM ('sad', 'glad');
+CREATE FUNCTION moods() RETURNS text LANGUAGE plpgsql AS $$ BEGIN RETURN enum_range(NULL::mood)::text; END $$;
+SELECT moods();
+ALTER TYPE mood ADD VALUE 'mad';
+SELECT moods();
+
+-- The checks of a domain.
+CREATE DOMAIN small AS int;
+CREATE FUNCTION checked(n int) RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN n::small; END $$;
+SELECT checked(10);
+ALTER DOMAIN small ADD CHECK (VALUE < 10);
+\set VERBOSITY terse
+SELECT checked(10);
+
+-- A function that suits a call better than the one before.
+CREATE FUNCTION kind(anyelement) RETURNS text LANGUAGE plpgsql AS $$ BEGIN RETURN 'any'; END $$;
+SELECT kind('sad'::mood);
+CREATE FUNCTION kind(mood) RETURNS text LANGUAGE plpgsql AS $$ BEGIN RETURN 'mood'; END $$;
+SELECT kind('sad'::mood);
