@@ -23,7 +23,7 @@ use crate::{
     exec::{self, Inserter, routine::Routines},
     plan::{self, OutputColumn},
     shared::Canceller,
-    types::{Row, Value, decode_binary, decode_text, to_text},
+    types::{Row, Value, binary::settle, decode_binary, decode_text, to_text},
 };
 
 /// Rows handed to the executor at a time: large enough to share requests, small enough to stay in memory.
@@ -147,6 +147,10 @@ impl CopyIn {
         let value = |(field, column): (Option<Vec<u8>>, &Column)| match field {
             None => Ok(Value::Null),
             Some(field) => decode_binary(&field, column.ty, column.typmod)
+                .and_then(|value| match column.ty.user_kind() {
+                    Some(_) => settle(&value, column.ty, self.environment.eval.format()),
+                    None => Ok(value),
+                })
                 .map_err(|error| error.context(format!("COPY {name}, line {number}, column {}", column.name))),
         };
         let row: Result<Row> = fields.into_iter().zip(&self.columns).map(value).collect();

@@ -40,7 +40,7 @@ pub fn result_checks(routine: &Routine, catalog: &dyn CatalogView) -> Result<Opt
 
 impl Binder<'_> {
     pub(super) fn domain_checks(&self, ty: DataType) -> Result<Option<DomainChecks>> {
-        if matches!(ty.user_kind(), None | Some(Kind::Enum)) {
+        if matches!(ty.user_kind(), None | Some(Kind::Enum | Kind::Range | Kind::Multirange)) {
             return Ok(None);
         }
         if let Some(element) = ty.element() {

@@ -35,6 +35,7 @@ mod output;
 mod place;
 mod returning;
 mod routine;
+mod row_expression;
 mod scope;
 mod select;
 mod sets;
@@ -59,11 +60,7 @@ use auth::privilege::Privileges;
 use base::TableId;
 use sqlparser::{ast, tokenizer::Location};
 
-use self::{
-    expansions::Expansions,
-    expr::{Clause, ExprBinder},
-    scope::{Names, Scope},
-};
+use self::{expansions::Expansions, scope::Scope};
 use crate::{
     access::{Needs, OnBehalf},
     catalog::{self, CatalogView, ColumnId, Relation, RelationKind},
@@ -84,6 +81,7 @@ pub use self::{
     domain::{check_default, domain_checks, result_checks},
     names::Variables,
     routine::{Arguments, bind_body, body_text, procedure_of, result_columns},
+    row_expression::{RowExpression, bind_expression},
     show::{Subject, extension_of, show_body, show_expression, show_view},
     signature::instantiate,
     subscript::Subscripts,
@@ -162,31 +160,6 @@ pub fn bind_view(query: &ast::Query, catalog: &dyn CatalogView, options: &BindOp
 /// Binds a query alone (CREATE TABLE AS, COPY (query)).
 pub fn bind_query(query: &ast::Query, catalog: &dyn CatalogView, options: &BindOptions<'_>) -> Result<Bound> {
     bind_with(catalog, options, None, &|binder| binder.top_query(query))
-}
-
-/// Binds an expression given as text over the columns of a relation (CHECK; of none: DEFAULT), converted to `target`
-/// (type and modifier) as an assignment does. No parameters, aggregates, subqueries or sequences.
-pub fn bind_expression(
-    text: &str,
-    relation: Option<&Arc<Relation>>,
-    target: Option<(DataType, i32)>,
-    catalog: &dyn CatalogView,
-) -> Result<Expr> {
-    let syntax = parse::parse_expression(text)?;
-    let binder = Binder::new(catalog, text, Vec::new());
-    let scope = relation.map(|relation| Scope::of_relation(relation, None, None)).unwrap_or_default();
-    let clause = if relation.is_some() { Clause::Check } else { Clause::Default };
-    let mut expressions = ExprBinder::new(&binder, Names { scope: &scope, up: None }, None, clause);
-    let expr = expressions.expr(&syntax)?;
-    if !expressions.collected.is_empty() {
-        return Err(SqlError::unsupported(format!("this kind of expression in {}", clause.name())));
-    }
-    let mut expr = match target {
-        Some((ty, typmod)) => crate::expr::cast::coerce(expr, ty, typmod, CastContext::Assignment)?,
-        None => binder.boolean(expr, clause.name())?,
-    };
-    binder.read_all(&mut expr)?;
-    Ok(expr)
 }
 
 /// Binds the condition of a domain once, so that a bad one is refused.

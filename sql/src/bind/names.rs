@@ -30,6 +30,11 @@ pub trait Variables {
         None
     }
 
+    /// Whether the statement is a kept text, in which functions of users stand with their schemas.
+    fn is_kept(&self) -> bool {
+        false
+    }
+
     /// Whether the statement is bound only to check a definition, and will be bound again to be run.
     fn is_definition(&self) -> bool {
         false

@@ -20,6 +20,7 @@ use crate::{
     error::{Result, SqlError, SqlState},
     expr::{
         Expr, FunctionId, RoutineCall, cast, function,
+        functions::internal,
         resolve::{self, Selection},
     },
     names::fold,
@@ -56,6 +57,10 @@ impl Variables for Arguments<'_> {
 
     fn precedence(&self) -> Precedence {
         Precedence::Column
+    }
+
+    fn is_kept(&self) -> bool {
+        self.routine.is_standard_body
     }
 }
 
@@ -116,27 +121,13 @@ impl ExprBinder<'_> {
         {
             return self.set_returning(built_in).map(Some);
         }
-        let mut candidates: Vec<Candidate> = Vec::new();
-        if names.iter().all(Option::is_none) && matches!(schema, None | Some("pg_catalog")) {
-            let built_in = function::candidates(name, false).iter();
-            let declared = built_in.filter_map(|id| resolve::declared(*id, args.len()));
-            candidates.extend(declared.map(|declared| Candidate { routine: None, declared }));
+        if let ([DataType::UNKNOWN], Some(made)) =
+            (&types[..], routines.iter().find(|routine| routine.is_constructor()))
+        {
+            // A literal is read as the type, as with the built-in ranges.
+            return args.into_iter().next().map(|literal| self.cast_to(literal, (made.returns, -1))).transpose();
         }
-        for routine in routines.iter().filter(|routine| !routine.is_procedure) {
-            let Some(declared) = declared(routine, &names, self.binder.catalog) else { continue };
-            // What comes first on the search path hides its like. Within a schema, what takes no array of the arguments does.
-            let is_sibling =
-                |other: &Candidate| other.routine.as_ref().is_some_and(|other| other.schema_oid == routine.schema_oid);
-            let is_variadic = |other: &Candidate| other.routine.as_ref().is_some_and(|other| other.is_variadic());
-            candidates.retain(|other| {
-                other.declared != declared || !is_sibling(other) || is_variadic(other) <= routine.is_variadic()
-            });
-            if candidates.iter().all(|other| {
-                other.declared != declared || is_sibling(other) && is_variadic(other) == routine.is_variadic()
-            }) {
-                candidates.push(Candidate { routine: Some(Arc::clone(routine)), declared });
-            }
-        }
+        let mut candidates = candidates((schema, name), &routines, &names, self.binder);
         let signatures: Vec<Vec<DataType>> = candidates.iter().map(|candidate| candidate.declared.clone()).collect();
         let chosen = match resolve::choose(&signatures, &types) {
             Ok(Some(chosen)) => candidates.swap_remove(chosen),
@@ -186,8 +177,7 @@ impl ExprBinder<'_> {
         let (mut names, mut args) = (Vec::new(), Vec::new());
         for arg in &list.args {
             let (name, arg) = match arg {
-                ast::FunctionArg::Named { name, arg, .. }
-                | ast::FunctionArg::ExprNamed { name: ast::Expr::Identifier(name), arg, .. } => (Some(fold(name)), arg),
+                ast::FunctionArg::Named { name, arg, .. } => (Some(fold(name)), arg),
                 ast::FunctionArg::Unnamed(_) if names.last().is_some_and(Option::is_some) => {
                     let message = "positional argument cannot follow named argument";
                     return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
@@ -204,6 +194,42 @@ impl ExprBinder<'_> {
         }
         Ok((names, args))
     }
+}
+
+/// The built-in functions and the `routines` of a name that take arguments with these `names`, without those that others hide.
+fn candidates(
+    (schema, name): (Option<&str>, &str),
+    routines: &[Arc<Routine>],
+    names: &[Option<String>],
+    binder: &Binder<'_>,
+) -> Vec<Candidate> {
+    let catalog = binder.catalog;
+    let mut candidates: Vec<Candidate> = Vec::new();
+    if names.iter().all(Option::is_none) && matches!(schema, None | Some("pg_catalog")) {
+        let built_in = function::candidates(name, false).iter();
+        let declared = built_in.filter_map(|id| resolve::declared(*id, names.len()));
+        candidates.extend(declared.map(|declared| Candidate { routine: None, declared }));
+    }
+    for routine in routines.iter().filter(|routine| !routine.is_procedure) {
+        let Some(declared) = declared(routine, names, catalog) else { continue };
+        // What comes first on the search path hides its like. Within a schema, what takes no array of the arguments does.
+        let is_sibling =
+            |other: &Candidate| other.routine.as_ref().is_some_and(|other| other.schema_oid == routine.schema_oid);
+        let is_variadic = |other: &Candidate| other.routine.as_ref().is_some_and(|other| other.is_variadic());
+        if schema.is_none() && !binder.is_kept() && catalog.precedes_built_ins(&routine.schema) {
+            candidates.retain(|other| other.routine.is_some() || other.declared != declared);
+        }
+        candidates.retain(|other| {
+            other.declared != declared || !is_sibling(other) || is_variadic(other) <= routine.is_variadic()
+        });
+        if candidates
+            .iter()
+            .all(|other| other.declared != declared || is_sibling(other) && is_variadic(other) == routine.is_variadic())
+        {
+            candidates.push(Candidate { routine: Some(Arc::clone(routine)), declared });
+        }
+    }
+    candidates
 }
 
 /// The arguments of a call as errors tell them.
@@ -244,6 +270,11 @@ fn declared(routine: &Routine, names: &[Option<String>], catalog: &dyn CatalogVi
 }
 
 impl Binder<'_> {
+    /// Whether the text is the query of a view or a body in SQL's own form.
+    fn is_kept(&self) -> bool {
+        self.view.borrow().is_some() || self.variables.is_some_and(|variables| variables.is_kept())
+    }
+
     /// One argument for each input: as declared, defaults filled in.
     pub(crate) fn complete(
         &self,
@@ -307,6 +338,9 @@ impl Binder<'_> {
         // Its result has other fields when that table has other columns.
         if let Some(relation) = ty.relation().and_then(|id| self.catalog.relation_by_id(id)) {
             self.note(&relation);
+        }
+        if routine.is_constructor() {
+            return internal::constructor(ty, args);
         }
         if let Some(expr) = self.inlined(routine, &args, ty) {
             // An argument that the text does not use has told the type of a parameter all the same.

@@ -67,8 +67,7 @@ pub(super) fn calls_of(call: ast::Function) -> Result<Vec<TableCall>> {
 fn listed_columns(list: &ast::Function) -> Option<Vec<ast::TableAliasColumnDef>> {
     let ast::FunctionArguments::List(list) = &list.args else { return None };
     let column = |arg: &ast::FunctionArg| match arg {
-        ast::FunctionArg::Named { name, arg, .. }
-        | ast::FunctionArg::ExprNamed { name: ast::Expr::Identifier(name), arg, .. } => {
+        ast::FunctionArg::Named { name, arg, .. } => {
             let ast::FunctionArgExpr::Expr(ast::Expr::Cast { data_type, .. }) = arg else { return None };
             Some(ast::TableAliasColumnDef { name: name.clone(), data_type: Some(data_type.clone()) })
         }

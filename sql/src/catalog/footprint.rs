@@ -71,6 +71,7 @@ impl Snapshot {
             let parts = ty.attributes().into_iter().flatten().map(|attribute| attribute.ty);
             let over = ty.domain().into_iter().flat_map(|domain| domain.over.into_iter().chain([domain.base]));
             found.rests_on.extend(parts.chain(over).filter_map(user_object));
+            found.rests_on.extend(ty.difference_routine().into_iter().chain(ty.oid.range().map(|range| range.0)));
             let default = ty.domain().and_then(|domain| domain.default.as_deref());
             found.rests_on.extend(default.into_iter().flat_map(named_relations));
         } else if let Some(routine) = self.routines.get(oid) {
@@ -81,6 +82,7 @@ impl Snapshot {
             found.rests_on.extend(owner_of(&routine.owner));
             found.acls(&routine.acl);
             found.rests_on.extend(&routine.rests_on);
+            found.rests_on.extend(routine.defaults().flat_map(named_relations));
             let parameters = routine.parameters.iter().map(|parameter| parameter.ty);
             found.rests_on.extend(parameters.chain([routine.returns]).filter_map(user_object));
         } else if let Some(trigger) = self.routines.trigger(oid) {

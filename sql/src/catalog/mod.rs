@@ -66,6 +66,10 @@ pub trait CatalogView: Send + Sync {
     fn routine_by_oid(&self, _oid: u32) -> Option<Arc<Routine>> {
         None
     }
+    /// Returns true if the search path has this schema before `pg_catalog`.
+    fn precedes_built_ins(&self, _schema: &str) -> bool {
+        false
+    }
     /// Returns true if an extension was created in the schema: what is built in answers to names in it then.
     fn holds_extension(&self, _schema: &str) -> bool {
         false

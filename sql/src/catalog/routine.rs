@@ -57,6 +57,19 @@ pub struct Routine {
 pub enum Language {
     Sql,
     PlPgSql,
+    /// The constructors of a range and its multirange, which come and go with the type. The binder knows what they do.
+    Internal,
+}
+
+impl Language {
+    /// `pg_language.lanname`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Language::Sql => "sql",
+            Language::PlPgSql => "plpgsql",
+            Language::Internal => "internal",
+        }
+    }
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -176,6 +189,11 @@ impl Routine {
         self.parameters.iter().filter(|parameter| parameter.mode.is_output())
     }
 
+    /// The defaults of its parameters, as they are kept.
+    pub fn defaults(&self) -> impl Iterator<Item = &str> {
+        self.parameters.iter().filter_map(|parameter| parameter.default.as_deref())
+    }
+
     pub fn input_types(&self) -> Vec<DataType> {
         self.inputs().map(|parameter| parameter.ty).collect()
     }
@@ -191,6 +209,11 @@ impl Routine {
 
     pub fn is_variadic(&self) -> bool {
         self.parameters.iter().any(|parameter| parameter.mode == Mode::Variadic)
+    }
+
+    /// Whether it is a part of the range or multirange that it returns.
+    pub fn is_constructor(&self) -> bool {
+        self.language == Language::Internal
     }
 
     pub fn is_trigger(&self) -> bool {

@@ -412,6 +412,10 @@ impl SessionCatalog {
 }
 
 impl CatalogView for SessionCatalog {
+    fn precedes_built_ins(&self, schema: &str) -> bool {
+        self.path().take_while(|other| *other != system::PG_CATALOG).any(|other| other == schema)
+    }
+
     fn holds_extension(&self, schema: &str) -> bool {
         let mut created = self.snapshot.created_extensions.values();
         self.snapshot.schema(schema).is_some_and(|schema| created.any(|extension| extension.schema_oid == schema.oid))
@@ -483,7 +487,10 @@ impl CatalogView for SessionCatalog {
             None => {
                 // A temporary function must be named with its schema, or anybody could hide another one behind it.
                 let path = self.path().filter(|schema| !is_temporary(schema));
-                built_in.chain(path.flat_map(|schema| routines.named(schema, name))).cloned().collect()
+                let mut found: Vec<_> =
+                    built_in.chain(path.flat_map(|schema| routines.named(schema, name))).cloned().collect();
+                found.sort_by_key(|routine| !self.precedes_built_ins(&routine.schema));
+                found
             }
         }
     }

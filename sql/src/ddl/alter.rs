@@ -225,11 +225,11 @@ async fn filler(change: &mut SchemaChange<'_>, relation: &Relation, id: ColumnId
         return Ok(Some(Filler::EachRow));
     }
     must_be_callable(change, default, None)?;
-    let bound = bind::bind_expression(default, None, Some((*ty, *typmod)), &change.catalog)?;
-    if bound.declared_volatility() == Volatility::Volatile {
-        return Ok(Some(Filler::EachRow));
-    }
-    Ok(Some(Filler::Constant(value_of(change, &bound, &[]).await?)))
+    let bound = bind::RowExpression::bind(default, None, Some((*ty, *typmod)), &change.catalog)?;
+    Ok(Some(match bound.plain().filter(|expr| expr.declared_volatility() != Volatility::Volatile) {
+        Some(expr) => Filler::Constant(value_of(change, expr, &[]).await?),
+        None => Filler::EachRow,
+    }))
 }
 
 pub(super) async fn drop_column(

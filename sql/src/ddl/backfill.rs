@@ -15,11 +15,12 @@ use super::{
     callers::{must_be_callable, value_of},
     constraint::{verify_check, verify_unique},
     drop::discard,
+    dropped_field::DroppedField,
     pass::Pass,
     table_mut, table_of,
 };
 use crate::{
-    bind,
+    bind::{self, RowExpression},
     catalog::{
         Column, ColumnId, Index, Relation, Table,
         store::{self, Counter, Garbage},
@@ -30,10 +31,9 @@ use crate::{
         bulk::{LoadError, Loader},
         pace::Pace,
     },
-    expr::Expr,
-    plan::Target,
+    plan::{Statement, Target},
     shared::{Database, sequence::SequenceCache},
-    types::{FormatOptions, Row, Value},
+    types::{DataType, FormatOptions, Row, Value},
 };
 
 /// How rows change when a table is rewritten. Columns are carried over by their id.
@@ -42,7 +42,9 @@ pub struct Rebuild {
     /// This new column gets its default, evaluated for each row.
     pub fill_default: Option<ColumnId>,
     /// The column at this position of the old table is computed anew, over the old row.
-    pub convert: Option<(usize, Expr)>,
+    pub convert: Option<(usize, RowExpression)>,
+    /// Records lose this field, wherever they are.
+    pub without_field: Option<DroppedField>,
 }
 
 /// Makes key spaces ready for bulk writes: should this transaction not commit, their garbage records stay behind.
@@ -132,23 +134,29 @@ pub(super) async fn rebuild_table(
         .iter()
         .map(|index| IndexLayout::new(new.id, table, index))
         .collect::<Result<Vec<IndexLayout>>>()?;
-    let filler = default_of(change, &new, how.fill_default)?;
+    let is_converted = how.convert.is_some();
+    let filling = match how.convert {
+        Some((slot, expr)) => Some((old_table.columns[slot].id, Filling::Expr(Box::new(expr)))),
+        None => how.fill_default.zip(default_of(change, &new, how.fill_default)?),
+    };
     let computing = bind::bind_target(&new, &change.catalog)?;
     let (mut loader, eval) = (Loader::unseen(change.txn, &targets).await?, change.environment.eval.clone());
     let worded = |error: LoadError| error.worded(|at, row| duplicated(table, &table.indexes[at], row, eval.format()));
     let view = watch(change, source.span());
     let (mut rest, mut pace) = (Some(source.span()), Pace::default());
     while let Some(span) = rest {
-        let (old_rows, resume) = read_page(change.txn, &source, span).await?;
+        let (mut old_rows, resume) = read_page(change.txn, &source, span).await?;
         let mut rows = Vec::with_capacity(old_rows.len());
-        let mut numbers = match filler {
-            Some(Default::Sequence(id)) => draw(change, id, old_rows.len()).await?,
-            _ => Vec::new(),
+        let mut values = match &filling {
+            Some((_, filling)) => filling.values(change, &old_rows).await?,
+            None => Vec::new(),
         }
         .into_iter();
-        for row in &old_rows {
+        for row in &mut old_rows {
             pace.step(&*change.database.client.runtime).await;
-            rows.push(convert_row(change, old_table, &new, row, &how, (filler.as_ref(), numbers.next())).await?);
+            how.without_field.iter().for_each(|field| field.remove_from_row(old_table, row));
+            let filled = filling.as_ref().map(|(column, _)| *column).zip(values.next());
+            rows.push(convert_row(old_table, &new, row, filled)?);
         }
         add_row_ids(change, &source, &targets[0], &old_rows, &mut rows).await?;
         for row in &mut rows {
@@ -164,7 +172,7 @@ pub(super) async fn rebuild_table(
     for space in kept {
         discard(change, old.id, space).await?;
     }
-    if how.convert.is_some() {
+    if is_converted {
         for check in table.checks.iter().filter(|check| table.is_validated(check.oid)) {
             verify_check(change, &new, check).await?;
         }
@@ -192,24 +200,49 @@ async fn compute(change: &mut SchemaChange<'_>, target: &Target, row: &mut Row) 
     Ok(())
 }
 
-/// Draws so many numbers from the sequence of a new column.
-async fn draw(change: &mut SchemaChange<'_>, sequence: TableId, count: usize) -> Result<Vec<i64>> {
-    change.environment.sequences.catalog = change.catalog.clone();
-    change.environment.sequences.next_within(sequence, count, change.txn).await
+/// Where the values of a new or converted column come from.
+enum Filling {
+    Expr(Box<RowExpression>),
+    /// The column's own sequence, which is drawn from a page at a time.
+    Sequence(TableId, DataType),
+}
+
+impl Filling {
+    /// One value for each of these old rows.
+    async fn values(&self, change: &mut SchemaChange<'_>, rows: &[Row]) -> Result<Vec<Value>> {
+        let expr = match self {
+            Filling::Expr(expr) => expr,
+            Filling::Sequence(sequence, ty) => {
+                change.environment.sequences.catalog = change.catalog.clone();
+                let numbers = change.environment.sequences.next_within(*sequence, rows.len(), change.txn).await?;
+                return numbers.into_iter().map(|number| integer(*ty, number)).collect();
+            }
+        };
+        let Some(plain) = expr.plain() else {
+            let (values, _) = change.run_plan(Statement::Query(expr.plan(rows)?)).await?;
+            return Ok(values.into_iter().flatten().collect());
+        };
+        let (mut values, mut pace) = (Vec::with_capacity(rows.len()), Pace::default());
+        for row in rows {
+            pace.step(&*change.database.client.runtime).await;
+            values.push(value_of(change, plain, row).await?);
+        }
+        Ok(values)
+    }
 }
 
 /// The default of the column to be filled: an expression, or the sequence that it draws from.
-fn default_of(change: &SchemaChange<'_>, relation: &Relation, id: Option<ColumnId>) -> Result<Option<Default>> {
+fn default_of(change: &SchemaChange<'_>, relation: &Relation, id: Option<ColumnId>) -> Result<Option<Filling>> {
     let Some(column) = id.and_then(|id| relation.columns().iter().find(|column| column.id == id)) else {
         return Ok(None);
     };
     if let Some(sequence) = column.owned_sequence {
-        return Ok(Some(Default::Sequence(sequence)));
+        return Ok(Some(Filling::Sequence(sequence, column.ty)));
     }
     let Some(text) = default_text(change, relation, column) else { return Ok(None) };
     let target = Some((column.ty, column.typmod));
     must_be_callable(change, text, None)?;
-    Ok(Some(Default::Expr(bind::bind_expression(text, None, target, &change.catalog)?)))
+    Ok(Some(Filling::Expr(Box::new(RowExpression::bind(text, None, target, &change.catalog)?))))
 }
 
 /// Returns the default of a column: its own, or that of its domain.
@@ -224,25 +257,13 @@ pub(super) fn default_text<'c>(
     })
 }
 
-/// A row of the new table, without its hidden row id.
-async fn convert_row(
-    change: &mut SchemaChange<'_>,
-    old: &Table,
-    new: &Relation,
-    row: &Row,
-    how: &Rebuild,
-    (filler, number): (Option<&Default>, Option<i64>),
-) -> Result<Row> {
+/// A row of the new table, without its hidden row id. `filled` is the value of the column that is new or converted.
+fn convert_row(old: &Table, new: &Relation, row: &Row, mut filled: Option<(ColumnId, Value)>) -> Result<Row> {
     let mut result = Vec::with_capacity(row.len() + 1);
     for column in new.columns() {
-        let value = match (old.slot(column.id), &how.convert) {
-            (Some(slot), Some((converted, expr))) if slot == *converted => value_of(change, expr, row).await?,
-            (Some(slot), _) => row[slot].clone(),
-            (None, _) => match filler {
-                Some(Default::Sequence(_)) => number.map_or(Ok(Value::Null), |number| integer(column.ty, number))?,
-                Some(Default::Expr(expr)) => value_of(change, expr, &[]).await?,
-                None => Value::Null,
-            },
+        let value = match filled.take_if(|(id, _)| *id == column.id) {
+            Some((_, value)) => value,
+            None => old.slot(column.id).map_or(Value::Null, |slot| row[slot].clone()),
         };
         if value.is_null() && column.not_null {
             return Err(super::constraint::contains_nulls(new, &column.name));
@@ -279,14 +300,8 @@ async fn add_row_ids(
     Ok(())
 }
 
-enum Default {
-    Expr(Expr),
-    Sequence(TableId),
-}
-
 /// A value of an integer type.
-fn integer(ty: crate::types::DataType, number: i64) -> Result<Value> {
-    use crate::types::DataType;
+fn integer(ty: DataType, number: i64) -> Result<Value> {
     let range = |name: &str| SqlError::new(SqlState::NUMERIC_VALUE_OUT_OF_RANGE, format!("{name} out of range"));
     Ok(match ty {
         DataType::INT2 => Value::Int2(number.try_into().map_err(|_| range("smallint"))?),

@@ -1,6 +1,6 @@
 //! Functions of users in texts that are kept: defaults, constraints, conditions and views.
 
-use std::{ops::ControlFlow, sync::Arc};
+use std::{borrow::Cow, ops::ControlFlow, sync::Arc};
 
 use sqlparser::ast::{self, TableFactor, VisitMut};
 
@@ -10,10 +10,10 @@ use super::{
 };
 use crate::{
     bind,
-    catalog::{CatalogView, Relation, RelationKind, Routine, SessionCatalog, routine::Trigger},
-    error::Result,
+    catalog::{CatalogView, Relation, RelationKind, Routine, SessionCatalog, routine::Trigger, system::PG_CATALOG},
+    error::{Result, SqlError},
     exec::routine::Through,
-    expr::{Expr, function},
+    expr::{Expr, function, resolve},
     names::{always_quoted, object_name},
     parse::{
         self,
@@ -33,6 +33,9 @@ pub(super) fn users_of(change: &SchemaChange<'_>, routine: &Routine) -> Vec<Depe
     let uses = |text: &str| text.contains(&routine.name) && calls(text, &is_it);
     let mut users = with_text(change, &on, &uses);
     for ty in change.catalog.snapshot.types() {
+        if ty.difference_routine() == Some(routine.oid) {
+            users.push(Dependent::Type { ty: Arc::clone(ty), on: on.clone() });
+        }
         let Some(domain) = ty.domain() else { continue };
         if domain.default.as_deref().is_some_and(uses) {
             users.push(Dependent::Type { ty: Arc::clone(ty), on: on.clone() });
@@ -45,6 +48,9 @@ pub(super) fn users_of(change: &SchemaChange<'_>, routine: &Routine) -> Vec<Depe
             on: on.clone(),
         }));
     }
+    let others = change.catalog.snapshot.routines.all().filter(|other| other.oid != routine.oid);
+    let by_default = others.filter(|other| other.defaults().any(uses) && !other.rests_on.contains(&routine.oid));
+    users.extend(by_default.map(|other| Dependent::Routine { routine: Arc::clone(other), on: on.clone() }));
     users.extend(standard_body::users(change, routine.oid, &on));
     users
 }
@@ -52,8 +58,9 @@ pub(super) fn users_of(change: &SchemaChange<'_>, routine: &Routine) -> Vec<Depe
 /// Whether a kept expression or query calls a function for whose schema and name `is_wanted` holds.
 pub(super) fn calls(text: &str, is_wanted: &dyn Fn(Option<&str>, &str) -> bool) -> bool {
     let mut found = false;
-    let mut finder =
-        Calls(&mut |name| found |= object_name(name).is_ok_and(|(schema, name)| is_wanted(schema.as_deref(), &name)));
+    let mut finder = Calls(&mut |name, _| {
+        found |= object_name(name).is_ok_and(|(schema, name)| is_wanted(schema.as_deref(), &name))
+    });
     if let Ok(mut expression) = parse::parse_expression(&format!("({text})")) {
         let _ = walk_mut(&mut expression, &mut finder);
     }
@@ -139,37 +146,91 @@ pub(super) async fn value_of(change: &mut SchemaChange<'_>, expr: &Expr, row: &[
     Through::new(Some(&mut **change.routines.get_mut()), change.txn).value(expr, row, &change.environment.eval).await
 }
 
-/// Functions in a text that is kept are named with their schemas, so that they mean the same whatever the search path.
+/// Functions in a text that is kept are named with their schemas, so that they mean the same whatever the search path. A name that
+/// a built-in function has stays as it is.
 pub(super) fn qualify_routines<T: VisitMut>(change: &SchemaChange<'_>, tree: &mut T) {
+    let mut visit = |name: &mut ast::ObjectName, _| {
+        if let Ok((schema, plain)) = object_name(name)
+            && (schema.is_some() || !function::exists(&plain))
+            && let Some(routine) = change.catalog.routines(schema.as_deref(), &plain).first()
+        {
+            *name = full_name(routine);
+        }
+    };
     if !change.catalog.snapshot.routines.is_empty() {
-        let _ = walk_mut(tree, &mut Calls(&mut |name| qualify(&change.catalog, name)));
+        let _ = walk_mut(tree, &mut Calls(&mut visit));
     }
 }
 
-fn qualify(catalog: &SessionCatalog, name: &mut ast::ObjectName) {
-    if let Ok((schema, plain)) = object_name(name)
-        && (schema.is_some() || !function::exists(&plain))
-        && let Some(routine) = catalog.routines(schema.as_deref(), &plain).first()
-    {
-        let parts = [&routine.schema, &routine.name].map(|part| ast::Ident::with_quote('"', part.as_str()));
-        *name = ast::ObjectName::from(parts.to_vec());
+/// Returns what a client has written, with schemas before the functions that hide built-in ones on its search path. Fails with 0A000
+/// where it would take the types of the arguments to tell which is meant.
+pub(super) fn with_hiding_routines<'t, T: VisitMut + Clone>(
+    change: &SchemaChange<'_>,
+    tree: &'t T,
+) -> Result<Cow<'t, T>> {
+    let (catalog, mut tree, mut outcome) = (&change.catalog, Cow::Borrowed(tree), Ok(()));
+    let mut visit = |name: &mut ast::ObjectName, count| {
+        let Ok((None, plain)) = object_name(name) else { return };
+        match hiding(catalog, &plain, &catalog.routines(None, &plain), count) {
+            Ok(Some(routine)) => *name = full_name(routine),
+            Ok(None) => {}
+            Err(error) => outcome = Err(error),
+        }
+    };
+    if catalog.path().next() != Some(PG_CATALOG) {
+        let _ = walk_mut(tree.to_mut(), &mut Calls(&mut visit));
     }
+    outcome.map(|()| tree)
 }
 
-/// Visits the names of the functions that are called.
-struct Calls<'v>(&'v mut dyn FnMut(&mut ast::ObjectName));
+/// Does both of [`with_hiding_routines`] and [`qualify_routines`], for a text that is new.
+pub(super) fn qualify_calls<T: VisitMut + Clone>(change: &SchemaChange<'_>, tree: &mut T) -> Result<()> {
+    if let Cow::Owned(qualified) = with_hiding_routines(change, tree)? {
+        *tree = qualified;
+    }
+    qualify_routines(change, tree);
+    Ok(())
+}
+
+fn full_name(routine: &Routine) -> ast::ObjectName {
+    ast::ObjectName::from([&routine.schema, &routine.name].map(|part| ast::Ident::with_quote('"', part)).to_vec())
+}
+
+/// Returns the routine that stands before `pg_catalog` on the search path and hides the built-in functions with `count` arguments.
+fn hiding<'r>(
+    catalog: &SessionCatalog,
+    name: &str,
+    routines: &'r [Arc<Routine>],
+    count: usize,
+) -> Result<Option<&'r Arc<Routine>>> {
+    let earlier = || routines.iter().filter(|routine| catalog.precedes_built_ins(&routine.schema));
+    let built_in = function::candidates(name, false).iter().filter_map(|id| resolve::declared(*id, count));
+    let hiders = Vec::from_iter(built_in.map(|types| earlier().find(|routine| routine.input_types() == types)));
+    let Some(first) = hiders.iter().copied().flatten().next() else { return Ok(None) };
+    if hiders.iter().all(|hider| hider.is_some_and(|hider| hider.schema_oid == first.schema_oid)) {
+        return Ok(Some(first));
+    }
+    Err(SqlError::unsupported(format!("a definition that calls {name}, which the search path hides in part"))
+        .hint("Write the function with its schema."))
+}
+
+/// Visits the names of the functions that are called, each with the number of its arguments.
+struct Calls<'v>(&'v mut dyn FnMut(&mut ast::ObjectName, usize));
 
 impl WalkerMut for Calls<'_> {
     fn pre_visit_expr(&mut self, expr: &mut ast::Expr) -> ControlFlow<()> {
         if let ast::Expr::Function(call) = expr {
-            self.0(&mut call.name);
+            let count = if let ast::FunctionArguments::List(list) = &call.args { list.args.len() } else { 0 };
+            self.0(&mut call.name, count);
         }
         ControlFlow::Continue(())
     }
 
     fn pre_visit_table_factor(&mut self, factor: &mut TableFactor) -> ControlFlow<()> {
-        if let TableFactor::Table { name, args: Some(_), .. } | TableFactor::Function { name, .. } = factor {
-            self.0(name);
+        if let TableFactor::Table { name, args: Some(ast::TableFunctionArgs { args, .. }), .. }
+        | TableFactor::Function { name, args, .. } = factor
+        {
+            self.0(name, args.len());
         }
         ControlFlow::Continue(())
     }

@@ -1,7 +1,7 @@
 //! Composite types: CREATE TYPE … AS (…), and ALTER TYPE … ATTRIBUTE.
 //!
 //! Stored records have their fields by position. So a type that a table uses may get more of them, which are NULL in what is
-//! stored; but it cannot lose one, or change its type.
+//! stored. To lose one takes a rewrite (`dropped_field`); the type of one cannot be changed then, as in PostgreSQL.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -11,6 +11,7 @@ use super::{
     SchemaChange,
     callers::{calls, texts},
     comment::move_up_comments,
+    dropped_field::DroppedField,
     fields::{check_mentions, check_other_mentions, depended_on, rename_field},
     parameters::collation_for,
     types::{may_use_type, put_type},
@@ -25,7 +26,7 @@ use crate::{
     names::object_name,
     parse::types::{AttributeChange, NewAttribute},
     types::{
-        DataType, UserType,
+        DataType, UserType, UserTypes,
         user::{Attribute, Definition},
     },
 };
@@ -81,7 +82,7 @@ fn attribute(
     Ok(Attribute { name: name.to_owned(), ty, typmod })
 }
 
-pub(super) fn alter_attributes(
+pub(super) async fn alter_attributes(
     change: &mut SchemaChange<'_>,
     mut ty: UserType,
     changes: &[AttributeChange],
@@ -97,7 +98,12 @@ pub(super) fn alter_attributes(
                 check_mentions(change, &before, name).map(|()| name)?
             }
         };
-        check_other_mentions(change, &types_holding(change, ty.oid), field)?;
+        let holders = types_holding(change, ty.oid);
+        check_other_mentions(change, &holders, field)?;
+        let position = before.attributes(ty.oid).and_then(|old| old.iter().position(|old| old.name == *field));
+        if let (AttributeChange::Drop { .. }, Some(position)) = (alteration, position) {
+            Box::pin(DroppedField::new(ty.oid, position, &holders, &before).remove_from_tables(change)).await?;
+        }
     }
     Ok(())
 }
@@ -172,7 +178,6 @@ fn alter_attribute(change: &mut SchemaChange<'_>, ty: &mut UserType, alteration:
         }
         AttributeChange::Drop { name, if_exists } => match find(attributes, name) {
             Ok(position) => {
-                check_unused(change, oid, &type_name, &[])?;
                 check_positions(change, oid, name, true)?;
                 collations.remove(name);
                 move_up_comments(change, oid, position)?;

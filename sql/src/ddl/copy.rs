@@ -11,6 +11,7 @@ use super::{
     owner::give_schema,
     renumber::{Renumbering, oids_of},
     table_of,
+    types::type_oid,
 };
 use crate::{
     catalog::{
@@ -18,11 +19,14 @@ use crate::{
         databases::FIRST,
         records::index_prefix,
         role::{BOOTSTRAP_ROLE, predefined},
-        store::{self, Counter, SequenceState, Stored},
+        store::{self, SequenceState, Stored},
     },
     encode::{PREFIX_BYTES, change_columns, index_span},
     error::{Result, SqlError, SqlState},
-    types::DataType,
+    types::{
+        DataType,
+        user::{Kind, range_oids},
+    },
 };
 
 /// Copies all that a template has.
@@ -72,13 +76,16 @@ pub(super) async fn renumbering(change: &mut SchemaChange<'_>, objects: &[Stored
     }
     for object in objects {
         match object {
-            Stored::Type(ty) => {
-                let number = change.database.sequences.numbers(Counter::Type, 1).await?;
-                let new = ty.oid.user_kind().and_then(|kind| kind.oid(number));
-                let new =
-                    new.ok_or_else(|| SqlError::new(SqlState::PROGRAM_LIMIT_EXCEEDED, "out of object identifiers"))?;
-                numbers.oids.insert(ty.oid.0, new.0);
-            }
+            Stored::Type(ty) => match (ty.oid.range_family(), ty.oid.user_kind()) {
+                (Some(old), Some(Kind::Range)) => {
+                    let (range, multirange) = type_oid(change, |number| range_oids(old.values, number)).await?;
+                    numbers.oids.extend([(old.range.0, range.0), (old.multirange.0, multirange.0)]);
+                }
+                (Some(_), _) => {}
+                (None, kind) => {
+                    numbers.oids.insert(ty.oid.0, type_oid(change, |number| kind?.oid(number)).await?.0);
+                }
+            },
             Stored::Relation(relation) => {
                 for index in relation.table().into_iter().flat_map(|table| &table.indexes) {
                     numbers.spaces.insert(index.id, change.key_space().await?);

@@ -8,7 +8,7 @@ use txn::SpanMode;
 
 use super::{
     SchemaChange,
-    callers::{must_be_callable, qualify_routines},
+    callers::{must_be_callable, qualify_calls},
     composite::check_unused,
     foreign::stored,
     literal::{settle_names, settle_types},
@@ -80,7 +80,7 @@ fn default_of_domain(
 ) -> Result<Option<String>> {
     let Some(mut default) = default.cloned() else { return Ok(None) };
     settle_types(change, &mut default);
-    qualify_routines(change, &mut default);
+    qualify_calls(change, &mut default)?;
     let Some(mut text) = deparse::default_text(&default, base.0) else { return Ok(None) };
     settle_names(change, &mut text)?;
     bind::check_default(&text, base, &change.catalog)?;
@@ -95,7 +95,7 @@ async fn domain_check(
 ) -> Result<DomainCheck> {
     let mut condition = spec.condition.clone();
     settle_types(change, &mut condition);
-    qualify_routines(change, &mut condition);
+    qualify_calls(change, &mut condition)?;
     // The value goes by `VALUE`, as PostgreSQL shows it.
     let expression = renamed(&deparse::expression(&condition), "value", "VALUE")?.replace("\"VALUE\"", "VALUE");
     let bound = bind::bind_domain_check(&expression, (domain.base, domain.typmod), &change.catalog);

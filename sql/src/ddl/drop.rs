@@ -52,6 +52,23 @@ pub(super) enum Dependent {
 }
 
 impl Dependent {
+    /// What tells it from all others: the OID of the object that it is, or is a part of, and its description.
+    pub(super) fn identity(&self) -> (u32, String) {
+        let oid = match self {
+            Dependent::ForeignKey { table, .. }
+            | Dependent::View { view: table, .. }
+            | Dependent::Default { table, .. }
+            | Dependent::Column { table, .. }
+            | Dependent::Check { table, .. } => table.id.0,
+            Dependent::DomainCheck { ty, .. } => ty.0,
+            Dependent::Index { index, .. } => index.oid,
+            Dependent::Trigger { trigger, .. } => trigger.oid,
+            Dependent::Type { ty, .. } => ty.oid.0,
+            Dependent::Routine { routine, .. } => routine.oid,
+        };
+        (oid, self.describe().0)
+    }
+
     pub(super) fn describe(&self) -> (String, &str) {
         match self {
             Dependent::ForeignKey { table, name, on } => (format!("constraint {name} on table {}", table.name), on),
@@ -230,7 +247,13 @@ pub(super) async fn drop_dependents(change: &mut SchemaChange<'_>, mut dependent
         match dependent {
             Dependent::View { view, .. } if change.catalog.snapshot.get(view.id).is_none() => {}
             Dependent::View { view, .. } => drop_all(change, vec![view], true).await?,
-            Dependent::Column { table, column, .. } => drop_column(change, table.id, &column, true, true).await?,
+            Dependent::Column { table, column, .. } => {
+                // It may have gone with another dependent: its domain, or a column that it is computed from.
+                let now = change.catalog.snapshot.get(table.id);
+                if now.is_some_and(|now| now.columns().iter().any(|other| other.name == column)) {
+                    drop_column(change, table.id, &column, true, true).await?;
+                }
+            }
             Dependent::Type { ty, .. } => Box::pin(drop_type(change, &ty, true)).await?,
             Dependent::Routine { routine, .. } => remove_routine(change, &routine, true).await?,
             Dependent::Index { index, .. } if change.catalog.snapshot.index_by_oid(index.oid).is_none() => {}
@@ -445,13 +468,18 @@ pub(super) async fn drop_schema(
     });
     let free_standing: Vec<_> = free_standing.collect();
     // PostgreSQL tells of the oldest first. Types have numbers of their own; most often they are older than what uses them.
-    for ty in &types {
+    for ty in types.iter().filter(|ty| !ty.oid.is_multirange()) {
         change.notice(SqlState("00000"), format!("drop cascades to type {}", ty.name));
     }
     let mut told: Vec<(u32, String)> = free_standing
         .iter()
         .map(|relation| (relation.id.0, format!("{} {}", kind_word(relation), shown_name(change, relation))))
-        .chain(routines.iter().map(|routine| (routine.oid, format!("{} {}", routine.kind(), routine.signature()))))
+        .chain(
+            routines
+                .iter()
+                .filter(|routine| !routine.is_constructor())
+                .map(|routine| (routine.oid, format!("{} {}", routine.kind(), routine.signature()))),
+        )
         .collect();
     told.sort();
     for (_, what) in told {
@@ -483,8 +511,9 @@ fn schema_in_use(
     routines: &[Arc<Routine>],
 ) -> SqlError {
     let relations = inside.iter().map(|relation| (kind_word(relation), relation.name.clone()));
-    let types = types.iter().map(|ty| ("type", ty.name.clone()));
-    let all = relations.chain(types).chain(routines.iter().map(|routine| (routine.kind(), routine.signature())));
+    let routines = routines.iter().filter(|routine| !routine.is_constructor());
+    let types = types.iter().filter(|ty| !ty.oid.is_multirange()).map(|ty| ("type", ty.name.clone()));
+    let all = relations.chain(types).chain(routines.map(|routine| (routine.kind(), routine.signature())));
     let lines: Vec<String> =
         all.map(|(kind, name)| format!("{kind} {name} depends on schema {}", schema.name)).collect();
     let message = format!("cannot drop schema {} because other objects depend on it", schema.name);

@@ -6,6 +6,7 @@ use sqlparser::ast::{self, AlterColumnOperation, SequenceOptions};
 use super::{
     SchemaChange,
     alter::{apply_operation, find_to_alter},
+    callers::with_hiding_routines,
     column::WantedSequence,
     create::{add_column_sequence, is_taken},
     drop::drop_sequence,
@@ -55,7 +56,9 @@ pub(super) async fn apply_operations(
             retyped.push(fold(column));
         }
         match operation {
-            TableOperation::Other(operation) => apply_operation(change, id, operation).await?,
+            TableOperation::Other(operation) => {
+                apply_operation(change, id, &*with_hiding_routines(change, &**operation)?).await?
+            }
             TableOperation::Own(alteration) => change_table(change, id, alteration).await?,
             TableOperation::Identity { column, change: alteration } => {
                 change_identity(change, stored(change, id)?, &fold(column), alteration).await?;

@@ -21,6 +21,7 @@ mod create;
 mod databases;
 mod domain;
 mod drop;
+mod dropped_field;
 mod exclusion;
 mod extension;
 mod fields;
@@ -42,6 +43,7 @@ mod order;
 mod owner;
 mod parameters;
 mod pass;
+mod range;
 mod rename;
 mod renumber;
 mod restore;
@@ -75,6 +77,7 @@ use parking_lot::Mutex;
 use sqlparser::ast::{self, Statement as Ast};
 use txn::{Savepoint, Stamp, Txn};
 
+use self::callers::with_hiding_routines;
 use crate::{
     bind::{self, BindOptions, Constants},
     catalog::{
@@ -342,8 +345,8 @@ impl SchemaChange<'_> {
         };
         match syntax {
             Ast::CreateTable(create) if create.query.is_some() => return create::create_table_as(self, create).await,
-            Ast::CreateTable(create) => create::create_table(self, create).await?,
-            Ast::CreateIndex(create) => index::create_index(self, create).await?,
+            Ast::CreateTable(create) => create::create_table(self, &*with_hiding_routines(self, create)?).await?,
+            Ast::CreateIndex(create) => index::create_index(self, &*with_hiding_routines(self, create)?).await?,
             Ast::CreateView(create) => view::create_view(self, create).await?,
             Ast::CreateSchema { schema_name, if_not_exists, .. } => {
                 schema::create_schema(self, schema_name, *if_not_exists).await?;
@@ -512,7 +515,12 @@ impl SchemaChange<'_> {
         // Checks of the rows of a table that is being changed: nobody's rights are in question.
         let bound = bind::bind_statement(syntax, &self.catalog, &options)?;
         cache::depend_on(self.txn, bound.relations.keys().map(|id| id.0).filter(|oid| *oid >= FIRST_USER_OID));
-        let mut cursor = exec::start(Arc::new(optimize::optimize(bound.statement)?));
+        self.run_plan(bound.statement).await
+    }
+
+    /// Returns the rows of a bound statement, and how many it has changed.
+    async fn run_plan(&mut self, statement: crate::plan::Statement) -> Result<(Vec<Row>, u64)> {
+        let mut cursor = exec::start(Arc::new(optimize::optimize(statement)?));
         self.environment.sequences.catalog = self.catalog.clone();
         self.environment.sequences.own = self.state.own_sequences.clone();
         let mut rows = Vec::new();

@@ -10,8 +10,8 @@ use crate::{
         Relation, RelationKind, Routine, Table, TableDetails, Trigger, View, descriptor::Meanings, store::Stored,
     },
     types::{
-        DataType, Value,
-        user::{Definition, Kind, UserType},
+        DataType, Described, Value,
+        user::{Definition, Difference, Kind, UserType},
     },
 };
 
@@ -117,6 +117,8 @@ impl Renumbering {
     pub fn value(&self, value: &mut Value) {
         match value {
             Value::Enum(value) => self.ty(&mut value.ty),
+            Value::Described(Described::Range(range)) => self.ty(range.ty_mut()),
+            Value::Described(Described::Multirange(multirange)) => self.ty(multirange.ty_mut()),
             Value::Array(array) => {
                 self.ty(&mut array.element);
                 array.values.iter_mut().for_each(|value| self.value(value));
@@ -239,6 +241,8 @@ impl Renumbering {
         match &mut ty.definition {
             Definition::Enum(labels) => labels.iter_mut().for_each(|label| self.oid(&mut label.oid)),
             Definition::Composite(attributes) => attributes.iter_mut().for_each(|attribute| self.ty(&mut attribute.ty)),
+            Definition::Range(Some(Difference::Routine(oid))) => self.oid(oid),
+            Definition::Range(_) | Definition::Multirange => {}
             Definition::Domain(domain) => {
                 self.ty(&mut domain.base);
                 domain.over.iter_mut().for_each(|ty| self.ty(ty));

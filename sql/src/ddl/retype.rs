@@ -23,7 +23,7 @@ use super::{
     view::views_reading,
 };
 use crate::{
-    bind,
+    bind::RowExpression,
     catalog::{Column, ColumnId, Relation, deparse, system::kind_word},
     error::{Result, SqlError, SqlState},
     names::quote_identifier,
@@ -50,7 +50,7 @@ pub(super) async fn change_type(
     let collation = collation.map(|collation| collation_for(ty, collation)).transpose()?;
     must_not_be_computed_from(change, &old, column)?;
     if let Some(default) = &column.default
-        && let Err(error) = bind::bind_expression(default, None, Some((ty, typmod)), &change.catalog)
+        && let Err(error) = RowExpression::bind(default, None, Some((ty, typmod)), &change.catalog)
         && error.state() == SqlState::DATATYPE_MISMATCH
     {
         let message = format!("default for column \"{name}\" cannot be cast automatically to type {ty}");
@@ -58,8 +58,8 @@ pub(super) async fn change_type(
     }
     let text = using.map_or_else(|| quote_identifier(name), deparse::expression);
     must_be_callable(change, &text, Some(&old))?;
-    let bound = bind::bind_expression(&text, Some(&Arc::new(old.clone())), Some((ty, typmod)), &change.catalog)
-        .map_err(|error| match using {
+    let bound = RowExpression::bind(&text, Some(&Arc::new(old.clone())), Some((ty, typmod)), &change.catalog).map_err(
+        |error| match using {
             None if error.state() == SqlState::DATATYPE_MISMATCH => {
                 let shown = crate::types::format_type(ty, typmod);
                 let message = format!("column \"{name}\" cannot be cast automatically to type {shown}");
@@ -67,7 +67,8 @@ pub(super) async fn change_type(
                     .hint(format!("You might need to specify \"USING {name}::{shown}\"."))
             }
             _ => error,
-        })?;
+        },
+    )?;
     let mut new = old.clone();
     let table = table_mut(&mut new)?;
     let changed = &mut table.columns[position];

@@ -7,10 +7,11 @@ use base::BoxFuture;
 
 use super::{
     SchemaChange,
-    callers::{qualify_routines, rename_calls, users_of},
+    callers::{qualify_calls, rename_calls, users_of},
     databases::assigned_value,
     drop::{Dependent, clear_way},
     grant::initial_acl,
+    literal::settle_names,
     no_schema,
     owner::{may_create_in, must_own, new_owner},
     role::acts_as,
@@ -132,12 +133,14 @@ fn in_source(change: &SchemaChange<'_>, error: SqlError, options: &RoutineOption
 /// A default as it is kept and shown.
 fn parameter_default(change: &SchemaChange<'_>, text: &str, ty: DataType) -> Result<String> {
     let mut syntax = parse::parse_expression(text)?;
-    qualify_routines(change, &mut syntax);
+    qualify_calls(change, &mut syntax)?;
     let text = if ty.is_polymorphic() { None } else { deparse::default_text(&syntax, ty) };
-    Ok(text.unwrap_or_else(|| match ty.is_polymorphic() {
+    let mut text = text.unwrap_or_else(|| match ty.is_polymorphic() {
         true => deparse::expression(&syntax),
         false => format!("NULL::{}", crate::types::name::exact_type_name(ty)),
-    }))
+    });
+    settle_names(change, &mut text)?;
+    Ok(text)
 }
 
 fn parameters(change: &SchemaChange<'_>, syntax: &[ParameterSyntax]) -> Result<Vec<Parameter>> {
@@ -460,6 +463,9 @@ async fn drop_routine(
         }
         Err(error) => return Err(error),
     };
+    if routine.is_constructor() {
+        return Err(super::types::required_by(&format!("function {}", routine.signature()), routine.returns));
+    }
     let schema = change.catalog.snapshot.schema_by_oid(routine.schema_oid);
     if !schema.is_some_and(|schema| acts_as(change, &schema.owner)) {
         must_own(change, &routine.owner, routine.kind(), &routine.name)?;
@@ -477,6 +483,9 @@ pub(super) fn remove_routine<'c>(
         let catalog = Arc::clone(&change.catalog.snapshot);
         if catalog.routines.get(routine.oid).is_none() {
             return Ok(());
+        }
+        if let Some(family) = routine.returns.range_family().filter(|_| routine.is_constructor()) {
+            return super::range::drop_range(change, family, cascade).await;
         }
         let what = format!("{} {}", routine.kind(), routine.signature());
         let mut users = Vec::new();

@@ -6,10 +6,10 @@ use std::{
     sync::Arc,
 };
 
-use super::{SchemaChange, callers::qualify_routines, drop::Dependent, literal::settle_types, routine::check_body};
+use super::{SchemaChange, callers::qualify_calls, drop::Dependent, literal::settle_types, routine::check_body};
 use crate::{
     bind::{self, Arguments, BindOptions},
-    catalog::{routine::Routine, snapshot::Snapshot, store::FIRST_USER_OID},
+    catalog::{footprint::named_relations, routine::Routine, snapshot::Snapshot, store::FIRST_USER_OID},
     error::{Result, SqlError, SqlState},
     names::quote_identifier,
     parse::{self, Body, Source},
@@ -20,7 +20,7 @@ pub(super) fn settle(change: &SchemaChange<'_>, routine: &mut Routine) -> Result
     let mut statements = Vec::new();
     for parsed in parse::parse(&qualify_relations(change, routine)?)? {
         if let Body::Sql(mut syntax) = parsed.body {
-            qualify_routines(change, &mut syntax);
+            qualify_calls(change, &mut syntax)?;
             settle_types(change, &mut syntax);
             statements.push(syntax.to_string());
         }
@@ -69,9 +69,12 @@ fn qualify_relations(change: &SchemaChange<'_>, routine: &mut Routine) -> Result
     Ok(text)
 }
 
-/// The routines whose bodies name the object with this OID, which is called `on`.
+/// The routines whose bodies or defaults name the object with this OID, which is called `on`.
 pub(super) fn users(change: &SchemaChange<'_>, oid: u32, on: &str) -> Vec<Dependent> {
-    let routines = change.catalog.snapshot.routines.all().filter(|routine| routine.rests_on.contains(&oid));
+    let names_it = |routine: &&Arc<Routine>| {
+        routine.rests_on.contains(&oid) || routine.defaults().flat_map(named_relations).any(|named| named == oid)
+    };
+    let routines = change.catalog.snapshot.routines.all().filter(names_it);
     routines.map(|routine| Dependent::Routine { routine: Arc::clone(routine), on: on.to_owned() }).collect()
 }
 

@@ -8,7 +8,7 @@ use sqlparser::ast::{self, AlterTableOperation as Op};
 
 use super::{
     SchemaChange,
-    callers::qualify_routines,
+    callers::qualify_calls,
     no_column,
     owner::{may, must_own_relation},
     role::{acting, is_superuser},
@@ -100,7 +100,7 @@ fn condition(
     relation: &Arc<Relation>,
 ) -> Result<String> {
     let mut syntax = parse::parse_expression(text)?;
-    qualify_routines(change, &mut syntax);
+    qualify_calls(change, &mut syntax)?;
     let text = deparse::expression(&syntax);
     let condition = bind::bind_trigger_condition(&text, relation, &change.catalog)?;
     let width = relation.columns().len();

@@ -15,11 +15,12 @@ use super::{
     labels::put_renamed_label,
     no_schema,
     owner::{must_own, new_owner},
+    range::{create_range, drop_range},
     role::{DENIED, acting, acts_as},
 };
 use crate::{
     catalog::{
-        Relation, Routine,
+        Relation, Routine, Schema,
         store::{self, Stored},
         system::{self, kind_word},
         types::{data_type, is_type_name_free},
@@ -47,6 +48,7 @@ pub(super) async fn type_statement(change: &mut SchemaChange<'_>, statement: &Ty
             let collate = |ty: &mut UserType| ty.attribute_collations = collations;
             create_type(change, name, Kind::Composite, Definition::Composite(attributes), collate).await
         }
+        TypeStatement::CreateRange { name, options } => create_range(change, name, options).await,
         TypeStatement::CreateDomain { name, domain } => create_domain(change, name, domain).await,
         TypeStatement::Alter { name, change: alteration, .. } => alter_type(change, name, alteration).await,
         TypeStatement::AlterDomain { name, change: alteration } => alter_domain(change, name, alteration).await,
@@ -62,16 +64,37 @@ pub(super) async fn create_type(
     definition: Definition,
     collate: impl FnOnce(&mut UserType),
 ) -> Result<()> {
+    let place = place_for_type(change, name).await?;
+    let oid = type_oid(change, |number| kind.oid(number)).await?;
+    let mut ty = new_type(change, place, oid, definition);
+    collate(&mut ty);
+    put_type(change, ty)
+}
+
+/// Returns the schema and the name of a new type. Fails with 42710 if they are taken.
+pub(super) async fn place_for_type(
+    change: &mut SchemaChange<'_>,
+    name: &ast::ObjectName,
+) -> Result<(Arc<Schema>, String)> {
     let (schema, name) = object_name(name)?;
     let schema = super::temporary::schema_for(change, false, schema.as_deref(), &name).await?;
-    if !is_type_name_free(&change.catalog, &schema.name, &name) {
-        return Err(exists(&name));
-    }
+    if is_type_name_free(&change.catalog, &schema.name, &name) { Ok((schema, name)) } else { Err(exists(&name)) }
+}
+
+/// Draws the number of a new type, and returns what `make` makes of it. Fails with 54000 where that is nothing.
+pub(super) async fn type_oid<T>(change: &SchemaChange<'_>, make: impl FnOnce(u64) -> Option<T>) -> Result<T> {
     let number = change.database.sequences.numbers(store::Counter::Type, 1).await?;
-    let oid = kind
-        .oid(number)
-        .ok_or_else(|| SqlError::new(SqlState::PROGRAM_LIMIT_EXCEEDED, "out of object identifiers for types"))?;
-    let mut ty = UserType {
+    make(number).ok_or_else(|| SqlError::new(SqlState::PROGRAM_LIMIT_EXCEEDED, "out of object identifiers for types"))
+}
+
+/// Returns a type of the acting role, without collations.
+pub(super) fn new_type(
+    change: &SchemaChange<'_>,
+    (schema, name): (Arc<Schema>, String),
+    oid: DataType,
+    definition: Definition,
+) -> UserType {
+    UserType {
         oid,
         schema_oid: schema.oid,
         schema: schema.name.clone(),
@@ -81,9 +104,7 @@ pub(super) async fn create_type(
         definition,
         collation: None,
         attribute_collations: Default::default(),
-    };
-    collate(&mut ty);
-    put_type(change, ty)
+    }
 }
 
 /// Stores a type, or its next version.
@@ -159,7 +180,7 @@ async fn alter_type(change: &mut SchemaChange<'_>, name: &ast::ObjectName, alter
             labels[position].name.clone_from(to);
             return put_renamed_label(change, ty, from, to);
         }
-        TypeChange::Attributes(changes) => return alter_attributes(change, ty, changes),
+        TypeChange::Attributes(changes) => return alter_attributes(change, ty, changes).await,
         TypeChange::Rename(to) => {
             if !is_type_name_free(&change.catalog, &ty.schema, to) {
                 return Err(exists(to));
@@ -179,6 +200,13 @@ async fn alter_type(change: &mut SchemaChange<'_>, name: &ast::ObjectName, alter
         }
         TypeChange::Owner(role) => {
             let owner = new_owner(change, role)?;
+            // A range and its multirange go together, so they have one owner.
+            let family = ty.oid.range_family().into_iter().flat_map(|family| [family.range, family.multirange]);
+            let other =
+                family.filter(|oid| *oid != ty.oid).find_map(|oid| change.catalog.snapshot.user_type(oid).cloned());
+            if let Some(other) = other {
+                give_type(change, UserType::clone(&other), &owner)?;
+            }
             return give_type(change, ty, &owner);
         }
     }
@@ -254,16 +282,15 @@ async fn drop_types(change: &mut SchemaChange<'_>, statement: &TypeStatement) ->
 
 /// Owners of a type may drop it, and owners of its schema.
 fn droppable_type(change: &SchemaChange<'_>, ty: DataType) -> Result<Arc<UserType>> {
-    let Some(found) = change.catalog.snapshot.user_type(ty) else {
+    let Some(found) = change.catalog.snapshot.user_type(ty).filter(|_| !ty.is_multirange()) else {
         let state = SqlState::DEPENDENT_OBJECTS_STILL_EXIST;
         if let Some(relation) = ty.relation().and_then(|id| change.catalog.snapshot.get(id)) {
             let owner = format!("{} {}", kind_word(relation), relation.name);
             return Err(SqlError::new(state, format!("cannot drop type {ty} because {owner} requires it"))
                 .hint(format!("You can drop {owner} instead.")));
         }
-        return Err(match ty.element().filter(|_| ty.user_kind().is_some()) {
-            Some(element) => SqlError::new(state, format!("cannot drop type {ty} because type {element} requires it"))
-                .hint(format!("You can drop type {element} instead.")),
+        return Err(match ty.element().or(ty.range()).filter(|_| ty.user_kind().is_some()) {
+            Some(whole) => required_by(&format!("type {ty}"), whole),
             None => {
                 let message = format!("cannot drop type {ty} because it is required by the database system");
                 SqlError::new(state, message)
@@ -277,7 +304,19 @@ fn droppable_type(change: &SchemaChange<'_>, ty: DataType) -> Result<Arc<UserTyp
     Ok(Arc::clone(found))
 }
 
+/// The error for dropping `part` by itself, which goes only with the type `whole`.
+pub(super) fn required_by(part: &str, whole: DataType) -> SqlError {
+    SqlError::new(
+        SqlState::DEPENDENT_OBJECTS_STILL_EXIST,
+        format!("cannot drop {part} because type {whole} requires it"),
+    )
+    .hint(format!("You can drop type {whole} instead."))
+}
+
 pub(super) async fn drop_type(change: &mut SchemaChange<'_>, ty: &UserType, cascade: bool) -> Result<()> {
+    if let Some(family) = ty.oid.range_family() {
+        return Box::pin(drop_range(change, family, cascade)).await;
+    }
     let what = format!("type {}", ty.name);
     clear_way(change, &what, type_dependents(change, ty.oid, &what), cascade).await?;
     change.remove(ty.oid.0)?;
@@ -296,6 +335,7 @@ pub(super) fn type_dependents(change: &SchemaChange<'_>, ty: DataType, on: &str)
         let attributes = other.attributes().unwrap_or_default();
         other.domain().is_some_and(|domain| domain.over.is_some_and(uses) || uses(domain.base))
             || attributes.iter().any(|attribute| uses(attribute.ty))
+            || other.oid.is_range() && other.oid.range_values() == Some(ty)
     };
     let mut dependents: Vec<Dependent> = change
         .catalog
@@ -307,9 +347,11 @@ pub(super) fn type_dependents(change: &SchemaChange<'_>, ty: DataType, on: &str)
     let takes = |routine: &&Arc<Routine>| {
         uses(routine.returns)
             || routine.rests_on.contains(&ty.0)
+            || routine.defaults().any(mentions)
             || routine.parameters.iter().any(|parameter| uses(parameter.ty))
     };
-    let routines = change.catalog.snapshot.routines.all().filter(takes).cloned();
+    let routines =
+        change.catalog.snapshot.routines.all().filter(|routine| !routine.is_constructor()).filter(takes).cloned();
     dependents.extend(routines.map(|routine| Dependent::Routine { routine, on: on.clone() }));
     for relation in change.catalog.snapshot.relations() {
         if let Some((query, _)) = relation.query() {

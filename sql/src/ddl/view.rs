@@ -10,7 +10,7 @@ use sqlparser::ast;
 
 use super::{
     SchemaChange,
-    callers::qualify_routines,
+    callers::qualify_calls,
     create::is_no_type,
     domain::domains_of,
     foreign::stored,
@@ -121,7 +121,7 @@ pub(super) fn alter_view(
         Op::AlterColumn { column_name, op: ColumnOp::SetDefault { value } } => {
             let (column, mut value) = (&mut columns[position(column_name)?], value.clone());
             settle_types(change, &mut value);
-            qualify_routines(change, &mut value);
+            qualify_calls(change, &mut value)?;
             column.default = deparse::default_text(&value, column.ty);
         }
         Op::RenameColumn { new_column_name: new, .. } if position(new).is_ok() => {
@@ -184,7 +184,7 @@ pub(super) fn bind_view(change: &SchemaChange<'_>, query: &ast::Query, names: &[
     let mut kept = query.clone();
     settle_types(change, &mut kept);
     settle_times(change, &mut kept, &literals)?;
-    qualify_routines(change, &mut kept);
+    qualify_calls(change, &mut kept)?;
     Ok(View { columns, query: kept.to_string(), meanings, options: Options::default(), collations, domains })
 }
 

@@ -241,6 +241,9 @@ fn finish(candidate: &Candidate, actual: &[DataType]) -> Selection {
 struct Polymorphic {
     exact: Option<DataType>,
     compatible: Option<DataType>,
+    /// The range of each of the two; several types of ranges may have the same values.
+    exact_range: Option<DataType>,
+    compatible_range: Option<DataType>,
 }
 
 enum Conflict {
@@ -252,16 +255,14 @@ impl Polymorphic {
     fn solve(declared: &[DataType], actual: &[DataType]) -> Result<Polymorphic, Conflict> {
         let mut exact: Option<DataType> = None;
         let mut compatible: Vec<DataType> = Vec::new();
-        let mut of_ranges = Vec::new();
         let (mut has_exact, mut has_compatible) = (false, false);
         for (declared, actual) in declared.iter().zip(actual) {
             let element = match *declared {
                 DataType::ANYARRAY | DataType::ANYCOMPATIBLEARRAY => actual.element(),
-                DataType::ANYRANGE | DataType::ANYMULTIRANGE => actual.range_values(),
-                DataType::ANYCOMPATIBLERANGE | DataType::ANYCOMPATIBLEMULTIRANGE => {
-                    of_ranges.push(actual.range_values());
-                    actual.range_values()
-                }
+                DataType::ANYRANGE
+                | DataType::ANYMULTIRANGE
+                | DataType::ANYCOMPATIBLERANGE
+                | DataType::ANYCOMPATIBLEMULTIRANGE => actual.range_values(),
                 DataType::ANYCOMPATIBLENONARRAY
                 | DataType::ANYELEMENT
                 | DataType::ANYCOMPATIBLE
@@ -291,14 +292,14 @@ impl Polymorphic {
             (true, true) => Some(DataType::TEXT),
             (true, false) => Some(cast::common_type(&compatible).map_err(|_| Conflict::Mismatch)?),
         };
+        let range_of = |kinds| the_range(kinds, declared, actual);
+        let compatible_range = range_of([DataType::ANYCOMPATIBLERANGE, DataType::ANYCOMPATIBLEMULTIRANGE])?;
         // A range is never converted, so it tells the common type.
-        if of_ranges.iter().any(|values| values.is_some() && *values != compatible) {
+        if compatible_range.is_some_and(|range| range.range_values() != compatible) {
             return Err(Conflict::Mismatch);
         }
-        if !of_ranges.is_empty() && !of_ranges.contains(&compatible) {
-            return Err(Conflict::Unknown);
-        }
-        Ok(Polymorphic { exact, compatible })
+        let exact_range = range_of([DataType::ANYRANGE, DataType::ANYMULTIRANGE])?;
+        Ok(Polymorphic { exact, compatible, exact_range, compatible_range })
     }
 
     fn replace(&self, ty: DataType) -> DataType {
@@ -306,16 +307,27 @@ impl Polymorphic {
         match ty {
             DataType::ANYELEMENT | DataType::ANYENUM => self.exact,
             DataType::ANYARRAY => array(self.exact),
-            DataType::ANYRANGE => self.exact.and_then(DataType::range),
-            DataType::ANYMULTIRANGE => self.exact.and_then(DataType::multirange),
+            DataType::ANYRANGE => self.exact_range,
+            DataType::ANYMULTIRANGE => self.exact_range.and_then(DataType::multirange),
             DataType::ANYCOMPATIBLE | DataType::ANYCOMPATIBLENONARRAY => self.compatible,
-            DataType::ANYCOMPATIBLERANGE => self.compatible.and_then(DataType::range),
-            DataType::ANYCOMPATIBLEMULTIRANGE => self.compatible.and_then(DataType::multirange),
+            DataType::ANYCOMPATIBLERANGE => self.compatible_range,
+            DataType::ANYCOMPATIBLEMULTIRANGE => self.compatible_range.and_then(DataType::multirange),
             DataType::ANYCOMPATIBLEARRAY => array(self.compatible),
             other => Some(other),
         }
         .unwrap_or(ty)
     }
+}
+
+/// The one type of ranges that the arguments have which are declared as one of `kinds`; `None` where none is.
+fn the_range(kinds: [DataType; 2], declared: &[DataType], actual: &[DataType]) -> Result<Option<DataType>, Conflict> {
+    if !declared.iter().any(|ty| kinds.contains(ty)) {
+        return Ok(None);
+    }
+    let given = declared.iter().zip(actual).filter(|(declared, _)| kinds.contains(declared));
+    let mut ranges = given.filter_map(|(_, actual)| actual.range());
+    let first = ranges.next().ok_or(Conflict::Unknown)?;
+    if ranges.all(|other| other == first) { Ok(Some(first)) } else { Err(Conflict::Mismatch) }
 }
 
 pub(crate) fn function_error(name: &str, schema: Option<&str>, args: &[DataType], found: Selection) -> SqlError {

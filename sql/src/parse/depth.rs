@@ -130,6 +130,13 @@ impl Levels {
 }
 
 impl WalkerMut for Levels {
+    fn pre_visit_statement(&mut self, statement: &mut ast::Statement) -> ControlFlow<()> {
+        if let ast::Statement::Call(ast::Function { args: ast::FunctionArguments::List(list), .. }) = statement {
+            name_arguments(&mut list.args);
+        }
+        ControlFlow::Continue(())
+    }
+
     fn pre_visit_expr(&mut self, expr: &mut Expr) -> ControlFlow<()> {
         flatten(expr);
         if let Expr::Function(ast::Function { args: ast::FunctionArguments::List(list), .. }) = expr {

@@ -24,6 +24,10 @@ pub enum TypeStatement {
         name: ast::ObjectName,
         attributes: Vec<NewAttribute>,
     },
+    CreateRange {
+        name: ast::ObjectName,
+        options: Vec<RangeOption>,
+    },
     CreateDomain {
         name: ast::ObjectName,
         domain: NewDomain,
@@ -44,6 +48,13 @@ pub enum TypeStatement {
         cascade: bool,
         domain: bool,
     },
+}
+
+/// `name = value` in CREATE TYPE … AS RANGE.
+#[derive(Clone, Debug)]
+pub enum RangeOption {
+    Subtype(ast::DataType),
+    Other(String, ast::ObjectName),
 }
 
 #[derive(Clone, Debug)]
@@ -116,7 +127,9 @@ pub enum DomainChange {
 impl TypeStatement {
     pub fn tag(&self) -> &'static str {
         match self {
-            TypeStatement::CreateEnum { .. } | TypeStatement::CreateComposite { .. } => "CREATE TYPE",
+            TypeStatement::CreateEnum { .. }
+            | TypeStatement::CreateComposite { .. }
+            | TypeStatement::CreateRange { .. } => "CREATE TYPE",
             TypeStatement::CreateDomain { .. } => "CREATE DOMAIN",
             TypeStatement::Alter { domain: false, .. } => "ALTER TYPE",
             TypeStatement::Alter { .. } | TypeStatement::AlterDomain { .. } => "ALTER DOMAIN",
@@ -129,6 +142,14 @@ impl TypeStatement {
 /// Reads the statement, whose first two words say that it is one of these.
 pub(super) fn read(parser: &mut Parser<'_>, verb: &str, domain: bool) -> Parse<Read> {
     skip(parser, 2);
+    if verb == "CREATE"
+        && !domain
+        && let Some(name) = parser.maybe_parse(range_name)?
+    {
+        let options = list(parser, range_option)?;
+        parser.expect_token(&Token::RParen)?;
+        return Ok(Read::Own(OwnStatement::Type(TypeStatement::CreateRange { name, options })));
+    }
     let statement = match verb {
         "CREATE" if domain => {
             let name = parser.parse_object_name(false)?;
@@ -168,6 +189,23 @@ pub(super) fn read(parser: &mut Parser<'_>, verb: &str, domain: bool) -> Parse<R
         }
     };
     Ok(Read::Own(OwnStatement::Type(statement)))
+}
+
+/// Reads `name AS RANGE (`.
+fn range_name(parser: &mut Parser<'_>) -> Parse<ast::ObjectName> {
+    let name = parser.parse_object_name(false)?;
+    parser.expect_keywords(&[Keyword::AS, Keyword::RANGE])?;
+    parser.expect_token(&Token::LParen)?;
+    Ok(name)
+}
+
+fn range_option(parser: &mut Parser<'_>) -> Parse<RangeOption> {
+    let name = fold(&parser.parse_identifier()?);
+    parser.expect_token(&Token::Eq)?;
+    Ok(match name.as_str() {
+        "subtype" => RangeOption::Subtype(parser.parse_data_type()?),
+        _ => RangeOption::Other(name, parser.parse_object_name(false)?),
+    })
 }
 
 fn change(parser: &mut Parser<'_>) -> Parse<TypeChange> {

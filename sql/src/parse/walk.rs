@@ -32,7 +32,8 @@ walker!(Walker, walk, Visit, Visitor, [],
     pre_visit_expr: &Expr, pre_visit_relation: &ObjectName, pre_visit_select: &Select);
 walker!(WalkerMut, walk_mut, VisitMut, VisitorMut, [mut],
     pre_visit_expr: &mut Expr, post_visit_expr: &mut Expr, pre_visit_query: &mut Query, post_visit_query: &mut Query,
-    post_visit_relation: &mut ObjectName, pre_visit_table_factor: &mut TableFactor, post_visit_table_factor: &mut TableFactor);
+    post_visit_relation: &mut ObjectName, pre_visit_table_factor: &mut TableFactor, post_visit_table_factor: &mut TableFactor,
+    pre_visit_statement: &mut ast::Statement);
 
 macro_rules! each {
     ($(#[$doc:meta])* $name:ident($tree:ty, $node:ty): $walk:ident, $walker:ident::$hook:ident) => {

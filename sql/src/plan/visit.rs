@@ -72,6 +72,130 @@ macro_rules! visit_inputs {
     };
 }
 
+/// The walks over the expressions of a node under these names; the last argument is `mut` or nothing.
+macro_rules! expression_walks {
+    ($own:ident, $each:ident, $aggregate:ident, $keys:ident, $iter:ident $(, $mutable:tt)?) => {
+        impl Plan {
+            /// The expressions of this node itself.
+            pub fn $own(&$($mutable)? self, visit: &mut dyn FnMut(&$($mutable)? Expr)) {
+                match self {
+                    Plan::Values { rows, .. } => rows.$iter().flatten().for_each(visit),
+                    Plan::Scan(scan) => {
+                        match &$($mutable)? scan.access {
+                            Access::Range { prefix, lower, upper } => {
+                                prefix.$iter().for_each(&mut *visit);
+                                lower.$iter().chain(upper).for_each(|bound| visit(&$($mutable)? bound.value));
+                            }
+                            Access::Points(keys) => keys.$iter().flatten().for_each(&mut *visit),
+                            Access::PointArray(operand)
+                            | Access::Search(Probe::Terms { operand, .. } | Probe::List { array: operand }) => visit(operand),
+                        }
+                        scan.filter.$iter().chain(&$($mutable)? scan.limit).for_each(visit);
+                    }
+                    Plan::System { .. } | Plan::CteScan { .. } => {}
+                    Plan::Lock { limit, .. } => limit.$iter().for_each(visit),
+                    Plan::Cte { .. } | Plan::Recursive { .. } | Plan::SetOperation { .. } => {}
+                    Plan::Filter { predicate, .. } => visit(predicate),
+                    Plan::Project { expressions, .. } => expressions.$iter().for_each(visit),
+                    Plan::Limit { limit, offset, .. } => limit.$iter().chain(offset).for_each(visit),
+                    Plan::Join(join) => {
+                        join.on.$iter().for_each(&mut *visit);
+                        for (left, right) in &$($mutable)? join.keys {
+                            visit(left);
+                            visit(right);
+                        }
+                    }
+                    Plan::LookupJoin(join) => {
+                        join.keys.$iter().chain(&$($mutable)? join.filter).chain(&$($mutable)? join.on).for_each(visit);
+                    }
+                    Plan::Apply { kind, .. } => kind.$each(visit),
+                    Plan::Aggregate { groups, aggregates, .. } => {
+                        groups.$iter().for_each(&mut *visit);
+                        aggregates.$iter().for_each(|call| $aggregate(call, visit));
+                    }
+                    Plan::Distinct { on, .. } => on.$iter().flatten().for_each(visit),
+                    Plan::Sort { keys, limit, .. } => {
+                        $keys(keys, visit);
+                        limit.$iter().for_each(visit);
+                    }
+                    Plan::ProjectSet { functions, .. } => functions.$iter().for_each(|function| visit(&$($mutable)? function.call)),
+                    Plan::Window { calls, .. } => {
+                        calls.$iter().for_each(|call| call.$each(visit));
+                    }
+                    Plan::Sequence { calls, .. } => calls.$iter().flat_map(|call| &$($mutable)? call.args).for_each(visit),
+                    Plan::Change(change) => change.$own(visit),
+                }
+            }
+        }
+
+        fn $aggregate(call: &$($mutable)? AggregateCall, visit: &mut dyn FnMut(&$($mutable)? Expr)) {
+            call.args.$iter().chain(&$($mutable)? call.filter).for_each(&mut *visit);
+            $keys(&$($mutable)? call.order_by, visit);
+        }
+
+        fn $keys(keys: &$($mutable)? [SortKey], visit: &mut dyn FnMut(&$($mutable)? Expr)) {
+            keys.$iter().for_each(|key| visit(&$($mutable)? key.expr));
+        }
+
+        impl ApplyKind {
+            /// Its expressions. They are over a row of (input row, columns of the subplan).
+            pub(crate) fn $each(&$($mutable)? self, visit: &mut dyn FnMut(&$($mutable)? Expr)) {
+                match self {
+                    ApplyKind::Scalar { .. } | ApplyKind::Exists | ApplyKind::Array { .. } => {}
+                    ApplyKind::Quantified { comparison, .. } => visit(comparison),
+                    ApplyKind::Join { on, .. } => on.$iter().for_each(visit),
+                    ApplyKind::Guarded { guard, kind } => {
+                        visit(guard);
+                        kind.$each(visit);
+                    }
+                }
+            }
+        }
+
+        impl WindowCall {
+            /// Its expressions, those of an aggregate included.
+            pub(crate) fn $each(&$($mutable)? self, visit: &mut dyn FnMut(&$($mutable)? Expr)) {
+                if let WindowFunction::Aggregate(aggregate) = &$($mutable)? self.function {
+                    $aggregate(aggregate, visit);
+                }
+                self.args.$iter().chain(&$($mutable)? self.filter).chain(&$($mutable)? self.partition_by).for_each(&mut *visit);
+                $keys(&$($mutable)? self.order_by, visit);
+                for bound in [&$($mutable)? self.frame.start, &$($mutable)? self.frame.end] {
+                    if let FrameBound::Preceding(expr) | FrameBound::Following(expr) = bound {
+                        visit(expr);
+                    }
+                }
+            }
+        }
+
+        impl Change {
+            fn $own(&$($mutable)? self, visit: &mut dyn FnMut(&$($mutable)? Expr)) {
+                let returning = match self {
+                    Change::Insert(insert) => {
+                        if let Some(conflict) = &$($mutable)? insert.on_conflict
+                            && let ConflictAction::Update { assignments, filter, .. } = &$($mutable)? conflict.action
+                        {
+                            assignments.$iter().for_each(|(_, expr)| visit(expr));
+                            filter.$iter().for_each(&mut *visit);
+                        }
+                        &$($mutable)? insert.returning
+                    }
+                    Change::Update(update) => {
+                        update.assignments.$iter().for_each(|(_, expr)| visit(expr));
+                        &$($mutable)? update.returning
+                    }
+                    Change::Delete(delete) => &$($mutable)? delete.returning,
+                    Change::Merge(_) => return,
+                };
+                returning.$iter().flat_map(|returning| &$($mutable)? returning.expressions).for_each(visit);
+            }
+        }
+    };
+}
+
+expression_walks!(for_each_own_expr, for_each_expr, aggregate_exprs, key_exprs, iter);
+expression_walks!(for_each_own_expr_mut, for_each_expr_mut, aggregate_exprs_mut, key_exprs_mut, iter_mut, mut);
+
 impl Plan {
     /// The inputs of this node. The flag tells whether the child is the subplan of an `Apply` (one level further down).
     pub fn for_each_child_mut(&mut self, visit: &mut dyn FnMut(&mut Plan, bool)) {
@@ -87,57 +211,6 @@ impl Plan {
         let mut below = 0;
         self.for_each_child(&mut |child, _| below = below.max(child.levels()));
         below + 1
-    }
-
-    /// The expressions of this node itself.
-    pub fn for_each_own_expr_mut(&mut self, visit: &mut dyn FnMut(&mut Expr)) {
-        match self {
-            Plan::Values { rows, .. } => rows.iter_mut().flatten().for_each(visit),
-            Plan::Scan(scan) => {
-                match &mut scan.access {
-                    Access::Range { prefix, lower, upper } => {
-                        prefix.iter_mut().for_each(&mut *visit);
-                        lower.iter_mut().chain(upper).for_each(|bound| visit(&mut bound.value));
-                    }
-                    Access::Points(keys) => keys.iter_mut().flatten().for_each(&mut *visit),
-                    Access::PointArray(operand)
-                    | Access::Search(Probe::Terms { operand, .. } | Probe::List { array: operand }) => visit(operand),
-                }
-                scan.filter.iter_mut().chain(&mut scan.limit).for_each(visit);
-            }
-            Plan::System { .. } | Plan::CteScan { .. } => {}
-            Plan::Lock { limit, .. } => limit.iter_mut().for_each(visit),
-            Plan::Cte { .. } | Plan::Recursive { .. } | Plan::SetOperation { .. } => {}
-            Plan::Filter { predicate, .. } => visit(predicate),
-            Plan::Project { expressions, .. } => expressions.iter_mut().for_each(visit),
-            Plan::Limit { limit, offset, .. } => limit.iter_mut().chain(offset).for_each(visit),
-            Plan::Join(join) => {
-                join.on.iter_mut().for_each(&mut *visit);
-                for (left, right) in &mut join.keys {
-                    visit(left);
-                    visit(right);
-                }
-            }
-            Plan::LookupJoin(join) => {
-                join.keys.iter_mut().chain(&mut join.filter).chain(&mut join.on).for_each(visit);
-            }
-            Plan::Apply { kind, .. } => kind.for_each_expr_mut(visit),
-            Plan::Aggregate { groups, aggregates, .. } => {
-                groups.iter_mut().for_each(&mut *visit);
-                aggregates.iter_mut().for_each(|call| aggregate_mut(call, visit));
-            }
-            Plan::Distinct { on, .. } => on.iter_mut().flatten().for_each(visit),
-            Plan::Sort { keys, limit, .. } => {
-                keys_mut(keys, visit);
-                limit.iter_mut().for_each(visit);
-            }
-            Plan::ProjectSet { functions, .. } => functions.iter_mut().for_each(|function| visit(&mut function.call)),
-            Plan::Window { calls, .. } => {
-                calls.iter_mut().for_each(|call| call.for_each_expr_mut(visit));
-            }
-            Plan::Sequence { calls, .. } => calls.iter_mut().flat_map(|call| &mut call.args).for_each(visit),
-            Plan::Change(change) => change.for_each_own_expr_mut(visit),
-        }
     }
 
     /// Every expression of the tree, with the number of `Apply` levels above it: an `Expr::Outer` of depth `levels + n` looks
@@ -185,11 +258,8 @@ impl Plan {
 
     /// Whether it gives other rows each time it runs, or changes something.
     pub fn is_volatile(&self) -> bool {
-        let mut found = matches!(self, Plan::Sequence { .. } | Plan::Lock { .. } | Plan::Change(_));
-        let mut copy = self.clone();
-        copy.for_each_expr_mut(0, &mut |expr, _| found |= expr.is_volatile());
-        self.for_each_child(&mut |child, _| found |= child.is_volatile());
-        found
+        self.any(&|node| matches!(node, Plan::Sequence { .. } | Plan::Lock { .. } | Plan::Change(_)))
+            || self.any_expr(Expr::is_volatile)
     }
 
     /// Whether any node calls a function of a user.
@@ -204,7 +274,8 @@ impl Plan {
 
     fn any_expr(&self, test: fn(&Expr) -> bool) -> bool {
         let mut found = false;
-        self.clone().for_each_expr_mut(0, &mut |expr, _| found |= test(expr));
+        self.for_each_own_expr(&mut |expr| found = found || test(expr));
+        self.for_each_child(&mut |child, _| found = found || child.any_expr(test));
         found
     }
 
@@ -299,29 +370,7 @@ pub fn rewrite_outer(expr: &mut Expr, levels: usize, rewrite: &mut dyn FnMut(usi
     expr.for_each_child_mut(&mut |child| rewrite_outer(child, levels, rewrite));
 }
 
-fn aggregate_mut(call: &mut AggregateCall, visit: &mut dyn FnMut(&mut Expr)) {
-    call.args.iter_mut().chain(&mut call.filter).for_each(&mut *visit);
-    keys_mut(&mut call.order_by, visit);
-}
-
-fn keys_mut(keys: &mut [SortKey], visit: &mut dyn FnMut(&mut Expr)) {
-    keys.iter_mut().for_each(|key| visit(&mut key.expr));
-}
-
 impl ApplyKind {
-    /// Its expressions. They are over a row of (input row, columns of the subplan).
-    pub(crate) fn for_each_expr_mut(&mut self, visit: &mut dyn FnMut(&mut Expr)) {
-        match self {
-            ApplyKind::Scalar { .. } | ApplyKind::Exists | ApplyKind::Array { .. } => {}
-            ApplyKind::Quantified { comparison, .. } => visit(comparison),
-            ApplyKind::Join { on, .. } => on.iter_mut().for_each(visit),
-            ApplyKind::Guarded { guard, kind } => {
-                visit(guard);
-                kind.for_each_expr_mut(visit);
-            }
-        }
-    }
-
     pub(crate) fn unguarded(&self) -> &ApplyKind {
         if let ApplyKind::Guarded { kind, .. } = self { kind } else { self }
     }
@@ -335,45 +384,6 @@ impl ApplyKind {
             ApplyKind::Join { .. } => None,
             ApplyKind::Guarded { kind, .. } => kind.value_type(),
         }
-    }
-}
-
-impl WindowCall {
-    /// Its expressions, those of an aggregate included.
-    pub(crate) fn for_each_expr_mut(&mut self, visit: &mut dyn FnMut(&mut Expr)) {
-        if let WindowFunction::Aggregate(aggregate) = &mut self.function {
-            aggregate_mut(aggregate, visit);
-        }
-        self.args.iter_mut().chain(&mut self.filter).chain(&mut self.partition_by).for_each(&mut *visit);
-        keys_mut(&mut self.order_by, visit);
-        for bound in [&mut self.frame.start, &mut self.frame.end] {
-            if let FrameBound::Preceding(expr) | FrameBound::Following(expr) = bound {
-                visit(expr);
-            }
-        }
-    }
-}
-
-impl Change {
-    fn for_each_own_expr_mut(&mut self, visit: &mut dyn FnMut(&mut Expr)) {
-        let returning = match self {
-            Change::Insert(insert) => {
-                if let Some(conflict) = &mut insert.on_conflict
-                    && let ConflictAction::Update { assignments, filter, .. } = &mut conflict.action
-                {
-                    assignments.iter_mut().for_each(|(_, expr)| visit(expr));
-                    filter.iter_mut().for_each(&mut *visit);
-                }
-                &mut insert.returning
-            }
-            Change::Update(update) => {
-                update.assignments.iter_mut().for_each(|(_, expr)| visit(expr));
-                &mut update.returning
-            }
-            Change::Delete(delete) => &mut delete.returning,
-            Change::Merge(_) => return,
-        };
-        returning.iter_mut().flat_map(|returning| &mut returning.expressions).for_each(visit);
     }
 }
 

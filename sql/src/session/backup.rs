@@ -24,6 +24,7 @@ pub(super) async fn transfer(session: &mut Session, portal: &mut Portal, stateme
         let verb = if statement.restores { "restore" } else { "back up" };
         return Err(SqlError::new(DENIED, format!("must be superuser to {verb} a database")));
     }
+    // Also for a restore, which opens the archive again: a location that is refused may hold a key, and must not reach the audit log.
     let request = Request::of(&database, statement)?;
     let (event, location) = (statement.tag().to_ascii_lowercase(), &statement.location.0);
     let record = |session: &Session, succeeded, what: &str| {

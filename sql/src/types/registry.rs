@@ -156,6 +156,8 @@ pub fn get(ty: DataType) -> Option<&'static TypeInfo> {
         Some(Kind::Enum) => Some(&USER_ENUM),
         Some(Kind::Domain) => Some(&USER_DOMAIN),
         Some(Kind::Composite | Kind::Row) => Some(&USER_COMPOSITE),
+        Some(Kind::Range) => Some(&USER_RANGE),
+        Some(Kind::Multirange) => Some(&USER_MULTIRANGE),
     }
 }
 
@@ -176,6 +178,10 @@ const USER_ENUM: TypeInfo = TypeInfo {
 const USER_DOMAIN: TypeInfo = TypeInfo { category: 'U', len: -1, kind: 'd', ..USER_ENUM };
 
 const USER_COMPOSITE: TypeInfo = TypeInfo { category: 'C', len: -1, kind: 'c', ..USER_ENUM };
+
+const USER_RANGE: TypeInfo = TypeInfo { category: 'R', len: -1, kind: 'r', ..USER_ENUM };
+
+const USER_MULTIRANGE: TypeInfo = TypeInfo { kind: 'm', ..USER_RANGE };
 
 const USER_ARRAY: TypeInfo = TypeInfo {
     oid: DataType::ANYARRAY,

@@ -7,6 +7,8 @@
 //! | `CET` | the zone with its summer time | an abbreviation: +1 | an abbreviation: +1 |
 //! | `Europe/Rome`, `UTC+3` (west) | IANA, POSIX | IANA, POSIX | IANA, POSIX |
 
+use std::{collections::BTreeMap, sync::LazyLock};
+
 use jiff::tz::{Offset, TimeZone};
 
 /// Finds a zone for the `TimeZone` setting.
@@ -22,10 +24,7 @@ pub fn find(name: &str) -> Option<TimeZone> {
 /// Finds a zone for `AT TIME ZONE`.
 pub fn find_for_conversion(name: &str) -> Option<TimeZone> {
     let name = name.trim();
-    match abbreviation(name) {
-        Some(seconds) => fixed(seconds),
-        None => full_name(name),
-    }
+    abbreviation(name).or_else(|| full_name(name))
 }
 
 /// A name of IANA's database, or what POSIX allows in `TZ`.
@@ -108,7 +107,7 @@ pub fn displacement(text: &str) -> Result<i32, NoDisplacement> {
     Ok(sign * (hours * 3600 + minutes * 60 + seconds))
 }
 
-/// Abbreviations that name one offset, in seconds: PostgreSQL's default set.
+/// Abbreviations with their offsets of today, in seconds: PostgreSQL's default set.
 #[rustfmt::skip]
 pub const ABBREVIATIONS: &[(&str, i32)] = &[
     ("ACDT", 37800), ("ACSST", 37800), ("ACST", 34200), ("ACT", -18000), ("ACWST", 31500), ("ADT", -10800),
@@ -145,10 +144,61 @@ pub const ABBREVIATIONS: &[(&str, i32)] = &[
     ("YEKST", 21600), ("YEKT", 18000), ("Z", 0), ("ZULU", 0),
 ];
 
-pub fn abbreviation(name: &str) -> Option<i32> {
+/// Abbreviations whose offset has changed over time, with the zones that tell it.
+#[rustfmt::skip]
+const CHANGING: &[(&str, &str)] = &[
+    ("AMST", "Asia/Yerevan"), ("ANAST", "Asia/Anadyr"), ("ANAT", "Asia/Anadyr"),
+    ("ARST", "America/Argentina/Buenos_Aires"), ("ART", "America/Argentina/Buenos_Aires"), ("AZST", "Asia/Baku"),
+    ("AZT", "Asia/Baku"), ("CKT", "Pacific/Rarotonga"), ("CLT", "America/Santiago"), ("DAVT", "Antarctica/Davis"),
+    ("EASST", "Pacific/Easter"), ("EAST", "Pacific/Easter"), ("FKST", "Atlantic/Stanley"),
+    ("FKT", "Atlantic/Stanley"), ("GEST", "Asia/Tbilisi"), ("GET", "Asia/Tbilisi"), ("GYT", "America/Guyana"),
+    ("IOT", "Indian/Chagos"), ("IRKST", "Asia/Irkutsk"), ("IRKT", "Asia/Irkutsk"), ("KGT", "Asia/Bishkek"),
+    ("KOST", "Pacific/Kosrae"), ("KRAST", "Asia/Krasnoyarsk"), ("KRAT", "Asia/Krasnoyarsk"),
+    ("LHDT", "Australia/Lord_Howe"), ("LINT", "Pacific/Kiritimati"), ("LKT", "Asia/Colombo"),
+    ("MAGST", "Asia/Magadan"), ("MAGT", "Asia/Magadan"), ("MAWT", "Antarctica/Mawson"), ("MSK", "Europe/Moscow"),
+    ("NOVST", "Asia/Novosibirsk"), ("NOVT", "Asia/Novosibirsk"), ("NUT", "Pacific/Niue"), ("OMSST", "Asia/Omsk"),
+    ("OMST", "Asia/Omsk"), ("PETST", "Asia/Kamchatka"), ("PETT", "Asia/Kamchatka"), ("PYT", "America/Asuncion"),
+    ("SGT", "Asia/Singapore"), ("TKT", "Pacific/Fakaofo"), ("TMT", "Asia/Ashgabat"), ("ULAT", "Asia/Ulaanbaatar"),
+    ("VET", "America/Caracas"), ("VLAST", "Asia/Vladivostok"), ("VLAT", "Asia/Vladivostok"),
+    ("VOLT", "Europe/Volgograd"), ("YAKST", "Asia/Yakutsk"), ("YAKT", "Asia/Yakutsk"), ("YEKT", "Asia/Yekaterinburg"),
+];
+
+/// The zone that an abbreviation stands for: one offset, or those that it has meant over time.
+pub fn abbreviation(name: &str) -> Option<TimeZone> {
+    static HISTORIES: LazyLock<BTreeMap<&str, TimeZone>> =
+        LazyLock::new(|| CHANGING.iter().filter_map(|(name, zone)| Some((*name, history(name, zone)?))).collect());
     let upper = name.to_ascii_uppercase();
     let index = ABBREVIATIONS.binary_search_by_key(&upper.as_str(), |(known, _)| known).ok()?;
-    Some(ABBREVIATIONS[index].1)
+    let (name, seconds) = ABBREVIATIONS[index];
+    let changes = CHANGING.iter().any(|(known, _)| *known == name);
+    changes.then(|| HISTORIES.get(name).cloned()).flatten().or_else(|| fixed(seconds))
+}
+
+/// At each instant the offset that `zone` has last called `abbreviation`, before that the first one. Where the database of zones
+/// has given up the abbreviation, the zone itself.
+fn history(abbreviation: &str, zone: &str) -> Option<TimeZone> {
+    let zone = TimeZone::get(zone).ok()?;
+    // The first version of the format has 32 bits for an instant.
+    let uses: Vec<(i32, i32)> = zone
+        .following(jiff::Timestamp::from_second(i32::MIN.into()).ok()?)
+        .map_while(|change| Some((i32::try_from(change.timestamp().as_second()).ok()?, change)))
+        .filter(|(_, change)| change.abbreviation() == abbreviation)
+        .map(|(at, change)| (at, change.offset().seconds()))
+        .take(u8::MAX.into())
+        .collect();
+    if uses.is_empty() {
+        return Some(zone);
+    }
+    // `jiff` makes a zone with transitions only of a TZif file (RFC 8536). Each transition gets a type of local time of its own.
+    let mut file = [&b"TZif"[..], &[0; 28]].concat();
+    file.extend(
+        [uses.len(), uses.len(), abbreviation.len() + 1].into_iter().flat_map(|count| (count as u32).to_be_bytes()),
+    );
+    file.extend(uses.iter().flat_map(|(at, _)| at.to_be_bytes()));
+    file.extend(0..uses.len() as u8);
+    file.extend(uses.iter().flat_map(|(_, offset)| offset.to_be_bytes().into_iter().chain([0, 0])));
+    file.extend(abbreviation.bytes().chain([0]));
+    TimeZone::tzif(abbreviation, &file).ok()
 }
 
 /// Seconds east of Greenwich at an instant (microseconds since 2000-01-01 UTC).

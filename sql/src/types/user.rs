@@ -9,7 +9,8 @@
 //! | 30 | set: made by a user |
 //! | 27–29 | [`Kind`] |
 //! | 26 | set: the array of the type with the same other bits |
-//! | 0–25 | a number, from a counter of its own |
+//! | 0–25 | a number, from a counter of its own; of a range or multirange only 0–20 |
+//! | 21–25 | of a range or multirange: the type of its values, by its place in [`SUBTYPES`] |
 //!
 //! Where its name is not at hand a type is written as a *reference*, `"#1073741825"`: in errors, until they leave the session, and
 //! in texts that are kept (defaults, checks, views), so that they outlive a rename. Type names are read in this form too.
@@ -21,7 +22,7 @@ use auth::privilege::Acl;
 use base::TableId;
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::{DataType, enumeration};
+use super::{DataType, described::range::RangeFamily, enumeration};
 
 /// What kinds of types users make. The order is stored in OIDs: new ones go to the end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,12 +33,26 @@ pub enum Kind {
     Composite,
     /// The type that each table and view has; its number is the relation's OID.
     Row,
+    Range,
+    /// Each range has one, with the same number.
+    Multirange,
 }
 
-const KINDS: [Kind; 4] = [Kind::Enum, Kind::Domain, Kind::Composite, Kind::Row];
+const KINDS: [Kind; 6] = [Kind::Enum, Kind::Domain, Kind::Composite, Kind::Row, Kind::Range, Kind::Multirange];
 const MADE_BY_USER: u32 = 1 << 30;
 const KIND_SHIFT: u32 = 27;
 const ARRAY: u32 = 1 << 26;
+const SUBTYPE_SHIFT: u32 = 21;
+
+/// The types that users can make ranges of. The order is stored in OIDs: new ones go to the end, and there is room for 32.
+#[rustfmt::skip]
+pub const SUBTYPES: [DataType; 30] = [
+    DataType::BOOL, DataType::BYTEA, DataType::INTERNAL_CHAR, DataType::NAME, DataType::INT2, DataType::INT4,
+    DataType::INT8, DataType::OID, DataType::FLOAT4, DataType::FLOAT8, DataType::NUMERIC, DataType::MONEY,
+    DataType::TEXT, DataType::VARCHAR, DataType::BPCHAR, DataType::CITEXT, DataType::DATE, DataType::TIME,
+    DataType::TIMETZ, DataType::TIMESTAMP, DataType::TIMESTAMPTZ, DataType::INTERVAL, DataType::INET, DataType::CIDR,
+    DataType::MACADDR, DataType::MACADDR8, DataType::BIT, DataType::VARBIT, DataType::UUID, DataType::JSONB,
+];
 
 impl Kind {
     /// The OID of a type of this kind; `None` when the number is too large for one.
@@ -46,6 +61,13 @@ impl Kind {
         let kind = KINDS.iter().position(|kind| *kind == self)? as u32;
         Some(DataType(MADE_BY_USER | kind << KIND_SHIFT | number))
     }
+}
+
+/// The OIDs of a range over `subtype` and of its multirange; `None` when the number is too large, or the type not among [`SUBTYPES`].
+pub fn range_oids(subtype: DataType, number: u64) -> Option<(DataType, DataType)> {
+    let place = SUBTYPES.iter().position(|known| *known == subtype).filter(|_| number >> SUBTYPE_SHIFT == 0)?;
+    let number = (place as u64) << SUBTYPE_SHIFT | number;
+    Kind::Range.oid(number).zip(Kind::Multirange.oid(number))
 }
 
 impl DataType {
@@ -57,7 +79,18 @@ impl DataType {
 
     /// Returns the number that a type of a user has got from its counter.
     pub fn serial_number(self) -> u32 {
-        self.0 & (ARRAY - 1)
+        let is_range = matches!(self.user_kind(), Some(Kind::Range | Kind::Multirange));
+        self.0 & (if is_range { 1 << SUBTYPE_SHIFT } else { ARRAY } - 1)
+    }
+
+    /// The range, the multirange and the type of their values, if it is one of the first two and made by a user.
+    pub(super) fn user_range_family(self) -> Option<RangeFamily> {
+        if !matches!(self.user_kind(), Some(Kind::Range | Kind::Multirange)) || self.0 & ARRAY != 0 {
+            return None;
+        }
+        let values = *SUBTYPES.get(((self.0 & (ARRAY - 1)) >> SUBTYPE_SHIFT) as usize)?;
+        let (range, multirange) = range_oids(values, self.serial_number().into())?;
+        Some(RangeFamily { range, multirange, values })
     }
 
     pub fn is_enum(self) -> bool {
@@ -103,7 +136,7 @@ pub struct UserType {
     /// Who may make columns of it; `None`: everybody.
     pub acl: Option<Acl>,
     pub definition: Definition,
-    /// OID of the collation that was named for a domain. A descriptor of an earlier version ends before it.
+    /// OID of the collation that was named for a domain or a range. A descriptor of an earlier version ends before it.
     #[serde(deserialize_with = "or_default")]
     pub collation: Option<u32>,
     /// The same for the attributes of a composite type, by their names.
@@ -117,6 +150,16 @@ pub enum Definition {
     Enum(Vec<enumeration::Label>),
     Domain(Domain),
     Composite(Vec<Attribute>),
+    /// With its `subtype_diff`. The OID tells the type of its values.
+    Range(Option<Difference>),
+    Multirange,
+}
+
+/// The function that tells how far apart two values of a range are. It is kept for dumps: PostgreSQL's GiST indexes alone call it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Difference {
+    BuiltIn(String),
+    Routine(u32),
 }
 
 /// A field of a composite type, or of any other row.
@@ -156,21 +199,29 @@ impl UserType {
     pub fn labels(&self) -> &[enumeration::Label] {
         match &self.definition {
             Definition::Enum(labels) => labels,
-            Definition::Domain(_) | Definition::Composite(_) => &[],
+            _ => &[],
         }
     }
 
     pub fn domain(&self) -> Option<&Domain> {
         match &self.definition {
             Definition::Domain(domain) => Some(domain),
-            Definition::Enum(_) | Definition::Composite(_) => None,
+            _ => None,
+        }
+    }
+
+    /// The OID of the routine that a range has as its `subtype_diff`.
+    pub fn difference_routine(&self) -> Option<u32> {
+        match self.definition {
+            Definition::Range(Some(Difference::Routine(oid))) => Some(oid),
+            _ => None,
         }
     }
 
     pub fn attributes(&self) -> Option<&[Attribute]> {
         match &self.definition {
             Definition::Composite(attributes) => Some(attributes),
-            Definition::Enum(_) | Definition::Domain(_) => None,
+            _ => None,
         }
     }
 }

@@ -42,7 +42,14 @@ pub(super) fn pg_depend(catalog: &SessionCatalog, output: &mut Output<'_>) {
         found.add((class::TRIGGER, trigger.oid, 0), (class::CONSTRAINT, trigger.constraint, 0), 'i');
     }
     snapshot.relations().for_each(|relation| found.relation(relation, catalog));
-    snapshot.routines.all().for_each(|routine| found.footprint((class::ROUTINE, routine.oid, 0)));
+    for routine in snapshot.routines.all() {
+        let address = (class::ROUTINE, routine.oid, 0);
+        found.footprint(address);
+        routine.defaults().for_each(|default| found.calls(address, default));
+        if routine.is_constructor() {
+            found.add(address, (class::TYPE, routine.returns.0, 0), 'i');
+        }
+    }
     for trigger in snapshot.routines.triggers() {
         found.add((class::TRIGGER, trigger.oid, 0), (class::RELATION, trigger.table.0, 0), 'a');
         found.add((class::TRIGGER, trigger.oid, 0), (class::ROUTINE, trigger.function, 0), 'n');
@@ -59,6 +66,9 @@ pub(super) fn pg_depend(catalog: &SessionCatalog, output: &mut Output<'_>) {
         found.footprint(address);
         ty.oid.array().into_iter().for_each(|array| found.add((class::TYPE, array.0, 0), address, 'i'));
         ty.attributes().into_iter().for_each(|_| found.add((class::RELATION, ty.oid.0, 0), address, 'i'));
+        if let Some(range) = ty.oid.range().filter(|range| *range != ty.oid) {
+            found.add(address, (class::TYPE, range.0, 0), 'i');
+        }
         let Some(domain) = ty.domain() else { continue };
         domain.default.iter().for_each(|default| found.text(address, default));
         for check in &domain.checks {
@@ -99,9 +109,14 @@ impl Dependencies<'_, '_> {
         }
     }
 
-    /// Adds the relations and functions that a kept text names. It has functions in quotes, with their schemas.
+    /// Adds the relations and functions that a kept text names.
     fn text(&mut self, object: Address, text: &str) {
         footprint::named_relations(text).for_each(|oid| self.add(object, (class::RELATION, oid, 0), 'n'));
+        self.calls(object, text);
+    }
+
+    /// Adds the functions that a kept text calls. It has them in quotes, with their schemas.
+    fn calls(&mut self, object: Address, text: &str) {
         if !text.contains("\"(") {
             return;
         }

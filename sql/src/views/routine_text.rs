@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use super::{definition, key_triggers, members, support, types::function_oid};
+use super::{definition, functions::with_relation_names, key_triggers, members, support, types::function_oid};
 use crate::{
     bind::{Subject, extension_of},
     catalog::{
         CatalogView, Routine, SessionCatalog, Trigger, builtin,
-        routine::{Event, Language, Mode, Parameter, declared_type},
+        routine::{Event, Mode, Parameter, declared_type},
     },
     expr::function::{self, Volatility},
     names::quote_identifier,
@@ -70,11 +70,16 @@ fn arguments(catalog: &SessionCatalog, routine: &Routine, complete: bool) -> Str
     let shown = shown.map(|given| {
         let text = parameter(catalog, given, routine.is_procedure);
         match &given.default {
-            Some(default) if complete => format!("{text} DEFAULT {}", with_names(default, catalog)),
+            Some(default) if complete => format!("{text} DEFAULT {}", shown_default(catalog, default)),
             _ => text,
         }
     });
     shown.collect::<Vec<_>>().join(", ")
+}
+
+/// Returns the default of a parameter, with schemas wherever the search path does not find a name.
+pub(super) fn shown_default(catalog: &SessionCatalog, default: &str) -> String {
+    with_relation_names(catalog, &definition::expression(catalog, default, Subject::Nothing, false))
 }
 
 fn result(catalog: &SessionCatalog, routine: &Routine) -> String {
@@ -95,7 +100,7 @@ fn definition(catalog: &SessionCatalog, routine: &Routine) -> String {
     if !routine.is_procedure {
         text.push_str(&format!(" RETURNS {}\n", result(catalog, routine)));
     }
-    text.push_str(if routine.language == Language::Sql { " LANGUAGE sql\n" } else { " LANGUAGE plpgsql\n" });
+    text.push_str(&format!(" LANGUAGE {}\n", routine.language.name()));
     let mut attributes = String::new();
     let given = [
         (routine.volatility == Volatility::Immutable, " IMMUTABLE"),

@@ -9,11 +9,20 @@ use crate::{
         routine::{Event, Language, Mode, Timing},
     },
     expr::function::Volatility,
-    types::{Array, DataType, Value, user::with_names},
+    types::{Array, DataType, Value},
 };
 
 /// `pg_language.oid` of PL/pgSQL.
 pub(crate) const PLPGSQL_OID: u32 = 13563;
+
+/// `pg_language.oid`.
+pub(super) fn language_oid(language: Language) -> u32 {
+    match language {
+        Language::Internal => 12,
+        Language::Sql => 14,
+        Language::PlPgSql => PLPGSQL_OID,
+    }
+}
 
 impl SystemViews {
     pub(super) fn pg_proc_of_users(&self, output: &mut Output<'_>) {
@@ -25,14 +34,15 @@ impl SystemViews {
             let has_names = parameters.iter().any(|parameter| !parameter.name.is_empty());
             let list =
                 |there: bool, element, values: Vec<Value>| if there { array(element, values) } else { Value::Null };
-            let defaults: Vec<&str> = parameters.iter().filter_map(|one| one.default.as_deref()).collect();
+            let defaults =
+                Vec::from_iter(routine.defaults().map(|one| routine_text::shown_default(&self.catalog, one)));
             let settings = routine.settings.iter().map(|(name, value)| text(format!("{name}={value}"))).collect();
             output.row([
                 ("oid", oid(routine.oid)),
                 ("proname", text(routine.name.as_str())),
                 ("pronamespace", oid(routine.schema_oid)),
                 ("proowner", self.role_oid(&routine.owner)),
-                ("prolang", oid(if routine.language == Language::Sql { 14 } else { PLPGSQL_OID })),
+                ("prolang", oid(language_oid(routine.language))),
                 ("procost", Value::Float4(routine.cost.unwrap_or(100.0))),
                 ("prorows", Value::Float4(routine.rows.unwrap_or(if routine.returns_set { 1000.0 } else { 0.0 }))),
                 ("provariadic", oid(variadic.and_then(|last| last.ty.element()).map_or(0, |element| element.0))),
@@ -64,14 +74,7 @@ impl SystemViews {
                     "proargnames",
                     list(has_names, DataType::TEXT, parameters.iter().map(|one| text(one.name.as_str())).collect()),
                 ),
-                (
-                    "proargdefaults",
-                    if defaults.is_empty() {
-                        Value::Null
-                    } else {
-                        text(with_names(&defaults.join(", "), &self.catalog))
-                    },
-                ),
+                ("proargdefaults", if defaults.is_empty() { Value::Null } else { text(defaults.join(", ")) }),
                 ("prosrc", text(if routine.is_standard_body { "" } else { &routine.body })),
                 ("prosqlbody", if routine.is_standard_body { text(routine.body.as_str()) } else { Value::Null }),
                 ("proconfig", list(!routine.settings.is_empty(), DataType::TEXT, settings)),
@@ -144,7 +147,7 @@ impl SystemViews {
                     "routine_definition",
                     if reader.knows_owner(&routine.owner) { text(routine.body.as_str()) } else { Value::Null },
                 ),
-                ("external_language", text(if routine.language == Language::Sql { "SQL" } else { "PLPGSQL" })),
+                ("external_language", text(routine.language.name().to_uppercase())),
                 ("is_deterministic", yes_no(routine.volatility == Volatility::Immutable)),
                 ("parameter_style", text("GENERAL")),
                 ("sql_data_access", text("MODIFIES")),
@@ -184,7 +187,7 @@ impl SystemViews {
                         parameter
                             .default
                             .as_deref()
-                            .map_or(Value::Null, |default| text(with_names(default, &self.catalog))),
+                            .map_or(Value::Null, |default| text(routine_text::shown_default(&self.catalog, default))),
                     ),
                 ];
                 row.extend(self.type_columns(&Column::plain(ColumnId(0), String::new(), parameter.ty, -1)));

@@ -6,9 +6,22 @@ use super::{
 };
 use crate::{
     bind::extension_of,
-    catalog::{details::Method, remarks::COLLATIONS, role::BOOTSTRAP_OID, system::PG_CATALOG_OID, types::row_type},
+    catalog::{
+        details::{IndexOptions, Method},
+        remarks::COLLATIONS,
+        role::BOOTSTRAP_OID,
+        routine::Language,
+        system::PG_CATALOG_OID,
+        types::row_type,
+    },
+    encode::classes,
     expr::function::{self, Volatility},
-    types::{DataType, Value, described::range, registry, user::Domain},
+    types::{
+        DataType, Value,
+        described::range::{self, RangeFamily},
+        registry,
+        user::{Definition, Difference, Domain},
+    },
 };
 
 /// `typalign`, which tells nothing here: values are not laid out as in PostgreSQL.
@@ -153,16 +166,29 @@ impl SystemViews {
     }
 
     pub(super) fn pg_range(&self, output: &mut Output<'_>) {
-        for (range, multirange, values) in range::types() {
-            output.row([
+        let row = |RangeFamily { range, multirange, values }, named_collation: Option<u32>| {
+            let class = classes::of_key(&IndexOptions::default(), 0, values);
+            vec![
                 ("rngtypid", oid(range.0)),
                 ("rngsubtype", oid(values.0)),
                 ("rngmultitypid", oid(multirange.0)),
-                ("rngcollation", oid(0)),
-                ("rngsubopc", oid(0)),
-                function_column(*range, "rngcanonical"),
-                function_column(*range, "rngsubdiff"),
-            ]);
+                ("rngcollation", oid(named_collation.unwrap_or(collation(values)))),
+                ("rngsubopc", oid(class.map_or(0, |class| class.oid))),
+                function_column(range, "rngcanonical"),
+            ]
+        };
+        for family in range::built_in() {
+            output.row(row(family, None).into_iter().chain([function_column(family.range, "rngsubdiff")]));
+        }
+        for ty in self.catalog.snapshot.types() {
+            let (Definition::Range(difference), Some(family)) = (&ty.definition, ty.oid.range_family()) else {
+                continue;
+            };
+            let difference = match difference {
+                Some(Difference::BuiltIn(name)) => support::named(name),
+                _ => ty.difference_routine(),
+            };
+            output.row(row(family, ty.collation).into_iter().chain([("rngsubdiff", oid(difference.unwrap_or(0)))]));
         }
     }
 
@@ -222,7 +248,8 @@ impl SystemViews {
     }
 
     pub(super) fn pg_language(&self, output: &mut Output<'_>) {
-        for (id, name) in [(12, "internal"), (14, "sql"), (super::routines::PLPGSQL_OID, "plpgsql")] {
+        for language in [Language::Internal, Language::Sql, Language::PlPgSql] {
+            let (id, name) = (super::routines::language_oid(language), language.name());
             output.row([
                 ("oid", oid(id)),
                 ("lanname", text(name)),

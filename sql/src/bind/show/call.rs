@@ -1,5 +1,7 @@
 //! Calls, and the forms that bring their own brackets or words.
 
+use std::sync::Arc;
+
 use sqlparser::ast::{self, AccessExpr, Expr as Syntax, FunctionArguments};
 
 use super::expr::{Binding, ExprPrinter, bare, operand_types};
@@ -8,6 +10,7 @@ use crate::{
         call::{is_star, plain_args},
         scope::{column_and_rest, qualified},
     },
+    catalog::Routine,
     expr::{Expr, function, resolve},
     names::{fold, quote_identifier},
     types::DataType,
@@ -134,7 +137,12 @@ impl ExprPrinter<'_> {
             let is_visible = !function::exists(&name)
                 && !visible.is_empty()
                 && visible.iter().all(|routine| routine.schema == schema);
-            let types = chosen.filter(|_| declared.len() == routines.len()).map_or(actual, |(types, _)| types);
+            // One with another number of parameters may be meant only by way of defaults or an array.
+            let is_rival = |routine: &Arc<Routine>| {
+                routine.inputs().count() != actual.len()
+                    && (routine.is_variadic() || routine.defaults().next().is_some())
+            };
+            let types = chosen.filter(|_| !routines.iter().any(is_rival)).map_or(actual, |(types, _)| types);
             return Some((if is_visible { shown } else { format!("{}.{shown}", quote_identifier(&schema)) }, types));
         }
         Some(match (name.as_str(), &actual[..]) {

@@ -42,6 +42,8 @@ pub enum Subject<'s> {
     OldAndNew(&'s Arc<Relation>),
     /// The check of a domain over this type.
     Value(DataType),
+    /// The default of a parameter.
+    Nothing,
 }
 
 /// Returns a kept expression as it is shown. `is_pretty`: with fewer parentheses.
@@ -49,6 +51,7 @@ pub fn show_expression(text: &str, subject: Subject<'_>, is_pretty: bool, catalo
     let scope = match subject {
         Subject::Row(relation) => Scope::of_relation(relation, None, None),
         Subject::OldAndNew(relation) => Scope::of_trigger(relation),
+        Subject::Nothing => Scope::default(),
         Subject::Value(ty) => Scope::of_columns(
             "",
             &[OutputColumn { name: "value".to_owned(), ty, typmod: -1, origin: None, domain: None }],

@@ -158,6 +158,11 @@ macro_rules! float_pair {
 
 fn floats(registry: &mut Registry) {
     float_pair!(registry, f64, f64, "float8", "float8");
+    // The usual `subtype_diff` of a range.
+    define!(registry, "float8mi(float8, float8) float8", |_, a: f64, b: f64| checked(
+        a - b,
+        a.is_finite() && b.is_finite()
+    ));
     float_pair!(registry, f32, f64, "float4", "float8");
     float_pair!(registry, f64, f32, "float8", "float4");
     define!(registry, "+(float4, float4) float4", |_, a: f32, b: f32| {

@@ -41,6 +41,16 @@ fn find_current_row(call: &Call<'_>, cursor: &Value, oid: &Value, table: &Value)
     }
 }
 
+/// Returns the call of a constructor of the range or multirange `ty`, with an argument for each of its parameters.
+pub fn constructor(ty: DataType, mut args: Vec<Expr>) -> Result<Expr> {
+    if ty.is_range() {
+        args.resize(3, Expr::constant(Value::text("[)"), DataType::TEXT));
+        return call("<range>", args, ty);
+    }
+    args.resize(1, Expr::Array { element: ty.range().unwrap_or(ty), elements: Vec::new() });
+    call("<multirange>", args, ty)
+}
+
 /// Returns `name(…, VARIADIC array)`: the elements of the last argument are further arguments.
 pub fn variadic_call(name: &str, schema: Option<&str>, mut args: Vec<Expr>) -> Result<Expr> {
     let no_array = || SqlError::new(SqlState::DATATYPE_MISMATCH, "VARIADIC argument must be an array");

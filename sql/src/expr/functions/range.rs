@@ -9,7 +9,7 @@ use crate::{
         convert::IntoValue,
         described::{
             Describe,
-            range::{self, Cut, Multirange, Range, Span, contains, hull, inclusive, overlaps},
+            range::{self, Cut, Multirange, Range, RangeFamily, Span, contains, hull, inclusive, overlaps},
         },
         registry as types,
     },
@@ -49,9 +49,33 @@ fn made(call: &Call<'_>, lower: &Value, upper: &Value, flags: (bool, bool)) -> R
     Range::new(call.ty, (bound(lower), flags.0), (bound(upper), flags.1)).map(IntoValue::into_value)
 }
 
+fn joined(call: &Call<'_>, ranges: &[Value]) -> Result<Value> {
+    if ranges.iter().any(Value::is_null) {
+        return Err(SqlError::new(SqlState("22004"), "multirange values cannot contain null members"));
+    }
+    Ok(Multirange::new(call.ty, ranges.iter().flat_map(spans).cloned().collect()).into_value())
+}
+
+/// Those in angle brackets serve the ranges of users (`internal::constructor`).
 fn constructors(registry: &mut Registry) {
-    for (range, multirange, values) in range::types() {
-        let name = |ty: &DataType| types::get(*ty).map_or("", |info| info.name);
+    registry
+        .add(
+            "<range>(any, any, text) any",
+            Body::Three(|call, lower, upper, flags| made(call, lower, upper, flags_of(flags)?)),
+        )
+        .null_aware();
+    registry.add(
+        "<multirange>(any) any",
+        Body::One(|call, ranges| match ranges {
+            Value::Array(array) if matches!(array.values.first(), Some(Value::Array(_))) => {
+                Err(SqlError::new(SqlState("21000"), "multiranges cannot be constructed from multidimensional arrays"))
+            }
+            Value::Array(array) => joined(call, &array.values),
+            range => joined(call, std::slice::from_ref(range)),
+        }),
+    );
+    for RangeFamily { range, multirange, values } in range::built_in() {
+        let name = |ty: DataType| types::get(ty).map_or("", |info| info.name);
         let (range, multirange, values) = (name(range), name(multirange), name(values));
         registry
             .add(
@@ -74,10 +98,7 @@ fn constructors(registry: &mut Registry) {
                 leak(format!("{multirange}(variadic {range}) {multirange}")),
                 Body::Many(|call, ranges| match ranges {
                     [Value::Null] => Ok(Value::Null),
-                    _ if ranges.iter().any(Value::is_null) => {
-                        Err(SqlError::new(SqlState("22004"), "multirange values cannot contain null members"))
-                    }
-                    _ => Ok(Multirange::new(call.ty, ranges.iter().flat_map(spans).cloned().collect()).into_value()),
+                    _ => joined(call, ranges),
                 }),
             )
             .null_aware();
@@ -208,7 +229,7 @@ fn arithmetic(registry: &mut Registry) {
 
 /// `range_agg`: all that lies in any of the ranges, of which there is one.
 pub(crate) fn gathered(values: &[Value]) -> Value {
-    let found = values.first().map(crate::types::binary::type_of).and_then(DataType::range_values);
+    let found = values.first().map(crate::types::binary::type_of);
     let Some(ty) = found.and_then(DataType::multirange) else { return Value::Null };
     Multirange::new(ty, values.iter().flat_map(spans).cloned().collect()).into_value()
 }

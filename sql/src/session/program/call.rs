@@ -180,10 +180,7 @@ pub(super) async fn end_within(session: &mut Session, commit: bool, chain: bool)
 pub(super) fn variable_for(call: &ast::Function, place: usize, parameter: &str) -> Option<Vec<String>> {
     let ast::FunctionArguments::List(list) = &call.args else { return None };
     let argument = list.args.iter().enumerate().find_map(|(at, argument)| match argument {
-        ast::FunctionArg::Named { name, arg, .. }
-        | ast::FunctionArg::ExprNamed { name: ast::Expr::Identifier(name), arg, .. } => {
-            (fold(name) == parameter).then_some(arg)
-        }
+        ast::FunctionArg::Named { name, arg, .. } => (fold(name) == parameter).then_some(arg),
         ast::FunctionArg::Unnamed(arg) if at == place => Some(arg),
         _ => None,
     });

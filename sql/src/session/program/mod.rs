@@ -195,6 +195,7 @@ pub(super) fn call_routine<'a>(
         let result = match routine.language {
             Language::Sql => run_sql_function(session, &routine, &call.types, args).await,
             Language::PlPgSql => run_function(session, &routine, &call.types, args).await,
+            Language::Internal => Err(SqlError::internal("a constructor that the binder has not replaced")),
         };
         leave(session, outside)?;
         let values = result?;

@@ -100,8 +100,8 @@ impl Frame<'_> {
     }
 
     pub async fn assert(&mut self, condition: &Sql, message: Option<&Sql>) -> Result<()> {
-        let is_off = |value: String| matches!(&*value.to_ascii_lowercase(), "off" | "false" | "no" | "0");
-        let is_checked = !self.session.variables.settings.show("plpgsql.check_asserts").is_some_and(is_off);
+        let setting = self.session.variables.settings.show("plpgsql.check_asserts");
+        let is_checked = setting.and_then(|value| crate::settings::parse_bool(&value)).unwrap_or(true);
         if !is_checked || self.condition(condition).await? {
             return Ok(());
         }

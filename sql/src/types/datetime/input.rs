@@ -157,6 +157,8 @@ struct Moment {
     label: Option<Label>,
     /// For TIME: numbers are never dates.
     only_time: bool,
+    /// The zone was given by an abbreviation, which has an offset even without a date: that of today.
+    is_abbreviated: bool,
     /// The text has one field.
     alone: bool,
 }
@@ -422,8 +424,8 @@ impl Moment {
     }
 
     fn take_word(&mut self, text: &str, next: Option<&Field>, options: &FormatOptions) -> Read<u32> {
-        if let Some(seconds) = timezone::abbreviation(text) {
-            self.zone = timezone::fixed(seconds);
+        if let Some(zone) = timezone::abbreviation(text) {
+            (self.zone, self.is_abbreviated) = (Some(zone), true);
             return Ok(ZONE);
         }
         let Some(word) = word(text) else {
@@ -518,7 +520,8 @@ impl Moment {
             self.micros = self.micros % NOON + if afternoon { NOON } else { 0 };
         }
         // Which offset a zone has depends on the day.
-        let needs_date = !self.only_time || self.zone.as_ref().is_some_and(|zone| zone.to_fixed_offset().is_err());
+        let varies = self.zone.as_ref().is_some_and(|zone| zone.to_fixed_offset().is_err());
+        let needs_date = !self.only_time || varies && !self.is_abbreviated;
         if self.seen & DATE == DATE || !needs_date { Ok(()) } else { Err(Failure::Syntax) }
     }
 

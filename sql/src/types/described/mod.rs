@@ -86,7 +86,7 @@ pub struct Conversion {
 }
 
 macro_rules! described {
-    ($($name:ident($rust:ty): $($ty:ident)|+;)+) => {
+    ($($name:ident($rust:ty): $types:pat $(if $guard:expr)?,)+) => {
         /// A value of one of these types.
         #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         pub enum Described {
@@ -95,7 +95,7 @@ macro_rules! described {
 
         /// Whether a type is one of these.
         pub fn is_one(ty: DataType) -> bool {
-            matches!(ty, $($(DataType::$ty)|+)|+)
+            $(matches!(ty, $types $(if $guard)?))||+
         }
 
         impl Described {
@@ -106,7 +106,7 @@ macro_rules! described {
             /// `None`: the type is none of these.
             pub fn parse(text: &str, ty: DataType, options: &FormatOptions) -> Result<Option<Described>> {
                 Ok(match ty {
-                    $($(DataType::$ty)|+ => Some(Described::$name(<$rust>::parse(text, ty, options)?)),)+
+                    $($types $(if $guard)? => Some(Described::$name(<$rust>::parse(text, ty, options)?)),)+
                     _ => None,
                 })
             }
@@ -121,14 +121,14 @@ macro_rules! described {
 
             pub fn receive(input: &mut &[u8], ty: DataType) -> Result<Option<Described>> {
                 Ok(match ty {
-                    $($(DataType::$ty)|+ => Some(Described::$name(<$rust>::receive(input, ty)?)),)+
+                    $($types $(if $guard)? => Some(Described::$name(<$rust>::receive(input, ty)?)),)+
                     _ => None,
                 })
             }
 
             pub fn key_types(ty: DataType) -> Vec<DataType> {
                 match ty {
-                    $($(DataType::$ty)|+ => <$rust>::key_types(ty),)+
+                    $($types $(if $guard)? => <$rust>::key_types(ty),)+
                     _ => Vec::new(),
                 }
             }
@@ -139,7 +139,7 @@ macro_rules! described {
 
             pub fn from_key(ty: DataType, parts: Vec<Value>) -> Option<Described> {
                 match ty {
-                    $($(DataType::$ty)|+ => <$rust>::from_key(ty, parts).map(Described::$name),)+
+                    $($types $(if $guard)? => <$rust>::from_key(ty, parts).map(Described::$name),)+
                     _ => None,
                 }
             }
@@ -174,19 +174,19 @@ macro_rules! described {
 
 // The order is that of the variants as values travel: new ones go to the end.
 described! {
-    Inet(Inet): INET | CIDR;
-    Mac(Mac): MACADDR | MACADDR8;
-    TimeTz(TimeTz): TIMETZ;
-    Bits(Bits): BIT | VARBIT;
-    Range(Range): INT4RANGE | INT8RANGE | NUMRANGE | DATERANGE | TSRANGE | TSTZRANGE;
-    Multirange(Multirange): INT4MULTIRANGE | INT8MULTIRANGE | NUMMULTIRANGE | DATEMULTIRANGE | TSMULTIRANGE | TSTZMULTIRANGE;
-    Money(Money): MONEY;
-    TsVector(TsVector): TSVECTOR;
-    TsQuery(TsQuery): TSQUERY;
-    CiText(CiText): CITEXT;
-    Hstore(Hstore): HSTORE;
-    Padded(Padded): BPCHAR;
-    RefCursor(RefCursor): REFCURSOR;
+    Inet(Inet): DataType::INET | DataType::CIDR,
+    Mac(Mac): DataType::MACADDR | DataType::MACADDR8,
+    TimeTz(TimeTz): DataType::TIMETZ,
+    Bits(Bits): DataType::BIT | DataType::VARBIT,
+    Range(Range): ty if ty.is_range(),
+    Multirange(Multirange): ty if ty.is_multirange(),
+    Money(Money): DataType::MONEY,
+    TsVector(TsVector): DataType::TSVECTOR,
+    TsQuery(TsQuery): DataType::TSQUERY,
+    CiText(CiText): DataType::CITEXT,
+    Hstore(Hstore): DataType::HSTORE,
+    Padded(Padded): DataType::BPCHAR,
+    RefCursor(RefCursor): DataType::REFCURSOR,
 }
 
 static CONVERSIONS: LazyLock<BTreeMap<(DataType, DataType), &'static Conversion>> = LazyLock::new(|| {
@@ -195,7 +195,6 @@ static CONVERSIONS: LazyLock<BTreeMap<(DataType, DataType), &'static Conversion>
         mac::CONVERSIONS,
         timetz::CONVERSIONS,
         bits::CONVERSIONS,
-        range::CONVERSIONS,
         money::CONVERSIONS,
         citext::CONVERSIONS,
         hstore::CONVERSIONS,
@@ -204,6 +203,9 @@ static CONVERSIONS: LazyLock<BTreeMap<(DataType, DataType), &'static Conversion>
 });
 
 pub fn conversion(from: DataType, to: DataType) -> Option<&'static Conversion> {
+    if from.is_range() && from.multirange() == Some(to) {
+        return Some(&range::WIDENING);
+    }
     if is_one(from) || is_one(to) { CONVERSIONS.get(&(from, to)).copied() } else { None }
 }
 

@@ -2,8 +2,8 @@
 //!
 //! A range is kept as what lies between two *cuts*: a cut is a place on the line of all values where there is none of them, before or
 //! behind a value or beyond all. `[1,5)` is from before 1 to before 5. So inclusive and exclusive bounds, and infinite ones, need no
-//! cases of their own: what lies before, within, or next to what follows from the order of the cuts. Of types whose values have
-//! neighbours, behind a value is before the next one, which is how PostgreSQL shows them.
+//! cases of their own: what lies before, within, or next to what follows from the order of the cuts. Of the built-in ranges whose values
+//! have neighbours, behind a value is before the next one, which is how PostgreSQL shows them.
 
 use bytes::{Buf, BufMut, BytesMut};
 use serde::{Deserialize, Serialize};
@@ -33,32 +33,46 @@ const TYPES: [(DataType, DataType, DataType); 6] = [
     (DataType::TSTZRANGE, DataType::TSTZMULTIRANGE, DataType::TIMESTAMPTZ),
 ];
 
-/// Range, multirange and type of their values, of each kind of ranges.
-pub fn types() -> &'static [(DataType, DataType, DataType)] {
-    &TYPES
+/// A type of ranges, that of its multiranges, and that of their values.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RangeFamily {
+    pub range: DataType,
+    pub multirange: DataType,
+    pub values: DataType,
+}
+
+/// The families that are built in.
+pub fn built_in() -> impl Iterator<Item = RangeFamily> {
+    TYPES.iter().map(|&(range, multirange, values)| RangeFamily { range, multirange, values })
 }
 
 impl DataType {
+    /// The family of a range or a multirange.
+    pub fn range_family(self) -> Option<RangeFamily> {
+        self.user_range_family().or_else(|| built_in().find(|family| family.range == self || family.multirange == self))
+    }
+
     pub fn is_range(self) -> bool {
-        TYPES.iter().any(|(range, ..)| *range == self)
+        self.range() == Some(self)
     }
 
     pub fn is_multirange(self) -> bool {
-        TYPES.iter().any(|(_, multirange, _)| *multirange == self)
+        self.multirange() == Some(self)
     }
 
     /// What a range or multirange has values of.
     pub fn range_values(self) -> Option<DataType> {
-        TYPES.iter().find(|(range, multirange, _)| [*range, *multirange].contains(&self)).map(|found| found.2)
+        Some(self.range_family()?.values)
     }
 
-    /// The type of ranges over these values.
+    /// The type of the ranges of a multirange; of a range, itself.
     pub fn range(self) -> Option<DataType> {
-        TYPES.iter().find(|(.., values)| *values == self).map(|found| found.0)
+        Some(self.range_family()?.range)
     }
 
+    /// The multirange of a range; of a multirange, itself.
     pub fn multirange(self) -> Option<DataType> {
-        TYPES.iter().find(|(.., values)| *values == self).map(|found| found.1)
+        Some(self.range_family()?.multirange)
     }
 }
 
@@ -133,7 +147,14 @@ impl Range {
         if low >= high {
             return Ok(Range { ty, span: None });
         }
-        Ok(Range::of_span(ty, Some((low.canonical()?, high.canonical()?))))
+        // Ranges of users have no canonical form, whatever their values.
+        let span = if ty.user_kind().is_some() { (low, high) } else { (low.canonical()?, high.canonical()?) };
+        Ok(Range::of_span(ty, Some(span)))
+    }
+
+    /// Its type, for a copy in a database where that has another OID.
+    pub fn ty_mut(&mut self) -> &mut DataType {
+        &mut self.ty
     }
 
     pub fn of_span(ty: DataType, span: Option<Span>) -> Range {
@@ -345,24 +366,14 @@ fn span_bytes(span: &Span) -> usize {
         + [&span.0, &span.1].into_iter().filter_map(|cut| cut.value()).map(Value::size_bytes).sum::<usize>()
 }
 
-const fn widened(from: DataType, to: DataType) -> Conversion {
-    Conversion {
-        from,
-        to,
-        context: CastContext::Explicit,
-        convert: |value, _, _| {
-            let range: &Range = FromValue::from_value(value)?;
-            let ty = range.values().multirange().unwrap_or(DataType::INT4MULTIRANGE);
-            Ok(Multirange::new(ty, range.spans().to_vec()).into_value())
-        },
-    }
-}
-
-pub(super) const CONVERSIONS: &[Conversion] = &[
-    widened(TYPES[0].0, TYPES[0].1),
-    widened(TYPES[1].0, TYPES[1].1),
-    widened(TYPES[2].0, TYPES[2].1),
-    widened(TYPES[3].0, TYPES[3].1),
-    widened(TYPES[4].0, TYPES[4].1),
-    widened(TYPES[5].0, TYPES[5].1),
-];
+/// From any range to its own multirange.
+pub(super) const WIDENING: Conversion = Conversion {
+    from: DataType::ANYRANGE,
+    to: DataType::ANYMULTIRANGE,
+    context: CastContext::Explicit,
+    convert: |value, _, _| {
+        let range: &Range = FromValue::from_value(value)?;
+        let ty = range.ty.multirange().unwrap_or(DataType::INT4MULTIRANGE);
+        Ok(Multirange::new(ty, range.spans().to_vec()).into_value())
+    },
+};

@@ -68,7 +68,7 @@ pub(crate) fn samples(ty: DataType) -> BoxedStrategy<Value> {
         DataType::MONEY => any::<i64>().prop_map(|cents| Money(cents).into_value()).boxed(),
         ty if ty.is_range() => range(ty).prop_map(IntoValue::into_value).boxed(),
         ty if ty.is_multirange() => {
-            let ranges = prop::collection::vec(range(ty.range_values().unwrap().range().unwrap()), 0..4);
+            let ranges = prop::collection::vec(range(ty.range().unwrap()), 0..4);
             let made = move |ranges: Vec<Range>| {
                 Multirange::new(ty, ranges.iter().flat_map(|range| range.spans()).cloned().collect()).into_value()
             };

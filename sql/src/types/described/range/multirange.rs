@@ -29,8 +29,13 @@ impl Multirange {
         &self.spans
     }
 
+    /// Its type, for a copy in a database where that has another OID.
+    pub fn ty_mut(&mut self) -> &mut DataType {
+        &mut self.ty
+    }
+
     fn range_type(&self) -> DataType {
-        self.ty.range_values().and_then(DataType::range).unwrap_or(DataType::INT4RANGE)
+        self.ty.range().unwrap_or(DataType::INT4RANGE)
     }
 
     pub fn ranges(&self) -> impl Iterator<Item = Range> {
@@ -148,7 +153,7 @@ impl Describe for Multirange {
             let message = format!("malformed multirange literal: \"{text}\"");
             SqlError::new(SqlState::INVALID_TEXT_REPRESENTATION, message).detail(detail)
         };
-        let range = ty.range_values().and_then(DataType::range).unwrap_or(DataType::INT4RANGE);
+        let range = ty.range().unwrap_or(DataType::INT4RANGE);
         let skip = |rest: &'_ str| rest.len() - rest.trim_start_matches(is_space).len();
         let opened = text[skip(text)..].strip_prefix('{');
         let mut rest = opened.ok_or_else(|| malformed("Missing left brace."))?;
@@ -211,7 +216,7 @@ impl Describe for Multirange {
     }
 
     fn receive(input: &mut &[u8], ty: DataType) -> Result<Multirange> {
-        let range = ty.range_values().and_then(DataType::range).ok_or_else(malformed)?;
+        let range = ty.range().ok_or_else(malformed)?;
         let count = take(input, 4)?.get_u32();
         let mut spans = Vec::new();
         for _ in 0..count {
@@ -226,7 +231,7 @@ impl Describe for Multirange {
     }
 
     fn key_types(ty: DataType) -> Vec<DataType> {
-        ty.range_values().and_then(DataType::range).and_then(DataType::array).into_iter().collect()
+        ty.range().and_then(DataType::array).into_iter().collect()
     }
 
     fn key(&self) -> Vec<Value> {
