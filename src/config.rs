@@ -28,7 +28,9 @@ pub struct File {
     pub log: Option<String>,
     pub cluster: Option<String>,
     pub data: Option<PathBuf>,
+    #[serde(deserialize_with = "listen_address_in_file")]
     pub sql_addr: Option<SocketAddr>,
+    #[serde(deserialize_with = "listen_address_in_file")]
     pub metrics_addr: Option<SocketAddr>,
     /// Of a node; and of a gateway where its own part does not say.
     pub secrets: Option<PathBuf>,
@@ -44,6 +46,7 @@ pub struct File {
     pub nodes: BTreeMap<String, String>,
     pub node: NodeSettings,
     pub gateway: GatewaySettings,
+    #[serde(deserialize_with = "listen_address_in_file")]
     pub web_addr: Option<SocketAddr>,
     /// The gateway that `locus web` relays to.
     pub web_gateway: Option<String>,
@@ -217,7 +220,7 @@ impl GatewaySettings {
     }
 
     pub fn gateway(&self) -> ::gateway::Options {
-        let mut options = ::gateway::Options::default();
+        let mut options = ::gateway::Options { strangers_max: crate::process::share_of_files(8), ..Default::default() };
         set(&mut options.connections_max, self.connections_max);
         set(&mut options.message_bytes_max, self.message_bytes_max);
         options
@@ -297,6 +300,16 @@ pub fn default_data(kind: &str) -> PathBuf {
     base.join("locus").join(kind)
 }
 
+/// Reads `HOST:PORT` as an address to listen on. Of the addresses of a name the first of IPv4 counts, if it has any.
+pub fn listen_address(text: &str) -> std::io::Result<SocketAddr> {
+    let found = std::net::ToSocketAddrs::to_socket_addrs(text)?.min_by_key(SocketAddr::is_ipv6);
+    found.ok_or_else(|| std::io::Error::other("the name has no address"))
+}
+
+fn listen_address_in_file<'de, D: serde::Deserializer<'de>>(from: D) -> Result<Option<SocketAddr>, D::Error> {
+    listen_address(&String::deserialize(from)?).map(Some).map_err(serde::de::Error::custom)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -307,6 +320,13 @@ mod tests {
         let flags = GatewaySettings { connections_max: Some(9), ..GatewaySettings::default() };
         let options = flags.over(&file.gateway).gateway();
         assert_eq!((options.connections_max, options.message_bytes_max), (9, 7));
+    }
+
+    #[test]
+    fn addresses_to_listen_on_may_have_names() {
+        let file: File = toml::from_str("metrics-addr = 'localhost:9100'\nsql-addr = '[::1]:1'").unwrap();
+        assert_eq!((file.metrics_addr, file.sql_addr), ("127.0.0.1:9100".parse().ok(), "[::1]:1".parse().ok()));
+        assert!(listen_address("localhost").is_err());
     }
 
     #[test]

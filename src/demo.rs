@@ -56,11 +56,11 @@ struct StartArgs {
     data: DataArgs,
     /// Where the first gateway listens for PostgreSQL clients, the next ones on the ports after it; port 0: any free ones
     /// [default: as before; at first 127.0.0.1:7432, or any free port where that one is taken]
-    #[arg(long, env = "LOCUS_SQL_ADDR", value_name = "ADDR")]
+    #[arg(long, env = "LOCUS_SQL_ADDR", value_name = "ADDR", value_parser = crate::config::listen_address)]
     sql_addr: Option<std::net::SocketAddr>,
     /// Where the page listens for browsers [default: as before; at first 127.0.0.1:7480, or any free port where that one is
     /// taken]
-    #[arg(long, env = "LOCUS_WEB_ADDR", value_name = "ADDR")]
+    #[arg(long, env = "LOCUS_WEB_ADDR", value_name = "ADDR", value_parser = crate::config::listen_address)]
     web_addr: Option<std::net::SocketAddr>,
     /// Write the URLs and processes to this file
     #[arg(long, value_name = "FILE")]

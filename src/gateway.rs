@@ -32,7 +32,7 @@ const RELEASE_PATIENCE: Duration = Duration::from_secs(2);
 #[derive(Args)]
 pub struct GatewayArgs {
     /// Where to listen for PostgreSQL clients [default: 127.0.0.1:7432]
-    #[arg(long, env = "LOCUS_SQL_ADDR", value_name = "ADDR")]
+    #[arg(long, env = "LOCUS_SQL_ADDR", value_name = "ADDR", value_parser = crate::config::listen_address)]
     sql_addr: Option<SocketAddr>,
     /// All nodes of the cluster: 1=HOST:PORT,2=HOST:PORT,…
     #[arg(long, env = "LOCUS_NODES", value_name = "LIST")]

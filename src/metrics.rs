@@ -2,7 +2,6 @@
 //! `locus.metrics`: numbers only, nothing out of anybody's tables, so nobody is asked to sign in.
 
 use std::{
-    collections::VecDeque,
     convert::Infallible,
     fmt::Write,
     net::SocketAddr,
@@ -13,6 +12,7 @@ use std::{
 use anyhow::{Context, Result};
 use bytes::Bytes;
 use clap::Args;
+use gateway::{Lobby, Stranger};
 use http_body_util::Full;
 use hyper::{Request, Response, StatusCode, body::Incoming, header, server::conn::http1, service::service_fn};
 use hyper_util::rt::TokioIo;
@@ -30,17 +30,15 @@ use tokio::{
 
 use crate::{config::File, web::plain};
 
-/// Scrapers served at the same time; one more displaces the oldest, which is most likely idle.
-const CONNECTIONS_MAX: usize = 32;
+/// Scrapers served at the same time.
+const CONNECTIONS_MAX: usize = 24;
 /// How long one connection may last.
 const SCRAPE_TIMEOUT: Duration = Duration::from_secs(5);
-/// Pause after a failed accept.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
 #[derive(Args)]
 pub struct MetricsArgs {
     /// Serve this process's counters and gauges to Prometheus at http://ADDR/metrics, to whoever can reach it [default: nowhere]
-    #[arg(long, env = "LOCUS_METRICS_ADDR", value_name = "ADDR")]
+    #[arg(long, env = "LOCUS_METRICS_ADDR", value_name = "ADDR", value_parser = crate::config::listen_address)]
     metrics_addr: Option<SocketAddr>,
 }
 
@@ -99,25 +97,21 @@ impl Sources {
 }
 
 async fn accept(listener: TcpListener, sources: Arc<Sources>) {
-    let (mut connections, mut latest) = (JoinSet::new(), VecDeque::new());
+    let (mut connections, lobby) = (JoinSet::new(), Lobby::new(CONNECTIONS_MAX));
     loop {
         while connections.try_join_next().is_some() {}
-        match listener.accept().await {
-            Ok((stream, _)) => latest.push_back(connections.spawn(scrape(stream, sources.clone()))),
-            Err(error) => {
-                tracing::warn!(%error, "cannot accept a scraper of metrics");
-                tokio::time::sleep(ACCEPT_PAUSE).await;
-            }
-        }
-        latest.retain(|task| !task.is_finished());
-        latest.drain(..latest.len().saturating_sub(CONNECTIONS_MAX)).for_each(|oldest| oldest.abort());
+        let (stream, _, stranger) = lobby.accept(&listener).await;
+        connections.spawn(scrape(stranger, stream, sources.clone()));
     }
 }
 
-async fn scrape(stream: TcpStream, sources: Arc<Sources>) {
-    let service = service_fn(|request| async { Ok::<_, Infallible>(sources.answer(request).await) });
+async fn scrape(stranger: Stranger, stream: TcpStream, sources: Arc<Sources>) {
+    let service = service_fn(|request| async {
+        stranger.has_spoken();
+        Ok::<_, Infallible>(sources.answer(request).await)
+    });
     let connection = http1::Builder::new().keep_alive(false).serve_connection(TokioIo::new(stream), service);
-    if !matches!(timeout(SCRAPE_TIMEOUT, connection).await, Ok(Ok(()))) {
+    if !matches!(stranger.until_displaced(timeout(SCRAPE_TIMEOUT, connection)).await, Some(Ok(Ok(())))) {
         tracing::debug!("a scrape of metrics did not come to its end");
     }
 }

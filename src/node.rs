@@ -28,7 +28,7 @@ pub struct NodeArgs {
     #[arg(long, env = "LOCUS_NODE_ID", required = true)]
     id: Option<u64>,
     /// Where to listen for gateways and other nodes
-    #[arg(long, env = "LOCUS_LISTEN", value_name = "ADDR", required = true)]
+    #[arg(long, env = "LOCUS_LISTEN", value_name = "ADDR", required = true, value_parser = crate::config::listen_address)]
     listen: Option<SocketAddr>,
     /// Where others reach this node, if it is not in --peers; told to the cluster once [default: --listen]
     #[arg(long, env = "LOCUS_ADVERTISE", value_name = "HOST:PORT")]

@@ -17,6 +17,11 @@ pub fn raise_file_limit() {
     }
 }
 
+/// One `parts`-th of the files that this process may open. Whatever strangers can make it open is bounded by such a share.
+pub fn share_of_files(parts: u64) -> usize {
+    getrlimit(Resource::Nofile).current.and_then(|limit| usize::try_from(limit / parts).ok()).unwrap_or(usize::MAX)
+}
+
 /// Becomes true when this process shall stop: by SIGINT, by SIGTERM, or by the end of standard input if that was asked for.
 #[derive(Clone)]
 pub struct StopSignal(watch::Receiver<bool>);

@@ -24,10 +24,10 @@ pub struct StartArgs {
     #[arg(long, env = "LOCUS_DATA", value_name = "DIR")]
     data: Option<PathBuf>,
     /// Where to listen for PostgreSQL clients [default: 127.0.0.1:7432]
-    #[arg(long, env = "LOCUS_SQL_ADDR", value_name = "ADDR")]
+    #[arg(long, env = "LOCUS_SQL_ADDR", value_name = "ADDR", value_parser = crate::config::listen_address)]
     sql_addr: Option<SocketAddr>,
     /// Where the page listens for browsers [default: 127.0.0.1:7480, or any free port where that one is taken]
-    #[arg(long, env = "LOCUS_WEB_ADDR", value_name = "ADDR")]
+    #[arg(long, env = "LOCUS_WEB_ADDR", value_name = "ADDR", value_parser = crate::config::listen_address)]
     web_addr: Option<SocketAddr>,
     #[command(flatten)]
     web: WebSettings,

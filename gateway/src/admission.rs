@@ -1,102 +1,10 @@
-//! Who may be here: a few places for those who have not signed in yet, and one for each session.
+//! Who may be here: one place for each session.
 
-use std::{
-    collections::{BTreeMap, VecDeque},
-    net::IpAddr,
-    sync::Arc,
-};
+use std::{collections::BTreeMap, sync::Arc};
 
-use auth::{privilege::RoleId, throttle};
+use auth::privilege::RoleId;
 use parking_lot::Mutex;
 use sql::{SqlError, SqlState, catalog::Role};
-use tokio::sync::oneshot;
-
-/// Connections that have not signed in. When there are too many the one that has been here longest of the address that has most
-/// of them goes: nobody can keep out others without coming from as many addresses as there are places.
-pub(crate) struct Openings {
-    places: usize,
-    state: Mutex<Waiting>,
-}
-
-#[derive(Default)]
-struct Waiting {
-    count: usize,
-    next: u64,
-    /// In order of arrival.
-    by_address: BTreeMap<IpAddr, VecDeque<(u64, oneshot::Sender<()>)>>,
-}
-
-/// A place before the sign-in. Given back when dropped.
-pub(crate) struct Opening {
-    openings: Arc<Openings>,
-    address: IpAddr,
-    number: u64,
-    displaced: oneshot::Receiver<()>,
-}
-
-impl Openings {
-    pub(crate) fn new(places: usize) -> Arc<Openings> {
-        Arc::new(Openings { places, state: Mutex::default() })
-    }
-
-    /// `None`: all places are taken, and nobody has more of them than this address.
-    pub(crate) fn enter(self: &Arc<Openings>, address: IpAddr) -> Option<Opening> {
-        let address = throttle::network(address);
-        let mut state = self.state.lock();
-        if state.count >= self.places && !state.displace(address) {
-            return None;
-        }
-        let (sender, displaced) = oneshot::channel();
-        let number = state.next;
-        state.next += 1;
-        state.count += 1;
-        state.by_address.entry(address).or_default().push_back((number, sender));
-        Some(Opening { openings: Arc::clone(self), address, number, displaced })
-    }
-}
-
-impl Waiting {
-    /// Makes room for an address; false when it has as many places as anybody.
-    fn displace(&mut self, newcomer: IpAddr) -> bool {
-        let own = self.by_address.get(&newcomer).map_or(0, VecDeque::len);
-        let Some((address, most)) = self.by_address.iter().max_by_key(|(_, places)| places.len()) else { return false };
-        if most.len() <= own + 1 {
-            return false;
-        }
-        let address = *address;
-        self.leave(address, None)
-    }
-
-    /// Takes a place back: this one, or the oldest of the address, which is told.
-    fn leave(&mut self, address: IpAddr, number: Option<u64>) -> bool {
-        let Some(places) = self.by_address.get_mut(&address) else { return false };
-        let position = number.map_or(Some(0), |number| places.iter().position(|(known, _)| *known == number));
-        let Some((_, sender)) = position.and_then(|position| places.remove(position)) else { return false };
-        if number.is_none() {
-            // It may be leaving by itself.
-            let _ = sender.send(());
-        }
-        if places.is_empty() {
-            self.by_address.remove(&address);
-        }
-        self.count -= 1;
-        true
-    }
-}
-
-impl Opening {
-    /// Completes when somebody else has got the place.
-    pub(crate) async fn displaced(&mut self) {
-        // The sender is there as long as the place is.
-        let _ = (&mut self.displaced).await;
-    }
-}
-
-impl Drop for Opening {
-    fn drop(&mut self) {
-        self.openings.state.lock().leave(self.address, Some(self.number));
-    }
-}
 
 /// Sessions. The last places are for superusers: somebody must be able to look what the others are doing.
 pub(crate) struct Places {
@@ -154,32 +62,6 @@ impl Drop for Place {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn address(last: u8) -> IpAddr {
-        IpAddr::from([10, 0, 0, last])
-    }
-
-    fn is_displaced(opening: &mut Opening) -> bool {
-        opening.displaced.try_recv().is_ok()
-    }
-
-    #[test]
-    fn the_greediest_address_makes_room() {
-        let openings = Openings::new(4);
-        let mut many: Vec<Opening> = (0..4).map(|_| openings.enter(address(1)).expect("a place")).collect();
-        assert!(openings.enter(address(1)).is_none(), "no room for more of the same");
-        let mut second = openings.enter(address(2)).expect("room is made");
-        assert_eq!(many.iter_mut().map(is_displaced).collect::<Vec<_>>(), [true, false, false, false]);
-        let third = openings.enter(address(3)).expect("and for another one");
-        assert!(openings.enter(address(2)).is_none(), "it would only change places with another one");
-        assert!(!is_displaced(&mut second));
-        // A displaced one leaves later, and gives nothing back a second time.
-        drop(many);
-        assert_eq!(openings.state.lock().count, 2);
-        drop((second, third));
-        let state = openings.state.lock();
-        assert_eq!((state.count, state.by_address.len()), (0, 0));
-    }
 
     #[test]
     fn the_last_places_are_for_superusers() {

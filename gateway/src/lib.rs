@@ -2,7 +2,7 @@
 //!
 //! Life of a message:
 //!
-//! 1. [`Gateway::serve`] accepts the connection, if `admission` has room; `startup::open` answers requests for encryption and
+//! 1. [`Gateway::serve`] accepts the connection, through the [`Lobby`]; `startup::open` answers requests for encryption and
 //!    cancel requests; `sign_in` carries the conversation of an [`auth::Mechanism`], and `hashing` lets addresses take turns.
 //! 2. `Connection::serve` takes the next message off `wire::Wire`, which frames and limits it; `message::ClientMessage`
 //!    decodes it with every length checked.
@@ -27,6 +27,7 @@ mod error;
 mod extended;
 mod hashing;
 mod listener;
+mod lobby;
 mod message;
 mod pipeline;
 mod pulse;
@@ -42,6 +43,7 @@ mod wire;
 
 pub use hashing::HashingThreads;
 pub use listener::{Gateway, Options};
+pub use lobby::{Lobby, Stranger};
 pub use scratch::TempDirectory;
 pub use tls::Tls;
 pub use wire::Io;

@@ -11,16 +11,17 @@ use sql::{
 };
 use tokio::{
     net::{TcpListener, TcpStream},
-    sync::{Semaphore, watch},
+    sync::watch,
     task::JoinSet,
     time::timeout,
 };
 
 use crate::{
-    admission::{Openings, Place, Places},
+    admission::{Place, Places},
     cancel::{Registration, Registry},
     connection::Connection,
     error::{End, error_response, state},
+    lobby::{Lobby, Stranger},
     pulse::Pulse,
     sign_in,
     socket::Socket,
@@ -35,12 +36,10 @@ const KEEPALIVE_IDLE: Duration = Duration::from_secs(60);
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
 /// Greatest message of a client that has not signed in: nobody needs more to do so, and strangers get little memory.
 const MESSAGE_BYTES_BEFORE_SIGN_IN: usize = 64 << 10;
-/// Connections that have not signed in yet may be as many as sessions, and so many at least.
-const OPENINGS_MIN: usize = 64;
-/// Connections that are told at the same time that there is no room for them.
-const FAREWELLS_MAX: usize = 32;
-/// Pause after a failed accept (out of file descriptors, mostly).
-const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
+/// Places for connections that have not signed in yet, however few sessions there may be.
+const STRANGERS_MIN: usize = 64;
+/// How long it may take to tell a connection that it has lost its place.
+const FAREWELL_TIMEOUT: Duration = Duration::from_millis(20);
 
 #[derive(Clone)]
 pub struct Options {
@@ -48,6 +47,8 @@ pub struct Options {
     pub connections_max: usize,
     /// Those of them that only superusers get.
     pub reserved_connections: usize,
+    /// Connections that have not signed in yet may be as many as sessions, but never more than this.
+    pub strangers_max: usize,
     /// Greatest message of a client, in bytes; a greater one is refused with 54000.
     pub message_bytes_max: usize,
     /// How long a client may take from connecting to a session.
@@ -63,6 +64,7 @@ impl Default for Options {
         Options {
             connections_max: 1000,
             reserved_connections: 3,
+            strangers_max: usize::MAX,
             message_bytes_max: 128 << 20,
             startup_timeout: Duration::from_secs(10),
             drain_timeout: Duration::from_secs(5),
@@ -79,9 +81,7 @@ pub struct Gateway {
     registry: Arc<Registry>,
     turns: Arc<Turns>,
     places: Arc<Places>,
-    openings: Arc<Openings>,
-    /// One permit a connection that finds no place and is told so.
-    farewells: Semaphore,
+    lobby: Arc<Lobby>,
 }
 
 /// Where a connection comes from, and the port that it has reached.
@@ -99,8 +99,7 @@ impl Gateway {
             registry: Arc::default(),
             turns: Turns::new(),
             places: Places::new(options.connections_max, options.reserved_connections),
-            openings: Openings::new(options.connections_max.max(OPENINGS_MIN)),
-            farewells: Semaphore::new(FAREWELLS_MAX),
+            lobby: Lobby::new(options.connections_max.max(STRANGERS_MIN).min(options.strangers_max)),
             options,
         }
     }
@@ -134,19 +133,13 @@ impl Gateway {
             tokio::select! {
                 () = async { drop(stop.wait_for(|stop| *stop).await) } => break,
                 Some(_) = tasks.join_next() => {}
-                accepted = listener.accept() => match accepted {
-                    Ok((stream, peer)) => {
-                        prepare_socket(&stream);
-                        let gateway = self.clone();
-                        let shutdown = shutdown.clone();
-                        let ends = Ends { peer, port: stream.local_addr().map_or(0, |own| own.port()) };
-                        tasks.spawn(async move { gateway.welcome(Socket::new(stream), ends, shutdown).await });
-                    }
-                    Err(error) => {
-                        tracing::error!(%error, "cannot accept a connection");
-                        tokio::time::sleep(ACCEPT_PAUSE).await;
-                    }
-                },
+                (stream, peer, stranger) = self.lobby.accept(&listener) => {
+                    prepare_socket(&stream);
+                    let gateway = self.clone();
+                    let shutdown = shutdown.clone();
+                    let ends = Ends { peer, port: stream.local_addr().map_or(0, |own| own.port()) };
+                    tasks.spawn(async move { gateway.welcome(stranger, Socket::new(stream), ends, shutdown).await });
+                }
             }
         }
         drop(listener);
@@ -159,29 +152,26 @@ impl Gateway {
     }
 
     /// One connection from its first byte to its last.
-    async fn welcome(&self, socket: Socket, ends: Ends, shutdown: watch::Receiver<bool>) {
+    async fn welcome(&self, stranger: Stranger, socket: Socket, ends: Ends, shutdown: watch::Receiver<bool>) {
         let mut wire =
             Wire::new(Box::new(socket.clone()), MESSAGE_BYTES_BEFORE_SIGN_IN.min(self.options.message_bytes_max));
-        let Some(mut opening) = self.openings.enter(ends.peer.ip()) else {
-            // Only an address that has most places already comes here. A flood of it is not worth more words.
-            if let Ok(_farewell) = self.farewells.try_acquire() {
-                refuse(&mut wire, crowded()).await;
+        let established = async {
+            match self.establish(&mut wire, &stranger, ends, &shutdown).await {
+                Ok(established) => established,
+                Err(end) => {
+                    refuse(&mut wire, end).await;
+                    None
+                }
             }
-            return;
         };
-        let established = tokio::select! {
-            biased;
-            () = opening.displaced() => Err(crowded()),
-            established = self.establish(&mut wire, ends, &shutdown) => established,
-        };
-        match established {
-            Ok(Some((session, _place, registration))) => {
+        match stranger.until_displaced(established).await {
+            Some(Some((session, _place, registration))) => {
                 registration.attach(session.canceller(), socket);
-                drop(opening);
+                drop(stranger);
                 Connection::new(wire, session, shutdown, Arc::clone(&self.turns)).run().await;
             }
-            Ok(None) => {}
-            Err(end) => refuse(&mut wire, end).await,
+            Some(None) => {}
+            None => dismiss(&mut wire).await,
         }
     }
 
@@ -189,6 +179,7 @@ impl Gateway {
     async fn establish(
         &self,
         wire: &mut Wire,
+        stranger: &Stranger,
         ends: Ends,
         shutdown: &watch::Receiver<bool>,
     ) -> Result<Option<(Session, Place, Registration)>, End> {
@@ -206,6 +197,7 @@ impl Gateway {
                 return Ok(None);
             }
         };
+        stranger.has_spoken();
         if *shutdown.borrow() {
             return Err(End::shutdown());
         }
@@ -258,9 +250,13 @@ impl Gateway {
     }
 }
 
-/// There is no room for a connection that has not signed in.
-fn crowded() -> End {
-    End::Fatal(SqlError::new(SqlState::TOO_MANY_CONNECTIONS, "sorry, too many clients are signing in already"))
+/// Tells a client that it has lost its place before it has signed in. A flood is worth neither a line in the log nor a wait.
+async fn dismiss(wire: &mut Wire) {
+    let error = SqlError::new(SqlState::TOO_MANY_CONNECTIONS, "sorry, too many clients are signing in already");
+    if wire.put(&error_response("FATAL", &error)).is_ok() {
+        // The connection is closed either way.
+        let _ = timeout(FAREWELL_TIMEOUT, wire.flush()).await;
+    }
 }
 
 /// Tells the client why it gets no session.

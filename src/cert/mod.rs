@@ -58,7 +58,7 @@ enum Action {
         #[command(flatten)]
         place: Place,
         /// Where to listen
-        #[arg(long, env = "LOCUS_LISTEN", value_name = "ADDR")]
+        #[arg(long, env = "LOCUS_LISTEN", value_name = "ADDR", value_parser = crate::config::listen_address)]
         listen: SocketAddr,
     },
     /// Make a certificate and its key, to be brought to another machine

@@ -10,11 +10,11 @@ use std::{
 
 use anyhow::{Context, Result, bail};
 use base64::{Engine, engine::general_purpose::STANDARD as BASE64};
+use gateway::{Lobby, Stranger};
 use rcgen::{CertificateSigningRequestParams, PublicKey};
 use storage::shell::fingerprint;
 use tokio::{
     net::{TcpListener, TcpStream},
-    sync::Semaphore,
     time::timeout,
 };
 use tokio_rustls::{
@@ -31,7 +31,7 @@ use crate::{
     secrets::{Authority, CERTIFICATE_LIFE, Holder, Purpose, State, ensure, read, revoked, trusted},
 };
 
-/// Questions that are answered at the same time; further ones wait in the socket's queue.
+/// Questions that are answered at the same time.
 const AT_ONCE_MAX: usize = 64;
 
 pub struct Server {
@@ -47,34 +47,35 @@ impl Server {
     /// Answers until it is told to stop.
     #[allow(clippy::disallowed_methods)]
     pub async fn run(self, listener: TcpListener, mut stop: StopSignal) {
-        let (server, places) = (Arc::new(self), Arc::new(Semaphore::new(AT_ONCE_MAX)));
+        let (server, lobby) = (Arc::new(self), Lobby::new(AT_ONCE_MAX));
         loop {
-            let Ok(place) = places.clone().acquire_owned().await else { return };
-            let accepted = tokio::select! {
+            let (tcp, peer, stranger) = tokio::select! {
                 () = stop.raised() => return,
-                accepted = listener.accept() => accepted,
-            };
-            let Ok((tcp, peer)) = accepted else {
-                tokio::time::sleep(std::time::Duration::from_millis(100)).await;
-                continue;
+                accepted = lobby.accept(&listener) => accepted,
             };
             let server = server.clone();
             tokio::spawn(async move {
-                match timeout(PATIENCE, server.converse(tcp, peer)).await {
+                match timeout(PATIENCE, server.converse(tcp, peer, &stranger)).await {
                     Ok(Ok(())) => {}
                     Ok(Err(error)) => tracing::info!(%peer, error = format!("{error:#}"), "question not answered"),
                     Err(_) => tracing::info!(%peer, "no question in time"),
                 }
-                drop(place);
             });
         }
     }
 
-    async fn converse(self: Arc<Server>, tcp: TcpStream, peer: SocketAddr) -> Result<()> {
+    async fn converse(self: Arc<Server>, tcp: TcpStream, peer: SocketAddr, stranger: &Stranger) -> Result<()> {
         tcp.set_nodelay(true)?;
-        let mut stream = TlsAcceptor::from(Arc::new(config(&self.directory)?)).accept(tcp).await?;
+        let asked = async {
+            let mut stream = TlsAcceptor::from(Arc::new(config(&self.directory)?)).accept(tcp).await?;
+            stranger.has_spoken();
+            let question: Question = wire::receive(&mut stream).await?;
+            anyhow::Ok((stream, question))
+        };
+        // A flood is not worth a line for each connection.
+        let Some(asked) = stranger.until_displaced(asked).await else { return Ok(()) };
+        let (mut stream, question) = asked?;
         let shown = stream.get_ref().1.peer_certificates().and_then(<[_]>::first).map(|shown| fingerprint(shown));
-        let question: Question = wire::receive(&mut stream).await?;
         let holder = question.holder.clone();
         // It reads and writes files, and waits for a lock.
         let answered =

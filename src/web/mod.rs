@@ -22,6 +22,7 @@ use std::{
 use anyhow::{Context, Result};
 use bytes::Bytes;
 use clap::Args;
+use gateway::{Lobby, Stranger};
 use http_body_util::Full;
 use hyper::{
     Method, Request, Response, StatusCode,
@@ -33,7 +34,7 @@ use hyper::{
 use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::{
     net::{TcpListener, TcpStream},
-    sync::{OwnedSemaphorePermit, Semaphore},
+    sync::Semaphore,
     task::JoinSet,
     time::timeout,
 };
@@ -47,19 +48,19 @@ use self::{
 };
 use crate::{
     config::{DEFAULT_SQL_ADDR, DEFAULT_WEB_ADDR, File},
-    process::StopSignal,
+    process::{StopSignal, share_of_files},
 };
 
-/// Browsers connected at the same time, to fetch files or as a session.
-const CONNECTIONS_MAX: usize = 512;
+/// Browsers connected at the same time to fetch files, or to ask for a session.
+const CONNECTIONS_MAX: usize = 256;
 /// Sessions relayed at the same time. A page has two to four.
 const RELAYS_MAX: usize = 256;
+/// Neither of the two gets more than one in so many of the files that the process may open.
+const FILE_PARTS: u64 = 16;
 /// How long a browser may take for the head of a request, which bounds idle connections as well.
 const HEAD_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long sessions may take to end at shutdown.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
-/// Pause after a failed accept (out of file descriptors, mostly).
-const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
 /// Everything comes from this server, nothing is inline, nobody may frame the page. WebAssembly needs its own word.
 const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; \
@@ -76,7 +77,7 @@ const HEADERS: [(&str, &str); 5] = [
 #[derive(Args)]
 pub struct WebArgs {
     /// Where to listen for browsers [default: 127.0.0.1:7480]
-    #[arg(long, env = "LOCUS_WEB_ADDR", value_name = "ADDR")]
+    #[arg(long, env = "LOCUS_WEB_ADDR", value_name = "ADDR", value_parser = crate::config::listen_address)]
     listen: Option<SocketAddr>,
     /// The gateway that sessions are relayed to [default: 127.0.0.1:7432]
     #[arg(long, env = "LOCUS_WEB_GATEWAY", value_name = "HOST:PORT")]
@@ -153,7 +154,7 @@ pub struct Server {
     origins: Origins,
     identity: Option<Identity>,
     allow_remote: bool,
-    connections: Arc<Semaphore>,
+    lobby: Arc<Lobby>,
     relays: Arc<Semaphore>,
 }
 
@@ -167,8 +168,8 @@ impl Server {
             origins: Origins::new(&settings.origins)?,
             identity: Identity::new(settings.tls_certificate.as_deref(), settings.tls_key.as_deref())?,
             allow_remote: settings.allow_remote,
-            connections: Arc::new(Semaphore::new(CONNECTIONS_MAX)),
-            relays: Arc::new(Semaphore::new(RELAYS_MAX)),
+            lobby: Lobby::new(CONNECTIONS_MAX.min(share_of_files(FILE_PARTS))),
+            relays: Arc::new(Semaphore::new(RELAYS_MAX.min(share_of_files(FILE_PARTS)))),
         }))
     }
 
@@ -196,18 +197,12 @@ impl Server {
             tokio::select! {
                 () = stop.raised() => break,
                 Some(_) = tasks.join_next() => {}
-                accepted = listener.accept() => match accepted {
-                    Ok((stream, peer)) => match self.connections.clone().try_acquire_owned() {
-                        Ok(permit) => {
-                            drop(tasks.spawn(self.clone().connection(stream, peer, permit, ending.clone())));
-                        }
-                        Err(_) => tracing::warn!(%peer, "browser turned away: too many are connected"),
-                    },
-                    Err(error) => {
-                        tracing::error!(%error, "cannot accept a browser");
-                        tokio::time::sleep(ACCEPT_PAUSE).await;
-                    }
-                },
+                (stream, peer, stranger) = self.lobby.accept(&listener) => {
+                    let (server, stop) = (self.clone(), ending.clone());
+                    tasks.spawn(async move {
+                        stranger.until_displaced(server.connection(stream, peer, &stranger, stop)).await
+                    });
+                }
             }
         }
         drop(listener);
@@ -220,7 +215,7 @@ impl Server {
         self: Arc<Server>,
         stream: TcpStream,
         peer: SocketAddr,
-        permit: OwnedSemaphorePermit,
+        stranger: &Stranger,
         mut stop: StopSignal,
     ) {
         // A socket without it still works.
@@ -232,10 +227,10 @@ impl Server {
                 Err(error) => return tracing::debug!(%peer, %error, "a browser did not come to TLS"),
             },
         };
-        let permit = Arc::new(permit);
         let ending = stop.clone();
         let service = service_fn(|request| {
-            let answer = self.clone().answer(request, peer, permit.clone(), ending.clone());
+            stranger.has_spoken();
+            let answer = self.clone().answer(request, peer, ending.clone());
             async { Ok::<_, Infallible>(answer) }
         });
         let mut builder = http1::Builder::new();
@@ -254,15 +249,9 @@ impl Server {
         }
     }
 
-    fn answer(
-        self: Arc<Server>,
-        request: Request<Incoming>,
-        peer: SocketAddr,
-        connection: Arc<OwnedSemaphorePermit>,
-        stop: StopSignal,
-    ) -> Answer {
+    fn answer(self: Arc<Server>, request: Request<Incoming>, peer: SocketAddr, stop: StopSignal) -> Answer {
         let mut answer = if request.uri().path() == "/pg" {
-            if self.may_relay(peer.ip()) { self.relay(request, connection, stop) } else { refuse_remote(peer) }
+            if self.may_relay(peer.ip()) { self.relay(request, stop) } else { refuse_remote(peer) }
         } else if matches!(*request.method(), Method::GET | Method::HEAD) {
             self.assets.answer(&request)
         } else {
@@ -281,7 +270,7 @@ impl Server {
     }
 
     /// Upgrades to a WebSocket and starts the relay.
-    fn relay(&self, mut request: Request<Incoming>, connection: Arc<OwnedSemaphorePermit>, stop: StopSignal) -> Answer {
+    fn relay(&self, mut request: Request<Incoming>, stop: StopSignal) -> Answer {
         let Some(key) = websocket_key(&request) else {
             return plain(StatusCode::UPGRADE_REQUIRED, "PostgreSQL's protocol over a WebSocket, version 13.\n");
         };
@@ -300,7 +289,7 @@ impl Server {
                 Ok(upgraded) => relay::run(TokioIo::new(upgraded), &gateway, stop).await,
                 Err(error) => tracing::debug!(%error, "no upgrade to a WebSocket"),
             }
-            drop((permit, connection));
+            drop(permit);
         };
         #[allow(clippy::disallowed_methods)]
         tokio::spawn(task);
