@@ -21,8 +21,8 @@ use tokio::sync::watch;
 
 use crate::{
     error::{End, Fault, Outcome, error_response, notice_response, state},
-    extended::{OpenPortal, PreparedStatement},
-    message::{ClientMessage, Invalid, SqlErrorText},
+    extended::PreparedStatement,
+    message::{ClientMessage, Invalid},
     pipeline::Pipeline,
     turns::{Turn, Turns},
     wire::{Incoming, Wire},
@@ -33,7 +33,6 @@ pub(crate) struct Connection {
     pub(crate) session: Session,
     /// Statements of the extended protocol by name; the unnamed one has the empty name.
     pub(crate) statements: BTreeMap<String, Arc<PreparedStatement>>,
-    pub(crate) portals: BTreeMap<String, OpenPortal>,
     pub(crate) guard: Guard,
     pub(crate) pipeline: Pipeline,
     /// An error in the extended protocol: everything up to the next Sync is thrown away.
@@ -56,7 +55,6 @@ impl Connection {
             wire,
             session,
             statements: BTreeMap::new(),
-            portals: BTreeMap::new(),
             guard,
             pipeline: Pipeline::new(),
             skipping: false,
@@ -157,7 +155,7 @@ impl Connection {
         if !self.skipping {
             self.note_message(tag, &body);
         }
-        match ClientMessage::decode(tag, body) {
+        match ClientMessage::decode(tag, body, self.wire.encoding()) {
             Ok(ClientMessage::Terminate) => Err(End::Terminated),
             Ok(ClientMessage::Sync) => self.sync().await,
             Ok(_) if self.skipping => Ok(()),
@@ -172,7 +170,7 @@ impl Connection {
                 self.refuse(tag, SqlError::new(state::PROTOCOL_VIOLATION, message)).await
             }
             Err(Invalid::UnknownType(tag)) => Err(End::violation(format!("invalid frontend message type {tag}"))),
-            Err(Invalid::Encoding(text)) => self.refuse(tag, text.into_error()).await,
+            Err(Invalid::Encoding(error)) => self.refuse(tag, error).await,
         }
     }
 
@@ -269,10 +267,7 @@ impl Connection {
             TransactionStatus::Open => WireStatus::Transaction,
             TransactionStatus::Failed => WireStatus::Error,
         };
-        if status == WireStatus::Idle {
-            // Portals live as long as their transaction.
-            self.portals.clear();
-        }
+        self.session.portals().end_pipeline();
         self.put_notifications()?;
         self.wire.put(&ReadyForQuery::new(status))?;
         self.pipeline.end();
@@ -281,7 +276,9 @@ impl Connection {
         self.guard.send(&mut self.wire).await
     }
 
+    /// Follows a call of the session, which may have changed the client's encoding as well.
     pub(crate) fn put_notices(&mut self) -> Result<(), End> {
+        self.wire.set_encoding(self.session.client_encoding());
         for notice in self.session.take_notices() {
             self.wire.put(&notice_response(&notice))?;
         }
@@ -367,10 +364,4 @@ pub(crate) fn too_large(length: usize) -> SqlError {
         SqlState::PROGRAM_LIMIT_EXCEEDED,
         format!("message of {length} bytes exceeds the limit of this server"),
     )
-}
-
-impl From<SqlErrorText> for Fault {
-    fn from(text: SqlErrorText) -> Fault {
-        Fault::Error(text.into_error())
-    }
 }

@@ -54,12 +54,15 @@ impl Connection {
     }
 
     async fn next_of_copy(&mut self) -> Outcome<ClientMessage> {
+        let encoding = self.wire.encoding();
         match self.session.within_statement(self.guard.receive(&mut self.wire)).await?? {
-            Incoming::Message { tag, body } => ClientMessage::decode(tag, body).map_err(|invalid| match invalid {
-                Invalid::Malformed(message) => End::violation(message).into(),
-                Invalid::UnknownType(tag) => End::violation(format!("invalid frontend message type {tag}")).into(),
-                Invalid::Encoding(text) => Fault::Error(text.into_error()),
-            }),
+            Incoming::Message { tag, body } => {
+                ClientMessage::decode(tag, body, encoding).map_err(|invalid| match invalid {
+                    Invalid::Malformed(message) => End::violation(message).into(),
+                    Invalid::UnknownType(tag) => End::violation(format!("invalid frontend message type {tag}")).into(),
+                    Invalid::Encoding(error) => Fault::Error(error),
+                })
+            }
             Incoming::TooLarge { length, .. } => Err(Fault::Error(too_large(length))),
         }
     }

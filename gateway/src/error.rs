@@ -11,7 +11,6 @@ pub(crate) mod state {
 
     pub(crate) const PROTOCOL_VIOLATION: SqlState = SqlState("08P01");
     pub(crate) const INVALID_AUTHORIZATION: SqlState = SqlState("28000");
-    pub(crate) const DUPLICATE_CURSOR: SqlState = SqlState("42P03");
     pub(crate) const ADMIN_SHUTDOWN: SqlState = SqlState("57P01");
 }
 

@@ -10,17 +10,17 @@ use pgwire::messages::{
 };
 use sql::{
     DataType, Row, SqlState,
-    session::{Ending, Portal, Prepared, Step, TransactionStatus},
+    session::{Ending, Formats, OpenPortal, Prepared, Step, TransactionStatus},
 };
 
 use crate::{
     connection::Connection,
     error::{Fault, Outcome, state},
     message::{Bind, Target},
-    rows::{self, Formats},
+    rows,
 };
 
-/// Limit of named statements, and of portals, of one connection.
+/// Limit of named statements of one connection.
 const NAMES_MAX: usize = 65_536;
 
 /// After so many bytes of rows the other sessions have their turn.
@@ -32,16 +32,6 @@ pub(crate) struct PreparedStatement {
     pub(crate) prepared: Option<Arc<Prepared>>,
 }
 
-/// A portal that the client has named, or the only one of the simple protocol.
-pub(crate) struct OpenPortal {
-    /// `None` for the empty statement.
-    pub(crate) portal: Option<Portal>,
-    pub(crate) prepared: Option<Arc<Prepared>>,
-    pub(crate) formats: Formats,
-    /// Its rows have all been brought: asked again, it brings none.
-    pub(crate) exhausted: Option<String>,
-}
-
 impl Connection {
     pub(crate) async fn parse(&mut self, name: String, query: &str, types: &[u32]) -> Outcome<()> {
         if name.is_empty() {
@@ -50,7 +40,10 @@ impl Connection {
             let message = format!("prepared statement \"{name}\" already exists");
             return Err(Fault::new(SqlState::DUPLICATE_PREPARED_STATEMENT, message));
         }
-        check_room(self.statements.len(), "prepared statements")?;
+        if self.statements.len() >= NAMES_MAX {
+            let message = format!("too many prepared statements (limit {NAMES_MAX})");
+            return Err(Fault::new(SqlState::PROGRAM_LIMIT_EXCEEDED, message));
+        }
         let mut statements = self.session.parse(query)?;
         if statements.len() > 1 {
             let message = "cannot insert multiple commands into a prepared statement";
@@ -76,13 +69,6 @@ impl Connection {
 
     pub(crate) fn bind(&mut self, bind: &Bind) -> Outcome<()> {
         let prepared = self.statement(&bind.statement)?.prepared.clone();
-        if bind.portal.is_empty() {
-            self.portals.remove("");
-        } else if self.portals.contains_key(&bind.portal) {
-            let message = format!("portal \"{}\" already exists", bind.portal);
-            return Err(Fault::new(state::DUPLICATE_CURSOR, message));
-        }
-        check_room(self.portals.len(), "portals")?;
         let types = prepared.as_ref().map_or(&[][..], |prepared| &prepared.parameters);
         let values = rows::parameters(bind, types, &self.session.format_options())?;
         let columns = prepared.as_ref().and_then(|prepared| prepared.columns.as_ref()).map_or(0, Vec::len);
@@ -95,7 +81,7 @@ impl Connection {
             Some(prepared) => Some(self.session.bind(prepared, values)?),
             None => None,
         };
-        self.portals.insert(bind.portal.clone(), OpenPortal { portal, prepared, formats, exhausted: None });
+        self.session.portals().insert(&bind.portal, OpenPortal { portal, prepared, formats, exhausted: None })?;
         Ok(self.wire.put(&BindComplete::new())?)
     }
 
@@ -107,40 +93,24 @@ impl Connection {
                 self.wire.put(&ParameterDescription::new(types.iter().map(|ty| ty.0).collect()))?;
                 (prepared, Formats::text())
             }
-            Target::Portal => match self.portals.get(name) {
-                Some(portal) => (portal.prepared.clone(), portal.formats.clone()),
-                None => return self.describe_cursor(name),
-            },
+            Target::Portal => self.session.portals().describe(name)?,
         };
         match prepared.as_ref().and_then(|prepared| prepared.columns.as_ref()) {
-            Some(columns) => self.wire.put(&rows::row_description(columns, &formats))?,
+            Some(columns) => rows::put_description(&mut self.wire, columns, &formats)?,
             None => self.wire.put(&NoData::new())?,
         }
         Ok(())
     }
 
-    /// DECLARE makes portals too; drivers describe them and then fetch by SQL.
-    fn describe_cursor(&mut self, name: &str) -> Outcome<()> {
-        let columns = self.session.named_cursor_columns(name).map_err(|_| no_portal(name))?;
-        Ok(self.wire.put(&rows::row_description(&columns.unwrap_or_default(), &Formats::text()))?)
-    }
-
     pub(crate) async fn execute(&mut self, name: &str, max_rows: usize) -> Outcome<()> {
         // Taken out so that the portal and the connection can be borrowed side by side.
-        let mut portal = self.portals.remove(name).ok_or_else(|| no_portal(name))?;
+        let mut portal = self.session.portals().take(name)?;
         let ending = if self.sync_follows() { Ending::Commit } else { Ending::More };
         let before = self.session.status();
         let outcome = self.run_portal(&mut portal, max_rows, ending, false).await;
         // A portal ends with its error; but not with the refusal of a failed block, which a savepoint may bring back.
-        if outcome.is_err() && before != TransactionStatus::Failed {
-            return outcome;
-        }
-        if before != TransactionStatus::Idle && self.session.status() == TransactionStatus::Idle {
-            // COMMIT or ROLLBACK: portals end with their transaction.
-            self.portals.clear();
-        } else {
-            self.portals.insert(name.to_owned(), portal);
-        }
+        let goes_on = outcome.is_ok() || before == TransactionStatus::Failed;
+        self.session.portals().put_back(name, goes_on.then_some(portal));
         outcome
     }
 
@@ -152,7 +122,7 @@ impl Connection {
                     self.session.list_statement(name, None);
                 }
             }
-            Target::Portal => drop(self.portals.remove(name)),
+            Target::Portal => self.session.portals().close(name),
         }
         Ok(self.wire.put(&CloseComplete::new())?)
     }
@@ -199,7 +169,7 @@ impl Connection {
             self.put_notices()?;
             if describe && described.is_some() && !matches!(step, Step::Empty) {
                 describe = false;
-                self.wire.put(&rows::row_description(columns, &open.formats))?;
+                rows::put_description(&mut self.wire, columns, &open.formats)?;
             }
             match step {
                 Step::Rows(rows) => self.put_rows(&rows, columns, &open.formats).await?,
@@ -279,15 +249,4 @@ fn without_count(tag: &str) -> String {
         Some((words, count)) if count.parse::<u64>().is_ok() => format!("{words} 0"),
         _ => tag.to_owned(),
     }
-}
-
-fn no_portal(name: &str) -> Fault {
-    Fault::new(SqlState::INVALID_CURSOR_NAME, format!("portal \"{name}\" does not exist"))
-}
-
-fn check_room(count: usize, what: &str) -> Outcome<()> {
-    if count < NAMES_MAX {
-        return Ok(());
-    }
-    Err(Fault::new(SqlState::PROGRAM_LIMIT_EXCEEDED, format!("too many {what} (limit {NAMES_MAX})")))
 }

@@ -4,7 +4,7 @@
 use std::ffi::CStr;
 
 use bytes::{Buf, Bytes};
-use sql::{SqlError, SqlState};
+use sql::{SqlError, types::Encoding};
 
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum ClientMessage {
@@ -54,27 +54,17 @@ pub(crate) struct Bind {
 }
 
 /// Why bytes are not a message.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub(crate) enum Invalid {
     /// The frame is not what the protocol says: nothing after it can be trusted.
     Malformed(&'static str),
     UnknownType(u8),
-    /// Well-formed, but a text in it is not UTF-8: the connection can go on.
-    Encoding(SqlErrorText),
-}
-
-/// The message of a 22021 error.
-#[derive(Debug, PartialEq, Eq)]
-pub(crate) struct SqlErrorText(pub(crate) String);
-
-impl SqlErrorText {
-    pub(crate) fn into_error(self) -> SqlError {
-        SqlError::new(SqlState::CHARACTER_NOT_IN_REPERTOIRE, self.0)
-    }
+    /// Well-formed, but a text in it is not in the client's encoding: the connection can go on.
+    Encoding(SqlError),
 }
 
 impl ClientMessage {
-    pub(crate) fn decode(tag: u8, body: Bytes) -> Result<ClientMessage, Invalid> {
+    pub(crate) fn decode(tag: u8, body: Bytes, encoding: Encoding) -> Result<ClientMessage, Invalid> {
         // Bodies that are bytes through and through.
         match tag {
             b'd' => return Ok(ClientMessage::CopyData(body)),
@@ -82,7 +72,7 @@ impl ClientMessage {
             b'F' => return Ok(ClientMessage::FunctionCall),
             _ => {}
         }
-        let mut fields = Fields { rest: body };
+        let mut fields = Fields { rest: body, encoding };
         let message = match tag {
             b'Q' => ClientMessage::Query(fields.text()?),
             b'P' => ClientMessage::Parse { name: fields.text()?, query: fields.text()?, types: fields.types()? },
@@ -110,23 +100,10 @@ const UNTERMINATED: Invalid = Invalid::Malformed("invalid string in message");
 const TRAILING: Invalid = Invalid::Malformed("invalid message format");
 const BAD_TARGET: Invalid = Invalid::Malformed("invalid target of DESCRIBE or CLOSE message");
 
-/// Checked UTF-8 without zero bytes; the error is PostgreSQL's.
-pub(crate) fn utf8(bytes: &[u8]) -> Result<&str, SqlErrorText> {
-    match std::str::from_utf8(bytes) {
-        Ok(text) if !text.contains('\0') => Ok(text),
-        Ok(_) => Err(SqlErrorText("invalid byte sequence for encoding \"UTF8\": 0x00".to_owned())),
-        Err(error) => {
-            let bad = &bytes[error.valid_up_to()..];
-            let count = error.error_len().unwrap_or(bad.len()).clamp(1, 4).min(bad.len());
-            let hex: Vec<String> = bad[..count].iter().map(|byte| format!("0x{byte:02x}")).collect();
-            Err(SqlErrorText(format!("invalid byte sequence for encoding \"UTF8\": {}", hex.join(" "))))
-        }
-    }
-}
-
 /// Takes fields off the front of a body.
 struct Fields {
     rest: Bytes,
+    encoding: Encoding,
 }
 
 impl Fields {
@@ -157,7 +134,7 @@ impl Fields {
         let length = CStr::from_bytes_until_nul(&self.rest).map_err(|_| UNTERMINATED)?.count_bytes();
         let bytes = self.rest.split_to(length);
         self.rest.advance(1);
-        Ok(utf8(&bytes).map_err(Invalid::Encoding)?.to_owned())
+        Ok(self.encoding.decode(&bytes).map_err(Invalid::Encoding)?.into_owned())
     }
 
     fn target(&mut self) -> Result<Target, Invalid> {

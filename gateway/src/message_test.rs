@@ -1,7 +1,7 @@
 use super::*;
 
 fn decode(tag: u8, body: &[u8]) -> Result<ClientMessage, Invalid> {
-    ClientMessage::decode(tag, Bytes::copy_from_slice(body))
+    ClientMessage::decode(tag, Bytes::copy_from_slice(body), Encoding::Utf8)
 }
 
 /// A Bind of statement `s` to portal `p` with two parameters, one of them NULL.
@@ -10,7 +10,7 @@ const BIND: &[u8] = b"p\0s\0\0\x01\0\x01\0\x02\0\0\0\x02hi\xff\xff\xff\xff\0\x01
 #[test]
 fn the_messages_of_the_extended_protocol() {
     let parse = ClientMessage::Parse { name: "s".into(), query: "select $1".into(), types: vec![23] };
-    assert_eq!(decode(b'P', b"s\0select $1\0\0\x01\0\0\0\x17"), Ok(parse));
+    assert_eq!(decode(b'P', b"s\0select $1\0\0\x01\0\0\0\x17").unwrap(), parse);
     let bind = Bind {
         portal: "p".into(),
         statement: "s".into(),
@@ -18,13 +18,13 @@ fn the_messages_of_the_extended_protocol() {
         parameters: vec![Some(Bytes::from_static(b"hi")), None],
         result_formats: vec![0],
     };
-    assert_eq!(decode(b'B', BIND), Ok(ClientMessage::Bind(bind)));
+    assert_eq!(decode(b'B', BIND).unwrap(), ClientMessage::Bind(bind));
     let describe = ClientMessage::Describe { target: Target::Portal, name: String::new() };
-    assert_eq!(decode(b'D', b"P\0"), Ok(describe));
-    let execute = |max_rows| Ok(ClientMessage::Execute { portal: "p".into(), max_rows });
-    assert_eq!(decode(b'E', b"p\0\0\0\0\x05"), execute(5));
-    assert_eq!(decode(b'E', b"p\0\xff\xff\xff\xff"), execute(0));
-    assert_eq!(decode(b'S', b""), Ok(ClientMessage::Sync));
+    assert_eq!(decode(b'D', b"P\0").unwrap(), describe);
+    let execute = |max_rows| ClientMessage::Execute { portal: "p".into(), max_rows };
+    assert_eq!(decode(b'E', b"p\0\0\0\0\x05").unwrap(), execute(5));
+    assert_eq!(decode(b'E', b"p\0\xff\xff\xff\xff").unwrap(), execute(0));
+    assert_eq!(decode(b'S', b"").unwrap(), ClientMessage::Sync);
 }
 
 #[test]
@@ -51,21 +51,19 @@ fn counts_and_lengths_that_lie_are_errors() {
     for (tag, body) in lies {
         assert!(matches!(decode(*tag, body), Err(Invalid::Malformed(_))), "{} {body:?}", *tag as char);
     }
-    assert_eq!(decode(b'?', b""), Err(Invalid::UnknownType(b'?')));
+    assert!(matches!(decode(b'?', b""), Err(Invalid::UnknownType(b'?'))));
 }
 
 #[test]
 fn invalid_utf8_is_an_error_of_its_own() {
     let error = |bytes: &[u8]| match decode(b'Q', bytes) {
-        Err(Invalid::Encoding(text)) => text.into_error(),
+        Err(Invalid::Encoding(error)) => error,
         other => panic!("{other:?}"),
     };
     let bad = error(b"select '\xc3\x28'\0");
     assert_eq!(bad.state().0, "22021");
-    assert_eq!(bad.fields().message, "invalid byte sequence for encoding \"UTF8\": 0xc3");
+    assert_eq!(bad.fields().message, "invalid byte sequence for encoding \"UTF8\": 0xc3 0x28");
     assert_eq!(error(b"\xe2\x82\0").fields().message, "invalid byte sequence for encoding \"UTF8\": 0xe2 0x82");
-    assert!(utf8(b"a\0b").is_err());
-    assert_eq!(utf8("grün".as_bytes()), Ok("grün"));
 }
 
 #[test]

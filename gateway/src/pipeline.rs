@@ -70,6 +70,7 @@ impl Connection {
             return false;
         }
         self.wire.take_back(mark);
+        self.wire.set_encoding(self.session.client_encoding());
         true
     }
 
@@ -82,13 +83,13 @@ impl Connection {
     /// Executes the messages of the pipeline again.
     pub(crate) async fn replay(&mut self) -> Outcome<()> {
         for (tag, body) in self.pipeline.messages.clone() {
-            match ClientMessage::decode(tag, body) {
+            match ClientMessage::decode(tag, body, self.wire.encoding()) {
                 Ok(ClientMessage::Sync) => self.end_pipeline().await?,
                 Ok(message) => {
                     // What the first attempt has named makes room.
                     match &message {
                         ClientMessage::Parse { name, .. } => drop(self.statements.remove(name)),
-                        ClientMessage::Bind(bind) => drop(self.portals.remove(&bind.portal)),
+                        ClientMessage::Bind(bind) => self.session.portals().close(&bind.portal),
                         _ => {}
                     }
                     self.extended(message).await?;

@@ -5,60 +5,26 @@ use pgwire::messages::data::{FieldDescription, RowDescription};
 use sql::{
     DataType, Row, SqlError, SqlState, Value,
     plan::OutputColumn,
+    session::{Format, Formats},
     types::{FormatOptions, decode_binary, decode_text, encode_binary, encode_text, registry},
 };
 
 use crate::{
-    error::state,
-    message::{Bind, SqlErrorText, utf8},
+    error::{Outcome, state},
+    message::Bind,
+    wire::Wire,
 };
 
 /// Parameters have a type, but no length or precision.
 const NO_TYPMOD: i32 = -1;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Format {
-    Text,
-    Binary,
+/// Appends a RowDescription. 22P05 for a name that the client's encoding cannot spell.
+pub(crate) fn put_description(wire: &mut Wire, columns: &[OutputColumn], formats: &Formats) -> Outcome<()> {
+    columns.iter().try_for_each(|column| wire.encoding().encode(&column.name).map(drop))?;
+    Ok(wire.put(&row_description(columns, formats))?)
 }
 
-impl Format {
-    fn from_code(code: i16) -> Result<Format, SqlError> {
-        match code {
-            0 => Ok(Format::Text),
-            1 => Ok(Format::Binary),
-            _ => Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, format!("invalid format code: {code}"))),
-        }
-    }
-}
-
-/// Format codes as the protocol abbreviates them: none is all text, one is for all, else one each.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Formats(Vec<Format>);
-
-impl Formats {
-    pub(crate) fn text() -> Formats {
-        Formats(Vec::new())
-    }
-
-    /// `None` when the number of codes does not fit the number of columns.
-    pub(crate) fn new(codes: &[i16], columns: usize) -> Result<Option<Formats>, SqlError> {
-        if codes.len() > 1 && codes.len() != columns {
-            return Ok(None);
-        }
-        codes.iter().map(|code| Format::from_code(*code)).collect::<Result<_, _>>().map(Formats).map(Some)
-    }
-
-    pub(crate) fn of(&self, column: usize) -> Format {
-        match &self.0[..] {
-            [] => Format::Text,
-            [all] => *all,
-            each => each.get(column).copied().unwrap_or(Format::Text),
-        }
-    }
-}
-
-pub(crate) fn row_description(columns: &[OutputColumn], formats: &Formats) -> RowDescription {
+fn row_description(columns: &[OutputColumn], formats: &Formats) -> RowDescription {
     let field = |(position, column): (usize, &OutputColumn)| {
         let (table, attribute) = column.origin.unwrap_or_default();
         let size = registry::get(column.ty).map_or(-1, |info| info.len);
@@ -113,6 +79,13 @@ pub(crate) fn put_row(
             Format::Text => encode_text(value, ty, options, output),
             Format::Binary => encode_binary(value, ty, options, output),
         }
+        if !options.encoding.is_unchanged() {
+            let written = output[field + 4..].to_vec();
+            output.truncate(field + 4);
+            // A value in text format is like a binary one of type text.
+            let ty = if formats.of(position) == Format::Text { DataType::TEXT } else { ty };
+            output.put_slice(&options.encoding.encode_value(&written, ty)?);
+        }
         let length = output.len() - field - 4;
         put_length(output, field, length)?;
     }
@@ -155,9 +128,9 @@ fn parameter(bytes: Option<&Bytes>, ty: DataType, format: Format, options: &Form
     let Some(bytes) = bytes else { return Ok(Value::Null) };
     match format {
         // The session reads it when the statement runs, with the catalog of that moment.
-        Format::Text if ty.user_kind().is_some() => Ok(Value::text(utf8(bytes).map_err(SqlErrorText::into_error)?)),
-        Format::Text => decode_text(utf8(bytes).map_err(SqlErrorText::into_error)?, ty, NO_TYPMOD, options),
-        Format::Binary => decode_binary(bytes, ty, NO_TYPMOD),
+        Format::Text if ty.user_kind().is_some() => Ok(Value::text(&*options.encoding.decode(bytes)?)),
+        Format::Text => decode_text(&options.encoding.decode(bytes)?, ty, NO_TYPMOD, options),
+        Format::Binary => decode_binary(&options.encoding.decode_value(bytes, ty)?, ty, NO_TYPMOD),
     }
 }
 

@@ -5,20 +5,18 @@ use std::pin::pin;
 use pgwire::messages::response::{CommandComplete, EmptyQueryResponse};
 use sql::{
     SqlState,
-    session::{Ending, Statement, TransactionStatus},
+    session::{Ending, OpenPortal, Statement, TransactionStatus},
 };
 
 use crate::{
     connection::{Connection, contained},
     error::{End, Fault, Outcome},
-    extended::OpenPortal,
-    rows::Formats,
 };
 
 impl Connection {
     pub(crate) async fn query(&mut self, text: &str) -> Result<(), End> {
         self.statements.remove("");
-        self.portals.remove("");
+        self.session.portals().close("");
         self.pipeline.begins_with_text();
         while let Err(fault) = contained(self.run_text(text)).await {
             if !self.taken_back(&fault).await {
@@ -54,8 +52,8 @@ impl Connection {
             return Err(Fault::new(SqlState::UNDEFINED_PARAMETER, "there is no parameter $1"));
         }
         let portal = self.session.bind(&prepared, Vec::new())?;
-        let mut portal =
-            OpenPortal { portal: Some(portal), prepared: Some(prepared), formats: Formats::text(), exhausted: None };
+        let formats = self.session.default_formats(statement);
+        let mut portal = OpenPortal { portal: Some(portal), prepared: Some(prepared), formats, exhausted: None };
         self.run_portal(&mut portal, 0, ending, true).await
     }
 }

@@ -2,11 +2,10 @@
 
 use bytes::{Buf, Bytes};
 use pgwire::messages::startup::NegotiateProtocolVersion;
-use sql::{SqlError, SqlState, parse::ONE_TIME_CODE};
+use sql::{SqlError, SqlState, parse::ONE_TIME_CODE, types::text::check_utf8};
 
 use crate::{
     error::{End, state},
-    message::{SqlErrorText, utf8},
     tls::Identity,
     wire::Wire,
 };
@@ -142,7 +141,7 @@ fn text(body: &mut Bytes) -> Result<String, SqlError> {
     let length = body.iter().position(|byte| *byte == 0).ok_or_else(malformed)?;
     let bytes = body.split_to(length);
     body.advance(1);
-    utf8(&bytes).map(str::to_owned).map_err(SqlErrorText::into_error)
+    check_utf8(&bytes).map(str::to_owned)
 }
 
 /// `-c name=value`, `-cname=value` and `--name=value`, separated by spaces; a backslash takes the next character as it is.

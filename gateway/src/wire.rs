@@ -15,6 +15,7 @@ use std::{
 use auth::keys::Pin;
 use bytes::{Buf, Bytes, BytesMut};
 use pgwire::messages::Message;
+use sql::types::Encoding;
 use tokio::{
     io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt},
     time::timeout,
@@ -68,6 +69,8 @@ pub(crate) struct Wire {
     encrypted: bool,
     /// Of the certificate that the client has shown.
     pin: Option<Pin>,
+    /// Of the texts in messages.
+    encoding: Encoding,
 }
 
 /// See [`Wire::mark`].
@@ -89,6 +92,7 @@ impl Wire {
             closed: false,
             encrypted: false,
             pin: None,
+            encoding: Encoding::Utf8,
         }
     }
 
@@ -120,6 +124,14 @@ impl Wire {
 
     pub(crate) fn set_message_bytes_max(&mut self, bytes: usize) {
         self.message_bytes_max = bytes;
+    }
+
+    pub(crate) fn set_encoding(&mut self, encoding: Encoding) {
+        self.encoding = encoding;
+    }
+
+    pub(crate) fn encoding(&self) -> Encoding {
+        self.encoding
     }
 
     pub(crate) fn is_encrypted(&self) -> bool {
@@ -237,7 +249,35 @@ impl Wire {
         message.encode(&mut self.output).map_err(|error| {
             self.output.truncate(start);
             End::internal(format!("message could not be encoded: {error}"))
-        })
+        })?;
+        if !self.encoding.is_unchanged() {
+            self.translate(start);
+        }
+        Ok(())
+    }
+
+    /// Brings the texts of the last message, which begins at `start`, into the client's encoding. These are messages that no error
+    /// can take the place of: a character that the encoding lacks becomes a question mark.
+    fn translate(&mut self, start: usize) {
+        // The bytes that stand before the texts, and behind each of them.
+        let (before, behind) = match self.output[start] {
+            b'E' | b'N' | b'S' => (0, 0),
+            b'A' => (4, 0),
+            b'T' => (2, 18),
+            _ => return,
+        };
+        let body = self.output[start + 5 + before..].to_vec();
+        self.output.truncate(start + 5 + before);
+        let mut rest = &body[..];
+        while let Some(end) = rest.iter().position(|byte| *byte == 0) {
+            let (text, tail) = rest.split_at(end);
+            let (fixed, tail) = tail.split_at(tail.len().min(1 + behind));
+            self.output.extend(self.encoding.encode_lossy(&String::from_utf8_lossy(text)));
+            self.output.extend_from_slice(fixed);
+            rest = tail;
+        }
+        let length = (self.output.len() - start - 1) as u32;
+        self.output[start + 1..start + 5].copy_from_slice(&length.to_be_bytes());
     }
 
     /// The output buffer itself, for rows.

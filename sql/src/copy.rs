@@ -23,7 +23,7 @@ use crate::{
     exec::{self, Inserter, routine::Routines},
     plan::{self, OutputColumn},
     shared::Canceller,
-    types::{Row, Value, decode_binary, decode_text, to_text},
+    types::{Encoding, Row, Value, decode_binary, decode_text, to_text},
 };
 
 /// Rows handed to the executor at a time: large enough to share requests, small enough to stay in memory.
@@ -41,6 +41,7 @@ pub struct CopyIn {
     pub(crate) relation: Arc<Relation>,
     columns: Vec<Column>,
     reader: Reader,
+    encoding: Encoding,
     /// In its place, for input in binary format.
     binary: Option<BinaryReader>,
     inserter: Inserter,
@@ -68,6 +69,7 @@ impl CopyIn {
             view: None,
             relation,
             binary: options.binary.then(BinaryReader::default),
+            encoding: encoding_of(&options, &environment),
             reader: Reader::new(options, &names),
             columns,
             inserter: Inserter::new(insert),
@@ -128,10 +130,11 @@ impl CopyIn {
 
     /// Returns the next row with its line (no text, in binary format) and its length in the input.
     fn next_row(&mut self, last: bool) -> Result<Option<(Line, usize, Row)>> {
-        let name = &self.relation.name;
+        let (name, encoding) = (&self.relation.name, self.encoding);
         let Some(binary) = &mut self.binary else {
             let number = self.reader.line_number() + 1;
-            let line = self.reader.next_line(last);
+            let line =
+                self.reader.next_line(last).and_then(|line| line.map(|line| decoded(line, encoding)).transpose());
             let Some(line) = line.map_err(|error| error.context(format!("COPY {name}, line {number}")))? else {
                 return Ok(None);
             };
@@ -146,7 +149,9 @@ impl CopyIn {
         let bytes = fields.iter().flatten().map(Vec::len).sum();
         let value = |(field, column): (Option<Vec<u8>>, &Column)| match field {
             None => Ok(Value::Null),
-            Some(field) => decode_binary(&field, column.ty, column.typmod)
+            Some(field) => encoding
+                .decode_value(&field, column.ty)
+                .and_then(|field| decode_binary(&field, column.ty, column.typmod))
                 .map_err(|error| error.context(format!("COPY {name}, line {number}, column {}", column.name))),
         };
         let row: Result<Row> = fields.into_iter().zip(&self.columns).map(value).collect();
@@ -213,6 +218,7 @@ pub struct CopyOut {
     cursor: exec::Cursor,
     columns: Vec<OutputColumn>,
     writer: Writer,
+    encoding: Encoding,
     binary: bool,
     header_due: bool,
     has_ended: bool,
@@ -230,7 +236,7 @@ impl CopyOut {
         environment: Environment,
     ) -> CopyOut {
         let names: Vec<String> = columns.iter().map(|column| column.name.clone()).collect();
-        let binary = options.binary;
+        let (binary, encoding) = (options.binary, encoding_of(&options, &environment));
         let writer = Writer::new(options, &names);
         let (header_due, has_ended) = (true, false);
         CopyOut {
@@ -240,6 +246,7 @@ impl CopyOut {
             cursor,
             columns,
             writer,
+            encoding,
             binary,
             header_due,
             has_ended,
@@ -264,7 +271,7 @@ impl CopyOut {
             }
             let names: Vec<String> = self.columns.iter().map(|column| column.name.clone()).collect();
             if let Some(header) = self.writer.header(&names) {
-                return Ok(Some(vec![header]));
+                return Ok(Some(vec![self.encoded(header)?]));
             }
         }
         let mut context = self.environment.context(txn, canceller.flag());
@@ -276,7 +283,7 @@ impl CopyOut {
         self.rows += rows.len() as u64;
         let format = self.environment.eval.format();
         if self.binary {
-            return Ok(Some(rows.iter().map(|row| write_row(row, &self.columns, format)).collect()));
+            return rows.iter().map(|row| write_row(row, &self.columns, format)).collect::<Result<_>>().map(Some);
         }
         let line = |row: &Row| {
             let field = |(value, column): (&Value, &OutputColumn)| match value {
@@ -284,13 +291,34 @@ impl CopyOut {
                 value => Some(to_text(value, column.ty, format)),
             };
             let fields: Vec<Option<String>> = row.iter().zip(&self.columns).map(field).collect();
-            self.writer.row(&fields)
+            self.encoded(self.writer.row(&fields))
         };
-        Ok(Some(rows.iter().map(line).collect()))
+        rows.iter().map(line).collect::<Result<_>>().map(Some)
+    }
+
+    /// A line in the encoding of the output.
+    fn encoded(&self, line: Bytes) -> Result<Bytes> {
+        match self.encoding.is_unchanged() {
+            true => Ok(line),
+            false => Ok(self.encoding.encode(&String::from_utf8_lossy(&line))?.into_owned().into()),
+        }
     }
 
     pub(crate) fn rows(&self) -> u64 {
         self.rows
+    }
+}
+
+/// The encoding of the data. Binary values are always in that of the client.
+fn encoding_of(options: &Options, environment: &Environment) -> Encoding {
+    options.encoding.filter(|_| !options.binary).unwrap_or(environment.eval.format().encoding)
+}
+
+/// A line of the input in UTF-8. What separates and quotes is ASCII, and so the same in all encodings.
+fn decoded(line: Line, encoding: Encoding) -> Result<Line> {
+    match encoding.is_unchanged() {
+        true => Ok(line),
+        false => Ok(Line { raw: encoding.decode(&line.raw)?.into_owned().into_bytes(), ..line }),
     }
 }
 

@@ -14,6 +14,7 @@
 
 mod background;
 mod backup;
+mod bound;
 mod change;
 mod conflict;
 mod constraints;
@@ -21,6 +22,8 @@ mod context;
 mod control;
 mod copying;
 mod cursor;
+mod foresight;
+mod formats;
 mod identity;
 mod interface;
 mod job;
@@ -66,13 +69,12 @@ use variables::Variables;
 
 use crate::{
     error::{Result, SqlError, SqlState},
-    plan::OutputColumn,
     settings::{self, Settings},
     shared::{
         activity::Activity,
         notification::{Listener, Notification},
     },
-    types::{DataType, FormatOptions, Value},
+    types::{DataType, Encoding, FormatOptions, Value},
 };
 
 pub use crate::{
@@ -81,6 +83,8 @@ pub use crate::{
     shared::{Canceller, Database, Faults, Options},
     types::{ClientInfo, ListenerInfo},
 };
+pub use bound::{OpenPortal, Portals};
+pub use formats::{Format, Formats};
 pub use interface::{Ending, Progress, Startup, Step, TransactionStatus};
 pub use portal::{Portal, Prepared, Statement};
 
@@ -242,12 +246,15 @@ impl Session {
             // Whatever the statement did to the transaction has been undone with it, unless the error came before.
             self.undo().await;
         }
+        if let Ok(Step::Rows(rows) | Step::Suspended(rows) | Step::Complete(rows, _)) = &outcome {
+            portal.position += rows.len();
+        }
         if let Ok(Step::Suspended(_)) = outcome {
             suspended::suspend(self, portal);
         }
         // With rows or data on their way it goes on.
         if !matches!(outcome, Ok(Step::Rows(_) | Step::CopyIn { .. } | Step::CopyOut { .. } | Step::CopyData(_))) {
-            listing::report_idle(self);
+            self.finish_request().await;
         }
         outcome
     }
@@ -269,7 +276,7 @@ impl Session {
         if outcome.is_err() {
             self.undo().await;
         }
-        listing::report_idle(self);
+        self.finish_request().await;
         outcome
     }
 
@@ -277,7 +284,6 @@ impl Session {
     pub async fn copy_fail(&mut self, portal: Portal, message: &str) -> SqlError {
         drop(portal);
         self.undo().await;
-        listing::report_idle(self);
         SqlError::new(SqlState::QUERY_CANCELED, format!("COPY from stdin failed: {message}"))
     }
 
@@ -286,7 +292,7 @@ impl Session {
         match &mut self.state {
             State::Implicit(_) => {
                 let committed = self.commit_implicit().await.map_err(|error| conflict::explain(self, error));
-                self.resources.locks.end_transaction();
+                self.finish_request().await;
                 committed
             }
             State::Open(transaction) => {
@@ -368,6 +374,11 @@ impl Session {
         self.variables.settings.show(name)
     }
 
+    /// The encoding of the texts that the client sends and gets.
+    pub fn client_encoding(&self) -> Encoding {
+        Encoding::named(self.variables.settings.get("client_encoding")).unwrap_or_default()
+    }
+
     /// The settings and the catalog that values are printed with.
     pub fn format_options(&self) -> FormatOptions {
         self.variables.format_options()
@@ -396,9 +407,15 @@ impl Session {
         self.limits().guard(pin!(async { Ok(work.await) })).await
     }
 
-    /// The columns of a cursor that DECLARE has made.
-    pub fn named_cursor_columns(&mut self, name: &str) -> Result<Option<Vec<OutputColumn>>> {
-        cursor::cursor_columns(self, name)
+    /// Portals and cursors by name.
+    pub fn portals(&mut self) -> Portals<'_> {
+        Portals(self)
+    }
+
+    /// The formats of a statement's rows where the client has no way to choose: binary for FETCH from a BINARY cursor.
+    pub fn default_formats(&self, statement: &Statement) -> Formats {
+        let cursor = cursor::Place::of(&statement.parsed.body).and_then(|place| cursor::find(self, &place.name()));
+        if cursor.is_some_and(|cursor| cursor.is_binary) { Formats::binary() } else { Formats::text() }
     }
 
     /// Notes that the protocol has given a statement this name; `None`: that it has taken the name away.
@@ -411,6 +428,7 @@ impl Session {
         self.end_silently().await;
         temporary::drop_temporary(&mut self).await;
         self.resources.locks.end_transaction();
+        self.resources.locks.settle(None).await;
         self.resources.locks.release_all().await;
     }
 }

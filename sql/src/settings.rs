@@ -404,15 +404,7 @@ fn validated(name: &str, value: &str, date_style: &str) -> Result<(String, Strin
             Some("" | "C" | "POSIX" | "en_US") => value.to_owned(),
             _ => return Err(invalid().hint("Locus writes numbers, money and dates as C and en_US do.")),
         },
-        Kind::Encoding => {
-            let plain: String = value.chars().filter(char::is_ascii_alphanumeric).collect();
-            match plain.to_ascii_uppercase().as_str() {
-                "UTF8" | "UNICODE" => "UTF8".to_owned(),
-                // A client that says so takes the bytes as they are, which is UTF-8.
-                "SQLASCII" => "SQL_ASCII".to_owned(),
-                _ => return Err(invalid()),
-            }
-        }
+        Kind::Encoding => crate::types::Encoding::named(value).ok_or_else(invalid)?.name().to_owned(),
         Kind::TimeZone => time_zone(value).ok_or_else(invalid)?,
         Kind::DateStyle => format::change_date_style(date_style, value).map_err(|detail| invalid().detail(detail))?,
     };

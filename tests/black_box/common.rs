@@ -68,8 +68,18 @@ impl Server {
         Server::spawn(directory, arguments)
     }
 
+    /// As [`Server::start_in`], in a process that can open so many files.
+    pub fn start_with_file_limit(directory: &Path, files: u32) -> Server {
+        let mut shell = Command::new("sh");
+        shell.args(["-c", &format!("ulimit -n {files} && exec \"$0\" \"$@\""), LOCUS]);
+        Server::spawn_by(shell, directory, &["--insecure"])
+    }
+
     fn spawn(directory: &Path, arguments: &[&str]) -> Server {
-        let mut command = Command::new(LOCUS);
+        Server::spawn_by(Command::new(LOCUS), directory, arguments)
+    }
+
+    fn spawn_by(mut command: Command, directory: &Path, arguments: &[&str]) -> Server {
         command
             .args(["start", "--stop-with-stdin", "--sql-addr", "127.0.0.1:0", "--web-addr", "127.0.0.1:0", "--data"])
             .arg(directory);
@@ -291,6 +301,26 @@ impl Raw {
     /// The types of the messages up to and with the first of this type.
     pub fn tags_until(&mut self, tag: u8) -> String {
         self.until(tag).iter().map(|(tag, _)| *tag as char).collect()
+    }
+
+    /// Sends messages and tells in short what comes back before ReadyForQuery: the first value of each row and the first name of each
+    /// description, data of COPY, tags, SQLSTATEs and `…` for a suspension. Other bytes than ASCII are escaped.
+    pub fn ask(&mut self, messages: &[u8]) -> String {
+        self.send(messages);
+        let first = |bytes: &[u8]| bytes.split(|byte| *byte == 0).next().unwrap_or_default().escape_ascii().to_string();
+        let told = self.until(b'Z').into_iter().filter_map(|(tag, body)| match tag {
+            b'D' => {
+                let length = u32::from_be_bytes(body[2..6].try_into().expect("four bytes")) as usize;
+                Some(body[6..][..length].escape_ascii().to_string())
+            }
+            b'T' => Some(format!("{}:", first(&body[2..]))),
+            b'd' => Some(body.escape_ascii().to_string()),
+            b'C' => Some(first(&body)),
+            b'E' => error_field(&body, b'C'),
+            b's' => Some("…".to_owned()),
+            _ => None,
+        });
+        told.collect::<Vec<_>>().join(" ")
     }
 
     /// Reads an error and then the end of the stream; its SQLSTATE.

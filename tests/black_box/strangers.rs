@@ -156,8 +156,29 @@ async fn an_address_that_floods_the_door_holds_up_no_other() {
     run(&owner, &format!("CREATE ROLE clerk LOGIN PASSWORD '{PASSWORD}'")).await;
     let silent: Vec<Raw> = (0..65).map(|_| Raw::connect(server.addr)).collect();
     from([127, 0, 0, 2], &server, "clerk", PASSWORD).await.expect("another address gets in");
-    // For the last one there was no place, and one had to go for the clerk. The others are closed after a while.
+    // One had to go for the last of them, and one for the clerk. The others are closed after a while.
     let told = silent.into_iter().filter_map(|mut raw| raw.next());
     let told: Vec<_> = told.map(|(_, body)| error_field(&body, b'C')).collect();
     assert!(!told.is_empty() && told.iter().all(|state| state.as_deref() == Some("53300")), "{told:?}");
+}
+
+#[tokio::test]
+async fn silent_sockets_do_not_use_up_the_files() {
+    let directory = tempfile::tempdir().expect("a directory");
+    let server = Server::start_with_file_limit(directory.path(), 256);
+    let old = crate::common::connect(&server.url).await;
+    let doors = [server.addr, server.page_addr()];
+    let silent: Vec<Raw> = (0..300).flat_map(|_| doors.map(Raw::connect)).collect();
+    // Newcomers have the address of the flood, and do not wait until it has timed out.
+    let start = std::time::Instant::now();
+    assert_eq!(one(&crate::common::connect(&server.url).await, "SELECT 1").await, "1");
+    let mut browser = Raw::connect(server.page_addr());
+    browser.send(b"GET /pg HTTP/1.1\r\nHost: localhost\r\n\r\n");
+    let mut status = [0; 12];
+    std::io::Read::read_exact(&mut browser.stream, &mut status).expect("an answer");
+    assert_eq!(&status, b"HTTP/1.1 426");
+    assert!(start.elapsed().as_secs() < 5);
+    run(&old, "SET work_mem = '64kB'").await;
+    assert_eq!(one(&old, "SELECT n FROM generate_series(1, 20000) n ORDER BY -n OFFSET 19999").await, "1");
+    drop(silent);
 }

@@ -302,3 +302,14 @@ fn a_text_with_several_copies_takes_data_for_each() {
     assert_eq!(raw.tags_until(b'Z'), "EZ");
     assert_eq!(raw.tags_until(b'Z'), "TDCZ");
 }
+
+/// The first LISTEN of a gateway starts the task that hands out notifications, which runs while that transaction commits.
+#[test]
+fn a_transaction_hears_itself_on_a_channel_that_it_has_joined() {
+    let server = Server::start(&[]);
+    let mut raw = Raw::session(server.addr);
+    for channel in 0..50 {
+        raw.send(&query(&format!("LISTEN c{channel}; NOTIFY c{channel}")));
+        assert_eq!(raw.tags_until(b'Z'), "CCAZ");
+    }
+}

@@ -56,3 +56,14 @@ BEGIN
   RETURN NEXT v;
 END $$;
 SELECT backwards(2);
+
+-- A cursor of a savepoint that was released belongs to what is around it, and not to the next savepoint.
+BEGIN;
+SAVEPOINT first;
+DECLARE inherited BINARY NO SCROLL CURSOR FOR SELECT 'as it is'::text;
+RELEASE first;
+SAVEPOINT second;
+ROLLBACK TO second;
+SELECT name, is_binary FROM pg_cursors WHERE name = 'inherited';
+FETCH inherited;
+COMMIT;

@@ -62,9 +62,36 @@ CREATE FUNCTION locking() RETURNS int STABLE LANGUAGE sql AS 'SELECT id FROM sto
 SELECT sneaking();
 SELECT locking();
 
+-- A VOLATILE function sees the rows before its own at its first look too, however late that comes and however it gets there.
+CREATE TABLE tally (id int PRIMARY KEY, seen bigint);
+CREATE VIEW "Tallied" AS SELECT id, seen FROM tally;
+CREATE FUNCTION tallied() RETURNS bigint LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT count(*) FROM public."Tallied" WHERE seen >= 0); END';
+CREATE FUNCTION late(n int) RETURNS bigint LANGUAGE plpgsql AS 'BEGIN IF n < 3 THEN RETURN 0; END IF; RETURN tallied(); END';
+CREATE FUNCTION by_text(name text) RETURNS bigint LANGUAGE plpgsql AS $$
+DECLARE n bigint; BEGIN EXECUTE 'SELECT count(*) FROM ' || name INTO n; RETURN n; END $$;
+INSERT INTO tally SELECT n, late(n) FROM generate_series(1, 4) n RETURNING *;
+INSERT INTO tally VALUES (5, 0), (6, tallied()) RETURNING *;
+INSERT INTO tally SELECT n, CASE WHEN n = 9 THEN by_text('tally') ELSE 0 END FROM generate_series(7, 9) n RETURNING *;
+UPDATE tally SET seen = -1 WHERE late(id) NOT BETWEEN 1 AND 5 RETURNING id;
+TRUNCATE tally;
+INSERT INTO tally SELECT n, 0 FROM generate_series(1, 6) n;
+DELETE FROM tally WHERE late(id) <> 4 RETURNING id;
+CREATE SEQUENCE turn;
+ALTER TABLE tally ALTER seen SET DEFAULT late(nextval('turn')::int);
+COPY tally (id) FROM stdin;
+11
+12
+13
+\.
+TABLE tally ORDER BY id;
+
 -- Writes that are too many for the buffer stay hidden.
 CREATE TABLE pages (id int PRIMARY KEY, body text, seen boolean);
 CREATE FUNCTION has_page(int) RETURNS boolean STABLE LANGUAGE sql AS 'SELECT EXISTS (SELECT FROM pages WHERE id = $1)';
 WITH added AS (INSERT INTO pages SELECT n, repeat('x', 50000), has_page(1) FROM generate_series(1, 120) n RETURNING seen OR has_page(id) AS seen)
 SELECT count(*), bool_or(seen) FROM added;
+TRUNCATE pages;
+-- Also from a function that first looks when they are written.
+WITH added AS (INSERT INTO pages SELECT n, repeat('x', 5000), CASE WHEN n > 2400 THEN has_page(n - 2400) END FROM generate_series(1, 2500) n RETURNING seen)
+SELECT count(seen), bool_or(seen) FROM added;
 TRUNCATE pages;

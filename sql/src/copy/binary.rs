@@ -132,13 +132,20 @@ pub fn write_trailer() -> Bytes {
     Bytes::from_static(&[0xff, 0xff])
 }
 
-pub fn write_row(row: &Row, columns: &[OutputColumn], options: &FormatOptions) -> Bytes {
+pub fn write_row(row: &Row, columns: &[OutputColumn], options: &FormatOptions) -> Result<Bytes> {
     let mut out = BytesMut::with_capacity(2 + 12 * columns.len());
     out.put_i16(columns.len() as i16);
     for (value, column) in row.iter().zip(columns) {
+        let at = out.len();
         encode_prefixed(value, column.ty, options, &mut out);
+        if !options.encoding.is_unchanged() && !value.is_null() {
+            let written = out.split_off(at);
+            let field = options.encoding.encode_value(&written[4..], column.ty)?;
+            out.put_i32(field.len() as i32);
+            out.put_slice(&field);
+        }
     }
-    out.freeze()
+    Ok(out.freeze())
 }
 
 #[cfg(test)]

@@ -2,7 +2,10 @@
 
 use sqlparser::ast::{CopyLegacyCsvOption, CopyLegacyOption, CopyOption, Ident};
 
-use crate::error::{Result, SqlError, SqlState};
+use crate::{
+    error::{Result, SqlError, SqlState},
+    types::Encoding,
+};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
@@ -15,6 +18,8 @@ pub struct Options {
     /// Nothing else counts then.
     pub binary: bool,
     pub format: Format,
+    /// `None`: that of the client.
+    pub encoding: Option<Encoding>,
     pub delimiter: u8,
     pub null: String,
     pub header: bool,
@@ -31,6 +36,7 @@ pub struct Options {
 struct Given {
     binary: bool,
     csv: bool,
+    encoding: Option<Encoding>,
     delimiter: Option<char>,
     null: Option<String>,
     header: bool,
@@ -76,12 +82,7 @@ impl Given {
             CopyOption::ForceQuote(columns) => self.force_quote = names(columns),
             CopyOption::ForceNotNull(columns) => self.force_not_null = names(columns),
             CopyOption::ForceNull(columns) => self.force_null = names(columns),
-            CopyOption::Encoding(encoding) => {
-                let plain: String = encoding.chars().filter(char::is_ascii_alphanumeric).collect();
-                if !plain.eq_ignore_ascii_case("utf8") && !plain.eq_ignore_ascii_case("unicode") {
-                    return Err(SqlError::unsupported(format!("COPY with encoding \"{encoding}\"")));
-                }
-            }
+            CopyOption::Encoding(name) => self.encoding = Some(Encoding::required(name)?),
         }
         Ok(())
     }
@@ -148,6 +149,7 @@ impl Given {
         Ok(Options {
             binary: self.binary,
             format: if self.csv { Format::Csv } else { Format::Text },
+            encoding: self.encoding,
             delimiter,
             null,
             header: self.header,

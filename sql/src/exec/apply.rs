@@ -161,7 +161,7 @@ impl Apply {
         loop {
             let Some(joining) = &mut self.joining else {
                 // As in `Project`, a function of a user is not called ahead of the rows that are asked for.
-                if !self.input.may_fill(&output) || run.state.calls != calls && !output.is_empty() {
+                if !self.input.may_fill(&output) || run.ends_batch(calls) && !output.is_empty() {
                     return Ok(output.finish());
                 }
                 let Some(row) = self.input.row(input, run).await? else { return Ok(output.finish()) };
@@ -210,7 +210,7 @@ impl Operator for Apply {
         }
         let (mut output, calls) = (run.output(), run.state.calls);
         while self.input.may_fill(&output)
-            && (run.state.calls == calls || output.is_empty())
+            && (!run.ends_batch(calls) || output.is_empty())
             && let Some(mut row) = self.input.row(input, run).await?
         {
             let value = self.evaluate(&row, subplan, kind, run).await?;

@@ -30,7 +30,7 @@ impl Operator for Values {
             self.next += 1;
             let calls = run.state.calls;
             output.push(run.values(exprs, &[]).await?)?;
-            if run.state.calls != calls {
+            if run.ends_batch(calls) {
                 // See `Project`.
                 break;
             }
@@ -74,7 +74,7 @@ impl Operator for Filter {
             let calls = run.state.calls;
             if run.holds(predicate, &row).await? {
                 output.push(row)?;
-                if run.state.calls != calls {
+                if run.ends_batch(calls) {
                     // See `Project`.
                     break;
                 }
@@ -98,7 +98,7 @@ impl Operator for Project {
         {
             let calls = run.state.calls;
             output.push(run.values(expressions, &row).await?)?;
-            if run.state.calls != calls {
+            if run.ends_batch(calls) {
                 // A function of a user is not called for rows that a LIMIT or a cursor may never ask for.
                 break;
             }

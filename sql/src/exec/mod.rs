@@ -121,6 +121,7 @@ impl Context<'_> {
             scanned: 0,
             measuring: None,
             calls: 0,
+            foreseen: Default::default(),
             draws_singly: false,
             earlier: earlier::Earlier::default(),
             postponed: Vec::new(),
@@ -214,6 +215,8 @@ pub(crate) struct StatementState {
     postponed: Vec<change::Postponed>,
     /// Calls of functions and triggers of users so far.
     calls: u64,
+    /// See [`Run::foresee`].
+    foreseen: std::collections::BTreeSet<TableId>,
     /// See [`sequence::asks_for_last_value`].
     draws_singly: bool,
 }

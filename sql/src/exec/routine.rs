@@ -14,7 +14,7 @@ use crate::{
     catalog::{Relation, Trigger, routine::Event},
     error::{Result, SqlError},
     expr::{DomainChecks, EvalContext, Expr, RoutineCall},
-    plan::Target,
+    plan::{Plan, Target},
     types::{Row, Value},
 };
 
@@ -28,6 +28,9 @@ pub trait Routines: Send {
 
     /// Whether a VOLATILE function may have read the table since then.
     fn may_have_read(&self, table: TableId) -> bool;
+
+    /// Whether the text of a VOLATILE function of the statement says that it may read the table.
+    fn may_read(&self, table: TableId) -> bool;
 
     /// What a function returns: one value, or those of its set.
     fn call<'a>(
@@ -280,9 +283,24 @@ impl Run<'_> {
         self.state.calls != calls && self.routines.as_ref().is_some_and(|routines| routines.may_have_changed(table))
     }
 
-    /// Whether a VOLATILE function may have read `table` since the statement had made so many `calls`.
-    pub fn is_read_since(&self, calls: u64, table: TableId) -> bool {
-        self.state.calls != calls && self.routines.as_ref().is_some_and(|routines| routines.may_have_read(table))
+    /// Notes whether a VOLATILE function in `source` may come to read the table that its rows are written to.
+    pub fn foresee(&mut self, source: &Plan, table: TableId) {
+        if self.routines.as_ref().is_some_and(|routines| routines.may_read(table)) && source.calls_volatile_routine() {
+            self.state.foreseen.insert(table);
+        }
+    }
+
+    /// Whether a VOLATILE function may read `table` for the next row: that was foreseen, or one may have done so since the statement had
+    /// made so many `calls`.
+    pub fn is_looked_at(&self, calls: u64, table: TableId) -> bool {
+        let was_read = || self.routines.as_ref().is_some_and(|routines| routines.may_have_read(table));
+        self.state.foreseen.contains(&table) || self.state.calls != calls && was_read()
+    }
+
+    /// Whether a row is handed on before the next one is computed: a function was called since the statement had made so many `calls`,
+    /// or one that is to see that row may be called for the next.
+    pub fn ends_batch(&self, calls: u64) -> bool {
+        self.state.calls != calls || !self.state.foreseen.is_empty()
     }
 
     /// Runs a trigger.

@@ -197,6 +197,17 @@ impl Plan {
         self.any_expr(Expr::calls_routine)
     }
 
+    /// OIDs of the functions of users that its nodes call.
+    pub fn routines(&self) -> Vec<u32> {
+        let found = std::cell::RefCell::new(Vec::new());
+        let note = |call: &crate::expr::RoutineCall| {
+            found.borrow_mut().push(call.oid);
+            false
+        };
+        self.clone().for_each_expr_mut(0, &mut |expr, _| _ = expr.any_call(&note));
+        found.into_inner()
+    }
+
     /// Whether any node calls a VOLATILE one.
     pub fn calls_volatile_routine(&self) -> bool {
         self.any_expr(Expr::calls_volatile_routine)

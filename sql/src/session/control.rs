@@ -112,6 +112,7 @@ pub(super) async fn control(session: &mut Session, body: &Body) -> Result<String
         Ast::ReleaseSavepoint { name } => match &mut session.state {
             State::Open(transaction) => {
                 if transaction.release(&fold(name)) {
+                    session.resources.portals.release(session.state.savepoints());
                     session.note(|| Request::Release(fold(name)));
                     Ok("RELEASE".to_owned())
                 } else {
@@ -130,6 +131,7 @@ async fn end_block(session: &mut Session, commit: bool, chain: bool) -> Result<S
     if chain && matches!(session.state, State::Idle | State::Implicit(_)) {
         return Err(outside_block(if commit { "COMMIT AND CHAIN" } else { "ROLLBACK AND CHAIN" }));
     }
+    session.resources.portals.clear();
     let (tag, characteristics) = match std::mem::replace(&mut session.state, State::Idle) {
         State::Idle => {
             session.notices.warn(SqlState::NO_ACTIVE_SQL_TRANSACTION, "there is no transaction in progress");
@@ -229,6 +231,7 @@ fn rollback_to(session: &mut Session, name: &str) -> Result<()> {
     let settings = settings.ok_or_else(|| no_savepoint(name))?;
     session.variables.settings.return_to(settings);
     mirror_characteristics(session);
+    session.resources.portals.return_to(session.state.savepoints());
     session.note(|| Request::RollbackTo(name.to_owned()));
     Ok(())
 }

@@ -7,6 +7,7 @@ use sqlparser::ast::{self, CopySource, CopyTarget, Statement as Ast};
 use super::{
     Ending, Portal, Session, Step,
     cursor::finish_cursors_on,
+    foresight::Foresight,
     portal::Run,
     program::Lent,
     run::Advance,
@@ -69,6 +70,8 @@ async fn begin_copy_in(
         return Err(SqlError::read_only("COPY FROM"));
     }
     let functions = insert.target.triggers.iter().map(|call| call.trigger.function);
+    let called: Vec<u32> = functions.clone().chain(insert.source.routines()).collect();
+    let foresight = Arc::new(Foresight::new(&called, &catalog));
     let relied_on = insert.targets.0.keys().map(|id| id.0).chain([relation.id.0]).chain(functions);
     cache::depend_on(&mut transaction.txn, relied_on.filter(|oid| *oid >= FIRST_USER_OID));
     let table = relation.table().ok_or_else(|| SqlError::internal("COPY into something else than a table"))?;
@@ -81,8 +84,8 @@ async fn begin_copy_in(
     let (count, binary) = (columns.len(), options.binary);
     let may_call = insert.source.calls_routine() || insert.targets.0.values().any(|target| target.runs_user_code());
     let mut copy = CopyIn::new(transaction.serial, relation, &columns, options, insert, environment);
-    copy.view = may_call.then(|| transaction.txn.open_view());
-    portal.run = Run::CopyIn(Box::new(copy));
+    copy.view = may_call.then(|| foresight.open_view(&mut transaction.txn));
+    portal.run = Run::CopyIn(Box::new(copy), foresight);
     Ok(Advance::Step(Step::CopyIn { columns: count, binary }))
 }
 
@@ -149,12 +152,13 @@ pub(super) async fn advance_copy_out(session: &mut Session, portal: &mut Portal)
 }
 
 pub(super) async fn take_copy_data(session: &mut Session, portal: &mut Portal, data: bytes::Bytes) -> Result<()> {
-    let Run::CopyIn(copy) = &mut portal.run else { return Err(not_copying()) };
+    let Run::CopyIn(copy, foresight) = &mut portal.run else { return Err(not_copying()) };
     let limits = session.limits();
     let database = Arc::clone(&session.database);
     session.state.must_be_in(copy.serial)?;
     {
         let mut lent = Lent::new(session, &[copy.relation.id.0], copy.view.clone())?;
+        lent.foresight = Some(Arc::clone(foresight));
         let (txn, mut host) = lent.parts();
         limits.guard(pin!(copy.data(&data, txn, &mut host, &limits.canceller))).await?;
     }
@@ -162,11 +166,12 @@ pub(super) async fn take_copy_data(session: &mut Session, portal: &mut Portal, d
 }
 
 pub(super) async fn finish_copy(session: &mut Session, portal: &mut Portal, ending: Ending) -> Result<String> {
-    let Run::CopyIn(copy) = std::mem::replace(&mut portal.run, Run::Done) else { return Err(not_copying()) };
+    let Run::CopyIn(copy, foresight) = std::mem::replace(&mut portal.run, Run::Done) else { return Err(not_copying()) };
     let limits = session.limits();
     session.state.must_be_in(copy.serial)?;
     let rows = {
         let mut lent = Lent::new(session, &[copy.relation.id.0], copy.view.clone())?;
+        lent.foresight = Some(foresight);
         let (txn, mut host) = lent.parts();
         limits.guard(pin!(copy.finish(txn, &mut host, &limits.canceller))).await?
     };

@@ -7,7 +7,7 @@ use sqlparser::ast::{self, FetchDirection, Statement as Ast};
 use txn::Stamp;
 
 use super::{
-    Portal, Session, Statement, Step,
+    Formats, Portal, Session, Statement, Step,
     named::synthetic,
     portal::{Planned, Run},
     prepare::prepare_statement,
@@ -36,6 +36,9 @@ pub(super) struct NamedCursor {
     /// The number of savepoints at that time.
     pub depth: usize,
     pub holds: bool,
+    /// Those of Describe and Execute, and whether FETCH in the simple protocol gives binary values.
+    pub formats: Formats,
+    pub is_binary: bool,
     scrolls: bool,
     /// How to begin again, where the declaration leaves open whether it scrolls and the rows would be the same.
     origin: Option<Origin>,
@@ -51,6 +54,35 @@ pub(super) struct NamedCursor {
 }
 
 impl NamedCursor {
+    /// A cursor that goes on from where the portal is, and only forward.
+    pub fn new(mut portal: Portal, text: Arc<str>, declared_at: i64, depth: usize) -> NamedCursor {
+        let (mut position, mut kept) = (portal.position as i64, None);
+        match std::mem::replace(&mut portal.run, Run::Done) {
+            Run::Computed(rest) => {
+                let (rows, left) = rest.into_rows();
+                kept = Some(Kept::behind(position - left.start as i64, (rows, left.end)));
+            }
+            Run::Done => position += 1,
+            run => portal.run = run,
+        }
+        NamedCursor {
+            portal,
+            text,
+            declared_at,
+            depth,
+            holds: false,
+            formats: Formats::text(),
+            is_binary: false,
+            scrolls: false,
+            origin: None,
+            kept,
+            position,
+            current: None,
+            is_pinned: false,
+            is_failed: false,
+        }
+    }
+
     pub fn may_scroll(&self) -> bool {
         self.scrolls || self.origin.is_some()
     }
@@ -113,9 +145,18 @@ impl Fetched {
 /// FETCH and MOVE.
 pub(super) async fn go_to(session: &mut Session, portal: &mut Portal, place: Place<'_>) -> Result<Advance> {
     portal.run = Run::Done;
-    let Fetched { rows, count, .. } =
-        fetch(session, &fold(place.name), Motion::of(place.direction), !place.moves).await?;
+    let Fetched { rows, count, .. } = fetch(session, &place.name(), Motion::of(place.direction), !place.moves).await?;
     Ok(Advance::Finished(rows, format!("{} {count}", if place.moves { "MOVE" } else { "FETCH" })))
+}
+
+/// Execute of the protocol with the name of a cursor: at most `max_rows` rows (0: all).
+pub(super) async fn execute_cursor(session: &mut Session, name: &str, max_rows: usize) -> Result<Advance> {
+    let wanted = i64::try_from(max_rows).ok().filter(|rows| *rows > 0).unwrap_or(i64::MAX);
+    let Fetched { rows, count, .. } = fetch(session, name, Motion::Over(wanted), true).await?;
+    Ok(match count as i64 == wanted {
+        true => Advance::Step(Step::Suspended(rows)),
+        false => Advance::Finished(rows, format!("SELECT {count}")),
+    })
 }
 
 /// DECLARE, whose parameters are those of its query.
@@ -131,14 +172,12 @@ pub(super) async fn declare(
         let message = "DECLARE CURSOR can only be used in transaction blocks";
         return Err(SqlError::new(SqlState::NO_ACTIVE_SQL_TRANSACTION, message));
     }
-    if session.named_cursor_columns(&name).is_ok() {
-        return Err(SqlError::new(SqlState("42P03"), format!("cursor \"{name}\" already exists")));
-    }
+    check_name_is_free(session, &name)?;
     let prepared = prepare_statement(session, &query, &portal.prepared.parameters).await?;
     let mut running = Portal::new(Arc::clone(&prepared), Arc::clone(&portal.parameters));
     start_plan(session, &mut running, &prepared, Arc::clone(&portal.parameters)).await?;
     let text = Arc::clone(&portal.prepared.statement.text);
-    open_cursor(session, name, running, text, (holds, declare.scroll)).await?;
+    open_cursor(session, name, running, text, (holds, declare.scroll)).await?.is_binary = declare.binary == Some(true);
     Ok(Advance::Finished(Vec::new(), "DECLARE CURSOR".to_owned()))
 }
 
@@ -149,7 +188,7 @@ pub(super) async fn open_cursor(
     mut portal: Portal,
     text: Arc<str>,
     (holds, scroll): (bool, Option<bool>),
-) -> Result<()> {
+) -> Result<&mut NamedCursor> {
     let scrolls = scroll.unwrap_or(holds);
     let kept = if holds || scrolls { Some(Kept::behind(0, remaining_rows(session, &mut portal).await?)) } else { None };
     let origin = match &portal.run {
@@ -161,23 +200,9 @@ pub(super) async fn open_cursor(
     let declared_at = session.now_micros();
     let transaction = session.transaction().ok_or_else(failed_block)?;
     let depth = transaction.savepoints.len();
-    let (position, current, is_pinned, is_failed) = Default::default();
-    let cursor = NamedCursor {
-        portal,
-        text,
-        declared_at,
-        depth,
-        holds,
-        scrolls,
-        origin,
-        kept,
-        position,
-        current,
-        is_pinned,
-        is_failed,
-    };
-    transaction.cursors.insert(name, cursor);
-    Ok(())
+    let cursor = NamedCursor::new(portal, text, declared_at, depth);
+    let cursor = NamedCursor { holds, scrolls, origin, kept, position: 0, ..cursor };
+    Ok(transaction.cursors.entry(name).or_insert(cursor))
 }
 
 /// Computes the remaining rows of the cursors that read one of `relations`, before a statement writes there. A cursor must not see
@@ -268,7 +293,12 @@ async fn some_rows(session: &mut Session, portal: &mut Portal, count: usize) -> 
 pub(super) async fn fetch(session: &mut Session, name: &str, motion: Motion, wants_rows: bool) -> Result<Fetched> {
     let own = session.transaction().and_then(|transaction| transaction.cursors.remove(name));
     let is_own = own.is_some();
-    let mut cursor = own.or_else(|| session.resources.held.remove(name)).ok_or_else(|| no_cursor(name))?;
+    let Some(mut cursor) = own.or_else(|| session.resources.held.remove(name)) else {
+        return Err(match session.resources.portals.contains(name) {
+            true => SqlError::unsupported("FETCH or MOVE in a function with a portal of the protocol"),
+            false => no_cursor(name),
+        });
+    };
     let memory = Reservation::new(&session.database.memory, session.database.options.statement_memory_bytes_max);
     let width = cursor.portal.prepared.columns.as_ref().map_or(0, Vec::len);
     let mut fetched = Fetched { width, hidden: None, rows: Vec::new(), count: 0, memory: wants_rows.then_some(memory) };
@@ -336,12 +366,35 @@ async fn move_cursor(
     Ok(())
 }
 
-/// The columns of a cursor that DECLARE has made.
-pub(super) fn cursor_columns(session: &mut Session, name: &str) -> Result<Option<Vec<OutputColumn>>> {
-    let own = session.transaction().and_then(|transaction| transaction.cursors.get(name));
-    let columns = own.map(|cursor| cursor.portal.prepared.columns.clone());
-    let held = || session.resources.held.get(name).map(|cursor| cursor.portal.prepared.columns.clone());
-    columns.or_else(held).ok_or_else(|| no_cursor(name))
+/// The cursor of this name, also in a failed block that a savepoint may bring back.
+pub(super) fn find<'s>(session: &'s Session, name: &str) -> Option<&'s NamedCursor> {
+    let own = session.state.transaction().and_then(|transaction| transaction.cursors.get(name));
+    own.or_else(|| session.resources.held.get(name))
+}
+
+/// The columns of a cursor or a portal.
+pub(super) fn cursor_columns(session: &Session, name: &str) -> Result<Option<Vec<OutputColumn>>> {
+    let of_portal = || session.resources.portals.get(name)?.prepared.as_ref();
+    let prepared = find(session, name).map(|cursor| &cursor.portal.prepared).or_else(of_portal);
+    prepared.map(|prepared| prepared.columns.clone()).ok_or_else(|| no_cursor(name))
+}
+
+pub(super) fn is_name_taken(session: &Session, name: &str) -> bool {
+    find(session, name).is_some() || session.resources.portals.contains(name)
+}
+
+/// Fails with 42P03 if a cursor or a portal has this name.
+pub(super) fn check_name_is_free(session: &Session, name: &str) -> Result<()> {
+    match is_name_taken(session, name) {
+        true => Err(SqlError::new(SqlState("42P03"), format!("cursor \"{name}\" already exists"))),
+        false => Ok(()),
+    }
+}
+
+/// Closes a cursor or a portal. Returns false if there is none of this name.
+pub(super) fn close_named(session: &mut Session, name: &str) -> bool {
+    let own = session.state.transaction_mut().and_then(|transaction| transaction.cursors.remove(name));
+    own.or_else(|| session.resources.held.remove(name)).is_some() || session.resources.portals.remove(name)
 }
 
 pub(super) fn close_cursor(session: &mut Session, cursor: &ast::CloseCursor) -> Result<String> {
@@ -351,13 +404,12 @@ pub(super) fn close_cursor(session: &mut Session, cursor: &ast::CloseCursor) -> 
                 transaction.cursors.clear();
             }
             session.resources.held.clear();
+            session.resources.portals.close_others();
             Ok("CLOSE CURSOR ALL".to_owned())
         }
         ast::CloseCursor::Specific { name } => {
             let name = fold(name);
-            let own = session.transaction().and_then(|transaction| transaction.cursors.remove(&name));
-            let closed = own.or_else(|| session.resources.held.remove(&name));
-            closed.map(|_| "CLOSE CURSOR".to_owned()).ok_or_else(|| no_cursor(&name))
+            close_named(session, &name).then(|| "CLOSE CURSOR".to_owned()).ok_or_else(|| no_cursor(&name))
         }
     }
 }
@@ -365,9 +417,7 @@ pub(super) fn close_cursor(session: &mut Session, cursor: &ast::CloseCursor) -> 
 /// The one declaration of a DECLARE, with its name and its query.
 pub(super) fn declared(statements: &[ast::Declare]) -> Result<(&ast::Declare, String, Statement)> {
     match statements {
-        [declare @ ast::Declare { for_query: Some(query), names, binary: None | Some(false), .. }]
-            if names.len() == 1 =>
-        {
+        [declare @ ast::Declare { for_query: Some(query), names, .. }] if names.len() == 1 => {
             let query = synthetic(&Ast::Query(query.clone()));
             Ok((declare, fold(&names[0]), if declare.hold == Some(true) { query } else { query.for_cursor() }))
         }
@@ -383,6 +433,10 @@ pub(super) struct Place<'s> {
 }
 
 impl Place<'_> {
+    pub(super) fn name(&self) -> String {
+        fold(self.name)
+    }
+
     pub(super) fn of(body: &Body) -> Option<Place<'_>> {
         match body {
             Body::Sql(syntax) => match &**syntax {

@@ -1,5 +1,7 @@
 //! The beginning and the end of a session's transactions.
 
+use std::sync::Arc;
+
 use super::{
     Session, Statement,
     job::Later,
@@ -93,6 +95,7 @@ impl Session {
             return Err((error, Box::new(transaction)));
         }
         let wrote = !transaction.txn.is_read_only();
+        let anticipated = self.channels.anticipate(&transaction.signals);
         match transaction.txn.commit().await {
             Ok(commit) => {
                 if wrote {
@@ -111,6 +114,7 @@ impl Session {
                 Ok(())
             }
             Err(error) => {
+                self.channels.retract(&anticipated);
                 transaction.txn = self.database.client.begin_with(transaction.characteristics.level.isolation());
                 Err((error.into(), Box::new(transaction)))
             }
@@ -140,7 +144,14 @@ impl Session {
             }
             State::Failed(failed) => self.state = State::Failed(failed),
         }
+        self.finish_request().await;
+    }
+
+    /// The client is about to be answered: others see the session idle, and find the locks free that it has given up.
+    pub(super) async fn finish_request(&mut self) {
         report_idle(self);
+        let locks = Arc::clone(&self.resources.locks);
+        locks.settle(self.transaction().map(|transaction| &mut transaction.txn)).await;
     }
 
     /// Rolls back whatever is open.

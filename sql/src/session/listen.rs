@@ -35,6 +35,22 @@ impl Channels {
         Ok(())
     }
 
+    /// Begins to listen where a transaction that is about to commit will: the gateway may hand out what that has said before the
+    /// session learns of the commit. Returns the new channels, for [`Channels::retract`].
+    pub(super) fn anticipate(&self, signals: &Signals) -> Vec<String> {
+        let Some(listener) = &self.listener else { return Vec::new() };
+        signals.channels_to_listen_to().into_iter().filter(|channel| listener.listen(channel)).collect()
+    }
+
+    /// Undoes [`Channels::anticipate`]: the commit has failed.
+    pub(super) fn retract(&self, channels: &[String]) {
+        if let Some(listener) = &self.listener {
+            for channel in channels {
+                listener.unlisten(Some(channel));
+            }
+        }
+    }
+
     /// Applies the signals of a committed transaction. Sessions of this gateway get its notifications before its client goes on.
     pub(super) async fn apply(&mut self, signals: &Signals, database: &Database) {
         let Some(listener) = &self.listener else { return };

@@ -17,7 +17,7 @@ use crate::{
 pub(super) fn named_objects(session: &mut Session) -> Listing {
     let own = session.transaction().map(|transaction| transaction.cursors.iter().map(listed).collect());
     let mut cursors: Vec<ListedCursor> = own.unwrap_or_default();
-    cursors.extend(session.resources.held.iter().map(listed));
+    cursors.extend(session.resources.held.iter().map(listed).chain(session.resources.portals.listed()));
     Listing { statements: session.statements.listed(), cursors }
 }
 
@@ -27,6 +27,7 @@ fn listed((name, cursor): (&String, &super::NamedCursor)) -> ListedCursor {
         text: Arc::clone(&cursor.text),
         declared_at: cursor.declared_at,
         holds: cursor.holds,
+        is_binary: cursor.is_binary,
         scrolls: cursor.may_scroll(),
     }
 }

@@ -1,12 +1,16 @@
 //! Prepared statements and portals: what a statement is between parse and its last row.
 
-use std::{collections::VecDeque, sync::Arc};
+use std::{
+    collections::VecDeque,
+    sync::{Arc, OnceLock},
+};
 
 use parking_lot::Mutex;
 use sqlparser::ast;
 use txn::Stamp;
 
 use super::{
+    foresight::Foresight,
     suspended::{Rest, Suspended},
     transcript::Pins,
 };
@@ -76,6 +80,8 @@ pub(super) struct Planned {
     pub view: Arc<SessionView>,
     /// It may call functions of users, or fire triggers.
     pub calls: bool,
+    /// Of a plan that does so and writes, since it first ran.
+    pub foresight: OnceLock<Arc<Foresight>>,
 }
 
 impl Planned {
@@ -89,7 +95,7 @@ impl Planned {
             && self.snapshot.has_rights_of(&catalog.snapshot)
             && self.relations.iter().all(|oid| self.snapshot.shares(&catalog.snapshot, *oid))
             && self.mentions.iter().all(means_the_same);
-        holds.then(|| Planned { snapshot: Arc::clone(&catalog.snapshot), ..self.clone() })
+        holds.then(|| Planned { snapshot: Arc::clone(&catalog.snapshot), foresight: OnceLock::new(), ..self.clone() })
     }
 }
 
@@ -98,6 +104,10 @@ pub struct Portal {
     pub(super) prepared: Arc<Prepared>,
     pub(super) parameters: Arc<[Value]>,
     pub(super) run: Run,
+    /// The rows that the client has got so far.
+    pub(super) position: usize,
+    /// It does not run its statement, but fetches from the cursor of this name, which does.
+    pub(super) cursor: Option<Arc<str>>,
 }
 
 pub(super) enum Run {
@@ -107,7 +117,7 @@ pub(super) enum Run {
     Suspended(Arc<Suspended>),
     /// Its transaction has written meanwhile to what it reads.
     Computed(Box<Rest>),
-    CopyIn(Box<CopyIn>),
+    CopyIn(Box<CopyIn>, Arc<Foresight>),
     CopyOut(Box<CopyOut>),
     Done,
 }
@@ -154,7 +164,7 @@ impl Portion {
 
 impl Portal {
     pub(super) fn new(prepared: Arc<Prepared>, parameters: Arc<[Value]>) -> Portal {
-        Portal { prepared, parameters, run: Run::Ready }
+        Portal { prepared, parameters, run: Run::Ready, position: 0, cursor: None }
     }
 
     /// Rows that the current call of the client has brought.

@@ -205,7 +205,15 @@ impl Planned {
         let statement = Arc::new(optimize::optimize(bound.statement)?);
         let (snapshot, calls) = (Arc::clone(snapshot), !bound.routines.is_empty());
         Ok((
-            Planned { statement, relations, mentions: bound.mentions, snapshot, view, calls },
+            Planned {
+                statement,
+                relations,
+                mentions: bound.mentions,
+                snapshot,
+                view,
+                calls,
+                foresight: Default::default(),
+            },
             bound.parameters,
             bound.columns,
         ))

@@ -192,6 +192,7 @@ async fn restart_transaction(session: &mut Session, until: Monotonic) {
     if !matches!(session.state, State::Open(_)) {
         return session.undo().await;
     }
+    session.resources.locks.end_transaction();
     session.serial += 1;
     let serial = session.serial;
     let client = session.database.client.clone();

@@ -7,7 +7,7 @@ use std::{
 
 use parking_lot::Mutex;
 
-use super::{cursor::NamedCursor, suspended::Suspended, temporary::Temporary};
+use super::{bound::BoundPortals, cursor::NamedCursor, suspended::Suspended, temporary::Temporary};
 use crate::{
     exec::DiskQuota,
     shared::{Database, activity::Activity, advisory::AdvisoryLocks, sequence::SequenceMemory},
@@ -21,7 +21,8 @@ pub(super) struct Resources {
     pub temporary: Option<Temporary>,
     /// Cursors WITH HOLD whose transaction has committed.
     pub held: BTreeMap<String, NamedCursor>,
-    /// Portals that the client may go on with.
+    pub portals: BoundPortals,
+    /// Portals that have brought some of their rows.
     pub suspended: Vec<Weak<Suspended>>,
     /// Temporary files.
     pub disk: DiskQuota,
@@ -34,6 +35,7 @@ impl Resources {
             locks: Arc::new(AdvisoryLocks::new(database.client.clone(), Arc::clone(activity))),
             temporary: None,
             held: BTreeMap::new(),
+            portals: BoundPortals::default(),
             suspended: Vec::new(),
             disk: DiskQuota::default(),
         }

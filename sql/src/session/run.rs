@@ -8,10 +8,12 @@ use txn::{Isolation, Stamp, Txn};
 use super::{
     Ending, Portal, Prepared, Session, Step,
     backup::transfer,
+    bound::turn_into_cursor,
     change::{begin_for_refresh, change_schema},
     control::control,
     copying::{advance_copy_out, begin_copy},
-    cursor::{Place, declare, finish_cursors_on, go_to},
+    cursor::{Place, declare, execute_cursor, finish_cursors_on, go_to},
+    foresight::Foresight,
     identity::identity_statement,
     job::change_with_job,
     listen::signal_statement,
@@ -31,7 +33,7 @@ use crate::{
     exec::{self, routine::Routines},
     parse::Body,
     plan::Writing,
-    types::{DataType, Row, Value, row_bytes},
+    types::{DataType, Row, Value, row_bytes, to_text},
 };
 
 /// Rows gathered before a step is handed out. A statement that ends within these bounds can be repeated unnoticed.
@@ -59,13 +61,13 @@ pub(super) async fn execute_portal(
         }
         Run::Computed(rest) => {
             let advance = Box::pin(rest.advance(session, max_rows)).await?;
-            return conclude(session, advance, ending).await;
+            return conclude(session, &portal.prepared, advance, ending).await;
         }
         Run::CopyOut(_) => {
             let advance = Box::pin(advance_copy_out(session, portal)).await?;
-            return conclude(session, advance, ending).await;
+            return conclude(session, &portal.prepared, advance, ending).await;
         }
-        Run::CopyIn(_) => return Err(SqlError::internal("COPY FROM STDIN waits for data")),
+        Run::CopyIn(..) => return Err(SqlError::internal("COPY FROM STDIN waits for data")),
         Run::Suspended(_) | Run::Done => {
             let message = "portal cannot be run";
             return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message));
@@ -90,7 +92,8 @@ pub(super) async fn execute_portal(
                 session.ensure_transaction();
             }
             if let Some(tag) = Box::pin(identity_statement(session, syntax)).await? {
-                return conclude(session, Advance::Finished(Vec::new(), tag.to_owned()), ending).await;
+                return conclude(session, &portal.prepared, Advance::Finished(Vec::new(), tag.to_owned()), ending)
+                    .await;
             }
             if let ast::Statement::Discard { object_type } = **syntax {
                 Box::pin(utility::discard_in_cluster(session, object_type)).await;
@@ -107,10 +110,15 @@ pub(super) async fn execute_portal(
             let message = format!("{} cannot run inside a transaction block", own.tag());
             Err(SqlError::new(SqlState::ACTIVE_SQL_TRANSACTION, message))
         }
-        (_, body) => match body.transfer() {
-            Some(statement) => Box::pin(transfer(session, portal, statement)).await,
-            None => run_transactional(session, portal, max_rows, ending).await,
-        },
+        (_, body) => {
+            if let Some(statement) = body.transfer() {
+                return Box::pin(transfer(session, portal, statement)).await;
+            }
+            if let Some(place) = Place::of(body) {
+                Box::pin(turn_into_cursor(session, &place.name())).await?;
+            }
+            run_transactional(session, portal, max_rows, ending).await
+        }
     }
 }
 
@@ -135,7 +143,7 @@ pub(super) async fn run_transactional(
             advance_plan(session, portal, max_rows).await
         };
         let outcome = match advanced {
-            Ok(advance) => conclude(session, advance, ending).await,
+            Ok(advance) => conclude(session, &portal.prepared, advance, ending).await,
             Err(error) => Err(error),
         };
         match outcome {
@@ -149,10 +157,11 @@ pub(super) async fn run_transactional(
 }
 
 /// What follows from an advance: the implicit transaction ends, or it is noted that something has left.
-async fn conclude(session: &mut Session, advance: Advance, ending: Ending) -> Result<Step> {
+async fn conclude(session: &mut Session, prepared: &Prepared, advance: Advance, ending: Ending) -> Result<Step> {
     let step = match advance {
         Advance::Finished(rows, tag) => {
             if ending == Ending::Commit && matches!(session.state, State::Implicit(_)) {
+                check_translatable(session, prepared, &rows)?;
                 session.commit_implicit().await?;
             }
             Step::Complete(rows, tag)
@@ -166,6 +175,19 @@ async fn conclude(session: &mut Session, advance: Advance, ending: Ending) -> Re
     Ok(step)
 }
 
+/// Fails with 22P05 unless the client's encoding has all characters of an answer. After the commit it would be too late for an error.
+fn check_translatable(session: &Session, prepared: &Prepared, rows: &[Row]) -> Result<()> {
+    let Some(columns) = &prepared.columns else { return Ok(()) };
+    let encoding = session.client_encoding();
+    if encoding.is_unchanged() {
+        return Ok(());
+    }
+    let options = session.format_options();
+    columns.iter().try_for_each(|column| encoding.encode(&column.name).map(drop))?;
+    let mut values = rows.iter().flat_map(|row| row.iter().zip(columns)).filter(|(value, _)| !value.is_null());
+    values.try_for_each(|(value, column)| encoding.encode(&to_text(value, column.ty, &options)).map(drop))
+}
+
 /// Starts a statement that needs a transaction, and runs it as far as one step goes. What is rare is boxed, so that it does
 /// not make the future of every statement large.
 async fn begin_portal(session: &mut Session, portal: &mut Portal, max_rows: usize) -> Result<Advance> {
@@ -173,6 +195,9 @@ async fn begin_portal(session: &mut Session, portal: &mut Portal, max_rows: usiz
     // A cursor goes on reading at the time of its declaration.
     if let Some(place) = Place::of(&parsed.body) {
         return Box::pin(go_to(session, portal, place)).await;
+    }
+    if let Some(name) = &portal.cursor {
+        return Box::pin(execute_cursor(session, name, max_rows)).await;
     }
     session.begin_statement(false)?;
     let syntax = match &parsed.body {
@@ -264,13 +289,20 @@ pub(super) async fn begin_running(
         environment.eval.draws = Some(Arc::clone(&pins.draws));
     }
     let inherited = inherited_view(session, &planned)?;
+    if planned.calls && planned.foresight.get().is_none() && planned.statement.writes(Writing::Rows).is_some() {
+        let (_, catalog) = session.variables.view(&planned.snapshot)?;
+        planned.foresight.get_or_init(|| Arc::new(Foresight::new(&planned.relations, &catalog)));
+    }
     let Some(transaction) = session.transaction() else { return Err(failed_block()) };
     if let Some(command) = transaction.forbidden_writes().and_then(|scope| planned.statement.writes(scope)) {
         return Err(SqlError::read_only(command));
     }
     Ok(Running {
         reads_through_view: inherited.is_some(),
-        view: inherited.or_else(|| planned.calls.then(|| transaction.txn.open_view())),
+        view: inherited.or_else(|| match planned.foresight.get() {
+            Some(foresight) => Some(foresight.open_view(&mut transaction.txn)),
+            None => planned.calls.then(|| transaction.txn.open_view()),
+        }),
         serial: transaction.serial,
         stamp: transaction.txn.stamp().await?,
         cursor: exec::start(Arc::clone(&planned.statement)),
@@ -308,6 +340,7 @@ pub(super) async fn advance_plan(session: &mut Session, portal: &mut Portal, max
         }
         true => {
             let mut lent = Lent::new(session, &running.planned.relations, running.view.clone())?;
+            lent.foresight = running.planned.foresight.get().cloned();
             let (txn, mut host) = lent.parts();
             txn.read_through(running.view.clone().filter(|_| running.reads_through_view));
             let gather = Box::pin(gather(running, txn, Some(&mut host), &limits.canceller, limit));

@@ -34,6 +34,29 @@ impl State {
         matches!(self, State::Idle)
     }
 
+    /// The transaction, also that of a failed block which a savepoint may bring back.
+    pub(super) fn transaction(&self) -> Option<&Transaction> {
+        match self {
+            State::Idle => None,
+            State::Implicit(transaction) | State::Open(transaction) => Some(transaction),
+            State::Failed(failed) => failed.transaction.as_deref(),
+        }
+    }
+
+    /// See [`State::transaction`].
+    pub(super) fn transaction_mut(&mut self) -> Option<&mut Transaction> {
+        match self {
+            State::Idle => None,
+            State::Implicit(transaction) | State::Open(transaction) => Some(transaction),
+            State::Failed(failed) => failed.transaction.as_deref_mut(),
+        }
+    }
+
+    /// The number of savepoints that it can return to.
+    pub(super) fn savepoints(&self) -> usize {
+        self.transaction().map_or(0, |transaction| transaction.savepoints.len())
+    }
+
     /// Fails unless the transaction with this `serial` is still open.
     pub(super) fn must_be_in(&self, serial: u64) -> Result<()> {
         match self {
@@ -234,6 +257,7 @@ impl Transaction {
         self.txn.release(self.savepoints[position].mark);
         self.savepoints.truncate(position);
         self.changes.release(position);
+        self.cursors.values_mut().for_each(|cursor| cursor.depth = cursor.depth.min(position));
         true
     }
 

@@ -72,6 +72,11 @@ pub(super) async fn finish_portals_on(session: &mut Session, relations: &[u32]) 
 }
 
 impl Rest {
+    /// All of its rows, and the positions of those that were not handed out.
+    pub(super) fn into_rows(self) -> (IndexedRows, std::ops::Range<usize>) {
+        (self.rows, self.positions)
+    }
+
     /// Hands out rows as `advance_plan` does: to the end, to `max_rows` rows (0: any number), or until a step is full.
     pub(super) async fn advance(&mut self, session: &mut Session, max_rows: usize) -> Result<Advance> {
         // The rows outlive an attempt: they are in the transcript, so the next one has read the same or has failed.

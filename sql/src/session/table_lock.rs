@@ -46,7 +46,7 @@ pub(super) async fn lock_tables(session: &mut Session, lock: &ast::Lock) -> Resu
             tables.insert(table.id, (table.name.clone(), rows_of(&table)?));
         }
     }
-    let limits = session.limits();
+    let (limits, activity) = (session.limits(), Arc::clone(&session.activity));
     let Some(transaction) = session.transaction() else { return Err(failed_block()) };
     if transaction.past.is_some() {
         // The past does not change, which is all that the weakest lock promises.
@@ -57,11 +57,14 @@ pub(super) async fn lock_tables(session: &mut Session, lock: &ast::Lock) -> Resu
     }
     cache::depend_on(&mut transaction.txn, tables.keys().map(|id| id.0));
     let spans: Vec<Span> = tables.values().map(|(_, span)| span.clone()).collect();
+    let listed: Vec<_> = tables.keys().map(|id| (Locked::Table(id.0), format!("{mode:?}Lock"))).collect();
     let locked = transaction.txn.lock_spans(&spans, mode, !lock.nowait);
+    let awaiting = activity.awaiting(listed.clone());
     let locked = limits.guard(pin!(async { Ok(locked.await?) })).await;
+    drop(awaiting);
     locked.map_err(|error| about_tables(error, &tables))?;
-    for id in tables.keys() {
-        session.activity.locks.lock().add_to_transaction((Locked::Table(id.0), format!("{mode:?}Lock")));
+    for lock in listed {
+        activity.locks.lock().add_to_transaction(lock);
     }
     Ok(Advance::Finished(Vec::new(), "LOCK TABLE".to_owned()))
 }

@@ -4,7 +4,7 @@ use sqlparser::ast::{self, Statement as Ast};
 
 use super::{
     Session,
-    cursor::close_cursor,
+    cursor::{close_cursor, cursor_columns},
     listen::Channels,
     set::{reset_variable, set_variable, show_all, show_variable},
     state::State,
@@ -88,7 +88,7 @@ pub(super) fn utility_columns(session: &mut Session, syntax: &Ast) -> Result<Opt
             Some(["name", "setting", "description"].map(text_column).to_vec())
         }
         Ast::Execute { name: Some(name), .. } => session.statements.named(&object_name(name)?.1)?.columns.clone(),
-        Ast::Fetch { name, .. } => session.named_cursor_columns(&fold(name))?,
+        Ast::Fetch { name, .. } => cursor_columns(session, &fold(name))?,
         _ => None,
     })
 }
@@ -139,6 +139,7 @@ fn discard(session: &mut Session, what: ast::DiscardObject) -> Result<String> {
             session.variables.settings.reset_all();
             session.statements.deallocate_all();
             session.resources.held.clear();
+            session.resources.portals.close_others();
             session.channels = Channels::default();
             session.statements.forget_plans();
             session.resources.sequences.lock().clear();

@@ -13,7 +13,7 @@ pub enum Kind {
     KiloBytes(i64, i64),
     Text,
     Enum(&'static [&'static str]),
-    /// `client_encoding`: UTF8 under its many names.
+    /// `client_encoding`: an encoding under one of its names.
     Encoding,
     /// One of the locales whose formats are those of C.
     Locale,

@@ -128,6 +128,36 @@ pub struct ListedLocks {
     pub of_session: BTreeSet<(Locked, String)>,
     /// Each with the number of those that were there before it.
     of_transaction: BTreeMap<(Locked, String), usize>,
+    /// Those that a statement waits for.
+    pub awaited: Vec<(Locked, String)>,
+    /// Advisory locks that the transaction has given up in some mode, until `AdvisoryLocks` has seen to them.
+    pub given_up: BTreeSet<Lock>,
+}
+
+/// Lists locks as awaited until it is dropped.
+pub struct Awaiting<'a>(&'a Activity);
+
+impl Activity {
+    /// Lists locks as not yet granted, while the result lives.
+    pub fn awaiting(&self, locks: Vec<(Locked, String)>) -> Awaiting<'_> {
+        self.locks.lock().awaited = locks;
+        Awaiting(self)
+    }
+
+    /// Whether the wait of a transaction at a key is for one of these locks. Advisory locks of the session have transactions of their own.
+    pub fn awaits_by_name(&self, waiter: TxnId, key: &[u8]) -> bool {
+        let is_own = self.now.lock().transaction == Some(waiter);
+        self.locks.lock().awaited.iter().any(|(locked, _)| match locked {
+            Locked::Advisory(lock) => crate::catalog::store::advisory_key(self.database.oid, *lock) == key,
+            Locked::Table(_) => is_own,
+        })
+    }
+}
+
+impl Drop for Awaiting<'_> {
+    fn drop(&mut self) {
+        self.0.locks.lock().awaited.clear();
+    }
 }
 
 impl ListedLocks {
@@ -140,6 +170,10 @@ impl ListedLocks {
         self.of_transaction.entry(lock).or_insert(place);
     }
 
+    pub fn is_of_transaction(&self, lock: &(Locked, String)) -> bool {
+        self.of_transaction.contains_key(lock)
+    }
+
     /// A point in the transaction to return to; 0 is its beginning.
     pub fn mark(&self) -> usize {
         self.of_transaction.len()
@@ -147,7 +181,11 @@ impl ListedLocks {
 
     pub fn return_to(&mut self, mark: usize) {
         if mark < self.mark() {
-            self.of_transaction.retain(|_, place| *place < mark);
+            for ((locked, _), _) in self.of_transaction.extract_if(.., |_, place| *place >= mark) {
+                if let Locked::Advisory(lock) = locked {
+                    self.given_up.insert(lock);
+                }
+            }
         }
     }
 }

@@ -6,7 +6,7 @@
 //! leaders' patience loses its locks and is ended, as it would be with its connection to PostgreSQL.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     sync::{
         Arc,
         atomic::{AtomicU64, Ordering},
@@ -57,6 +57,13 @@ impl Held {
         of_session.max(self.lent.get(&lock).copied())
     }
 
+    /// Older transactions come first in a queue, so one that holds nothing ends.
+    async fn end_if_empty(&mut self) {
+        if self.counts.is_empty() && self.lent.is_empty() {
+            OptionFuture::from(self.txn.take().map(Txn::rollback)).await;
+        }
+    }
+
     /// Waits until what was given back in the background is released: the session would stand in its own way.
     async fn await_releases(&mut self) {
         for own in self.heirs.values().chain(&self.txn) {
@@ -98,6 +105,7 @@ impl AdvisoryLocks {
                 return Ok(Value::text(""));
             }
         };
+        self.settle(Some(&mut *txn)).await;
         self.held.lock().await.await_releases().await;
         let done = match function.act {
             Act::Lock { wait } => self.lock(lock, function.shared, wait, txn).await?,
@@ -108,13 +116,8 @@ impl AdvisoryLocks {
         Ok(if function.returns() == DataType::VOID { Value::text("") } else { Value::Bool(done) })
     }
 
-    /// Other databases have other locks.
-    fn key(&self, lock: Lock) -> Bytes {
-        store::advisory_key(self.session.database.oid, lock)
-    }
-
     async fn lock(&self, lock: Lock, shared: bool, wait: bool, txn: &mut Txn) -> Result<bool> {
-        let (mut held, key) = (self.held.lock().await, self.key(lock));
+        let (mut held, key) = (self.held.lock().await, key_of(lock, &self.session));
         if txn.holds(&key) {
             let lent = mode_of(!txn.holds_in(&key, LockMode::Update));
             let mut heir = txn.pass_on(key.clone()).await?;
@@ -134,7 +137,7 @@ impl AdvisoryLocks {
     async fn lock_in_transaction(&self, lock: Lock, shared: bool, wait: bool, txn: &mut Txn) -> Result<bool> {
         let mut held = self.held.lock().await;
         let is_granted = if held.mode(lock).is_none() {
-            grant(txn, &self.key(lock), shared, wait, &self.session).await?
+            grant(txn, lock, shared, wait, &self.session).await?
         } else if self.raise(&mut held, lock, (shared, wait), txn).await? {
             let lent = held.lent.entry(lock).or_insert(LockMode::Share);
             *lent = mode_of(shared).max(*lent);
@@ -158,14 +161,14 @@ impl AdvisoryLocks {
             None => held.txn.get_or_insert_with(|| self.client.begin_with(Isolation::ReadCommitted)),
         };
         own.set_lock_timeout(statement.lock_timeout());
-        grant(own, &self.key(lock), shared, wait, &self.session).await
+        grant(own, lock, shared, wait, &self.session).await
     }
 
     /// Weakens or releases a lock as far as it is not needed any more, in the background.
     fn lower(&self, held: &mut Held, lock: Lock) {
         match (held.mode(lock), held.heirs.get_mut(&lock).or(held.txn.as_mut())) {
-            (Some(mode), Some(own)) => own.weaken(self.key(lock), mode),
-            (None, Some(own)) => own.let_go(vec![self.key(lock)]),
+            (Some(mode), Some(own)) => own.weaken(key_of(lock, &self.session), mode),
+            (None, Some(own)) => own.let_go(vec![key_of(lock, &self.session)]),
             (_, None) => {}
         }
     }
@@ -189,10 +192,7 @@ impl AdvisoryLocks {
             held.counts.remove(&lock);
         }
         self.lower(&mut held, lock);
-        // Older transactions come first in a queue, so one that holds nothing ends.
-        if held.counts.is_empty() && held.lent.is_empty() {
-            OptionFuture::from(held.txn.take().map(Txn::rollback)).await;
-        }
+        held.end_if_empty().await;
         held.await_releases().await;
         true
     }
@@ -203,20 +203,45 @@ impl AdvisoryLocks {
         let released = std::mem::take(&mut held.counts);
         self.changes.fetch_add(released.len() as u64, Ordering::Relaxed);
         self.session.locks.lock().of_session.clear();
-        if held.lent.is_empty() {
-            OptionFuture::from(held.txn.take().map(Txn::rollback)).await;
-        }
+        held.end_if_empty().await;
         released.into_keys().for_each(|lock| self.lower(&mut held, lock));
         held.await_releases().await;
     }
 
-    /// Notes that the session's transaction is over. No function runs at that time.
+    /// Notes that the session's transaction is over; [`AdvisoryLocks::settle`] releases what was kept for it.
     pub fn end_transaction(&self) {
         self.session.locks.lock().return_to(0);
-        if let Some(mut held) = self.held.try_lock() {
-            std::mem::take(&mut held.lent).into_keys().for_each(|lock| self.lower(&mut held, lock));
+    }
+
+    /// Releases what the transaction has given up, by its end or by a return to a savepoint, and waits for that: whoever is told of
+    /// either may try the locks at once. `txn` is the transaction, if it goes on.
+    pub async fn settle(&self, txn: Option<&mut Txn>) {
+        let given_up = std::mem::take(&mut self.session.locks.lock().given_up);
+        if !given_up.is_empty() {
+            Box::pin(self.give_up(given_up, txn)).await;
         }
     }
+
+    async fn give_up(&self, locks: BTreeSet<Lock>, txn: Option<&mut Txn>) {
+        let mut held = self.held.lock().await;
+        for lock in locks {
+            if held.lent.remove(&lock).is_some() {
+                let stays = |shared: &bool| self.session.locks.lock().is_of_transaction(&listed(lock, *shared));
+                held.lent.extend([false, true].into_iter().find(stays).map(|shared| (lock, mode_of(shared))));
+                self.lower(&mut held, lock);
+            }
+        }
+        held.end_if_empty().await;
+        held.await_releases().await;
+        if let Some(txn) = txn {
+            txn.released().await;
+        }
+    }
+}
+
+/// Other databases have other locks.
+fn key_of(lock: Lock, session: &Activity) -> Bytes {
+    store::advisory_key(session.database.oid, lock)
 }
 
 fn mode_of(shared: bool) -> LockMode {
@@ -231,7 +256,9 @@ fn mode_name(shared: bool) -> &'static str {
     if shared { "ShareLock" } else { "ExclusiveLock" }
 }
 
-async fn grant(txn: &mut Txn, key: &Bytes, shared: bool, wait: bool, session: &Arc<Activity>) -> Result<bool> {
+async fn grant(txn: &mut Txn, lock: Lock, shared: bool, wait: bool, session: &Arc<Activity>) -> Result<bool> {
+    let _listed = wait.then(|| session.awaiting(vec![listed(lock, shared)]));
+    let key = &key_of(lock, session);
     let (mode, wait) = (mode_of(shared), WaitPolicy::AfterGrace { skip_locked: !wait });
     let locked = txn.lock_latest(std::slice::from_ref(key), mode, wait).await.map_err(|error| match error {
         txn::Error::LockTimeout { .. } => SqlError::new(SqlState("55P03"), "canceling statement due to lock timeout"),

@@ -212,9 +212,9 @@ impl Arrived {
 }
 
 impl Listener {
-    /// Takes effect at once.
-    pub fn listen(&self, channel: &str) {
-        self.inbox.state.lock().channels.insert(channel.to_owned());
+    /// Takes effect at once. False when it listens to the channel already.
+    pub fn listen(&self, channel: &str) -> bool {
+        self.inbox.state.lock().channels.insert(channel.to_owned())
     }
 
     /// `None`: to nothing any more. False when no channel is left.
@@ -233,7 +233,7 @@ impl Listener {
         move || inbox.state.lock().channels.iter().cloned().collect()
     }
 
-    /// What has arrived since the last call. An error ends the session: something was lost.
+    /// What has arrived since the last call, on the channels that it still listens to. An error ends the session: something was lost.
     pub fn take(&self) -> Result<Vec<Notification>> {
         let mut arrived = self.inbox.state.lock();
         if arrived.broken {
@@ -241,7 +241,8 @@ impl Listener {
             return Err(SqlError::new(SqlState("53400"), message));
         }
         arrived.bytes = 0;
-        Ok(arrived.waiting.drain(..).collect())
+        let Arrived { waiting, channels, .. } = &mut *arrived;
+        Ok(waiting.drain(..).filter(|notification| channels.contains(&notification.channel)).collect())
     }
 
     /// Completes when there is something to take. One task may wait for it.

@@ -90,6 +90,12 @@ impl Signals {
         }
     }
 
+    /// The channels that LISTEN has named.
+    pub fn channels_to_listen_to(&self) -> Vec<String> {
+        let channel = |signal: &Signal| if let Signal::Listen(channel) = signal { Some(channel.clone()) } else { None };
+        self.0.lock().list.iter().filter_map(channel).collect()
+    }
+
     pub fn said(&self, pid: i32) -> Vec<Notification> {
         let notification = |signal: &Signal| match signal {
             Signal::Notify { channel, payload } => {

@@ -48,6 +48,8 @@ pub struct FormatOptions {
     pub bytea_escape: bool,
     /// `extra_float_digits` below 1 asks for rounded output.
     pub extra_float_digits: i32,
+    /// Of the client. Values are read and written in UTF-8 all the same: whoever talks to the client translates.
+    pub encoding: super::Encoding,
     /// What `'now'`, `'today'` mean: microseconds since 2000-01-01 UTC.
     pub now_micros: i64,
     /// For names of the `reg*` types.
@@ -66,6 +68,7 @@ impl Default for FormatOptions {
             interval_style: IntervalStyle::default(),
             bytea_escape: false,
             extra_float_digits: 1,
+            encoding: super::Encoding::Utf8,
             now_micros: 0,
             catalog: None,
             types: None,
@@ -158,6 +161,8 @@ impl FormatOptions {
             "iso_8601" => IntervalStyle::Iso8601,
             _ => IntervalStyle::Postgres,
         };
+        options.encoding =
+            session.settings.get("client_encoding").and_then(|name| super::Encoding::named(name)).unwrap_or_default();
         options.bytea_escape = session.settings.get("bytea_output").is_some_and(|value| value == "escape");
         if let Some(digits) = session.settings.get("extra_float_digits").and_then(|value| value.parse().ok()) {
             options.extra_float_digits = digits;

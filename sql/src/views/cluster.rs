@@ -103,8 +103,7 @@ impl SystemViews {
         for activity in self.database.activities() {
             let now = activity.now.lock().clone();
             let waits = match now.state {
-                "active" if self.is_waiting(&activity) => Some(("Lock", "tuple")),
-                "active" => None,
+                "active" => self.awaited_lock(&activity).map(|lock| ("Lock", lock)),
                 _ => Some(("Client", "ClientRead")),
             };
             let own = |value| reader.of_session(&activity, value);

@@ -27,7 +27,7 @@ impl SystemViews {
                 ("name", text(cursor.name.as_str())),
                 ("statement", Value::Text(cursor.text.clone())),
                 ("is_holdable", flag(cursor.holds)),
-                ("is_binary", flag(false)),
+                ("is_binary", flag(cursor.is_binary)),
                 ("is_scrollable", flag(cursor.scrolls)),
                 ("creation_time", Value::TimestampTz(cursor.declared_at)),
             ]);

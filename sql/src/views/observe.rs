@@ -10,7 +10,10 @@ use super::{Output, SystemViews, flag, int4, int8, oid, text};
 use crate::{
     encode,
     error::Result,
-    shared::{activity::Activity, statistics::Caller},
+    shared::{
+        activity::{Activity, Locked},
+        statistics::Caller,
+    },
     types::FormatOptions,
     types::Value,
 };
@@ -333,7 +336,8 @@ impl SystemViews {
     pub(super) fn pg_locks(&self, output: &mut Output<'_>) {
         let sessions = self.database.activities();
         sessions.iter().for_each(|session| super::session_objects::list_locks(session, output));
-        for wait in self.waits() {
+        let is_listed = |wait: &Wait| sessions.iter().any(|session| session.awaits_by_name(wait.waiter, &wait.key));
+        for wait in self.waits().into_iter().filter(|wait| !is_listed(wait)) {
             let relation = encode::locate(&wait.key).map(|(table, _)| table.0);
             let snapshot = &self.catalog.snapshot;
             let database = relation.and_then(|oid| snapshot.home_of(oid)).unwrap_or(snapshot.database().oid);
@@ -353,10 +357,15 @@ impl SystemViews {
         }
     }
 
-    /// Whether the session's transaction waits for another one.
-    pub(super) fn is_waiting(&self, activity: &Activity) -> bool {
+    /// The kind of lock that the session waits for, as `wait_event` names it.
+    pub(super) fn awaited_lock(&self, activity: &Activity) -> Option<&'static str> {
+        match activity.locks.lock().awaited.first() {
+            Some((Locked::Advisory(_), _)) => return Some("advisory"),
+            Some((Locked::Table(_), _)) => return Some("relation"),
+            None => {}
+        }
         let transaction = activity.now.lock().transaction;
-        transaction.is_some_and(|txn| self.database.client.waits().iter().any(|wait| wait.waiter == txn))
+        self.database.client.waits().iter().any(|wait| Some(wait.waiter) == transaction).then_some("tuple")
     }
 
     fn waits(&self) -> Vec<Wait> {

@@ -27,6 +27,7 @@ pub(crate) struct ListedCursor {
     pub text: Arc<str>,
     pub declared_at: i64,
     pub holds: bool,
+    pub is_binary: bool,
     pub scrolls: bool,
 }
 
@@ -39,7 +40,7 @@ pub(crate) struct Listing {
     pub cursors: Vec<ListedCursor>,
 }
 
-/// Adds the rows of `pg_locks` for a session's advisory locks and those of LOCK TABLE.
+/// Adds the rows of `pg_locks` for a session's advisory locks and those of LOCK TABLE, granted or awaited.
 pub(super) fn list_locks(session: &Activity, output: &mut Output<'_>) {
     let advisory = |class: u32, object: u32, numbers: i64| {
         vec![
@@ -50,7 +51,9 @@ pub(super) fn list_locks(session: &Activity, output: &mut Output<'_>) {
         ]
     };
     let locks = session.locks.lock();
-    for (locked, mode) in locks.all() {
+    let granted = locks.all();
+    let awaited = locks.awaited.iter().filter(|lock| !granted.contains(lock)).map(|lock| (lock, false));
+    for ((locked, mode), is_granted) in granted.iter().map(|lock| (*lock, true)).chain(awaited) {
         let mut row = match *locked {
             Locked::Table(table) => vec![("locktype", text("relation")), ("relation", oid(table))],
             Locked::Advisory(Lock::Number(number)) => advisory((number >> 32) as u32, number as u32, 1),
@@ -60,7 +63,7 @@ pub(super) fn list_locks(session: &Activity, output: &mut Output<'_>) {
             ("database", oid(session.database.oid)),
             ("pid", int4(session.pid.into())),
             ("mode", text(mode.as_str())),
-            ("granted", flag(true)),
+            ("granted", flag(is_granted)),
             ("fastpath", flag(false)),
         ]);
         output.row(row);

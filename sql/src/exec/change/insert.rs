@@ -308,12 +308,13 @@ impl Inserter {
             let rows = feed(&insert.source, rows, &mut run).await?;
             return Inserting { insert, outcome, touched }.insert(rows, 0, &mut run).await;
         }
+        run.foresee(&insert.source, insert.target.relation.id);
         // A default that looks at the table is to see the rows before its own.
         let (count, mut ready) = (rows.len(), Vec::new());
         for (fed, row) in (1..).zip(rows) {
             let calls = run.state.calls;
             ready.extend(feed(&insert.source, vec![row], &mut run).await?);
-            if fed == count || run.is_read_since(calls, insert.target.relation.id) {
+            if fed == count || run.is_looked_at(calls, insert.target.relation.id) {
                 let first = fed - ready.len();
                 Inserting { insert, outcome, touched }.insert(std::mem::take(&mut ready), first, &mut run).await?;
             }

@@ -9,7 +9,7 @@
 //! | INSERT | the source does not read the table; or, triggers or not, it has read all that it reads when it gives its first row |
 //! | UPDATE, DELETE | the source is one scan of the table, in the order of an index, and the change puts nothing into that index but where the scan has been |
 //!
-//! A VOLATILE function in the source is to see what was done for the rows before its own. So spooling ends as soon as one has looked at the
+//! A VOLATILE function in the source is to see what was done for the rows before its own. So spooling ends as soon as one may look at the
 //! table, and the rest is read row by row through a view that hides the statement's writes ([`txn::View`]).
 
 use base::TableId;
@@ -85,6 +85,7 @@ impl<'p> Source<'p> {
     pub async fn of_insert(insert: &'p Insert, run: &mut Run<'_>) -> Result<Source<'p>> {
         let plan = &insert.source;
         if reads_ahead(plan) || insert.target.triggers.is_empty() && !touches(plan, insert.target.relation.id) {
+            run.foresee(plan, insert.target.relation.id);
             return Ok(Source::Plan(run.build(plan), plan));
         }
         Source::spooled(plan, &insert.target, None, run).await
@@ -97,13 +98,14 @@ impl<'p> Source<'p> {
         firsts: Option<Firsts>,
         run: &mut Run<'_>,
     ) -> Result<Source<'p>> {
+        run.foresee(plan, target.relation.id);
         let has_calls = run.routines.is_some() && plan.calls_volatile_routine();
         let view = if has_calls { open_view(plan, run) } else { None };
         let mut reader = Reader { input: run.build(plan), plan, firsts, is_exhausted: false, view };
         let (mut rows, calls, table) = (Spool::new(run.reservation()), run.state.calls, target.relation.id);
         while let Some(row) = reader.next(target, run).await? {
             rows.push(row).await?;
-            if run.is_read_since(calls, table) && reader.view.as_ref().is_some_and(|view| view.watch(table_span(table)))
+            if run.is_looked_at(calls, table) && reader.view.as_ref().is_some_and(|view| view.watch(table_span(table)))
             {
                 return Ok(Source::Interleaved(rows.finish().await?, Box::new(reader)));
             }
@@ -148,7 +150,7 @@ impl<'p> Source<'p> {
             portion.memory.add_bytes(row_bytes(&row))?;
             portion.rows.push(row);
             let is_reading_on = matches!(self, Source::Interleaved(rows, _) if rows.is_empty());
-            if is_reading_on || run.is_read_since(calls, target.relation.id) {
+            if is_reading_on || run.is_looked_at(calls, target.relation.id) {
                 break;
             }
         }

@@ -71,17 +71,6 @@ fn session(registry: &mut Registry) {
         "pg_reserved_words() setof text",
         Body::Set(|_, _| Ok(RESERVED.iter().map(|word| Value::text(*word)).collect())),
     );
-    define!(registry, "pg_client_encoding() name", |_| "UTF8");
-    define!(registry, "pg_encoding_to_char(int4) name", |_, encoding: i32| match encoding {
-        6 => "UTF8",
-        0 => "SQL_ASCII",
-        _ => "",
-    });
-    define!(registry, "pg_char_to_encoding(name) int4", |_, name: &str| match name.to_ascii_lowercase().as_str() {
-        "utf8" | "utf-8" | "unicode" => 6,
-        "sql_ascii" => 0,
-        _ => -1,
-    });
     define!(registry, "getdatabaseencoding() name", |_| "UTF8");
     define!(registry, "inet_server_addr() inet", |_| None::<Inet>).stable();
     define!(registry, "inet_client_addr() inet", |call| call.context.session.client.address.map(Inet::host)).stable();

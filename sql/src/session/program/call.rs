@@ -170,6 +170,7 @@ pub(super) async fn end_within(session: &mut Session, commit: bool, chain: bool)
     let mut next = if chain { session.transaction_like(characteristics) } else { session.new_transaction() };
     next.cursors.extend(pinned);
     session.state = State::Implicit(next);
+    session.resources.locks.settle(None).await;
     session.begin_statement(false)?;
     // SET TRANSACTION may follow.
     session.transaction().into_iter().for_each(|transaction| transaction.used = false);

@@ -12,7 +12,7 @@ use crate::{
     plpgsql::syntax::{Argument, Destination, Direction, Query, Source, Target, Type},
     session::{
         Portal, Prepared,
-        cursor::{Fetched, fetch, open_cursor},
+        cursor::{Fetched, close_named, cursor_columns, fetch, is_name_taken, open_cursor},
         state::failed_block,
     },
     types::{DataType, Value, to_text},
@@ -104,7 +104,7 @@ impl Frame<'_> {
                 format!("<unnamed portal {}>", self.session.programs.unnamed_cursors)
             }
         };
-        if self.session.transaction().ok_or_else(failed_block)?.cursors.contains_key(&name) {
+        if is_name_taken(self.session, &name) {
             return Err(SqlError::new(SqlState("42P03"), format!("cursor \"{name}\" already in use")));
         }
         open_cursor(self.session, name.clone(), portal, text, (false, scrolls)).await?;
@@ -139,7 +139,7 @@ impl Frame<'_> {
             },
         };
         let name = self.name(cursor)?;
-        let shape = shape_of(&self.session.named_cursor_columns(&name)?.unwrap_or_default());
+        let shape = shape_of(&cursor_columns(self.session, &name)?.unwrap_or_default());
         let Fetched { rows, count, .. } = fetch(self.session, &name, motion, into.is_some()).await?;
         self.row_count = count as i64;
         self.found(count > 0)?;
@@ -160,17 +160,16 @@ impl Frame<'_> {
     /// Moves a cursor to its next row and assigns that. Returns false at the end.
     pub async fn next_row(&mut self, cursor: usize, target: &Target) -> Result<bool> {
         let name = self.name(cursor)?;
-        let shape = shape_of(&self.session.named_cursor_columns(&name)?.unwrap_or_default());
+        let shape = shape_of(&cursor_columns(self.session, &name)?.unwrap_or_default());
         let Some(row) = fetch(self.session, &name, Motion::Over(1), true).await?.rows.pop() else { return Ok(false) };
         self.assign_row(std::slice::from_ref(target), Some(row), &shape).await.map(|()| true)
     }
 
     pub fn close(&mut self, cursor: usize) -> Result<()> {
         let name = self.name(cursor)?;
-        let closed = self.session.transaction().and_then(|transaction| transaction.cursors.remove(&name));
-        match closed {
-            Some(_) => Ok(()),
-            None => Err(SqlError::new(SqlState::INVALID_CURSOR_NAME, format!("cursor \"{name}\" does not exist"))),
+        match close_named(self.session, &name) {
+            true => Ok(()),
+            false => Err(SqlError::new(SqlState::INVALID_CURSOR_NAME, format!("cursor \"{name}\" does not exist"))),
         }
     }
 }

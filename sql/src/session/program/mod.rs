@@ -37,7 +37,7 @@ use txn::{Isolation, Stamp, Txn, View};
 
 use self::confinement::Confinement;
 use self::{block::run_function, function::run_sql_function, inner::Inner};
-use super::{Session, Statement, portal::Planned, state::failed_block};
+use super::{Session, Statement, foresight::Foresight, portal::Planned, state::failed_block};
 use crate::{
     bind,
     catalog::{Routine, routine::Language},
@@ -334,6 +334,8 @@ pub(super) struct Lent<'s> {
     used_before: usize,
     /// What [`Programs`] has without this plan.
     outside: (Option<View>, Option<Operation>),
+    /// Of a plan that writes.
+    pub foresight: Option<Arc<Foresight>>,
 }
 
 impl Lent<'_> {
@@ -346,7 +348,7 @@ impl Lent<'_> {
         let used_before = session.programs.in_use.len();
         session.programs.in_use.extend(relations);
         let outside = (std::mem::replace(&mut session.programs.view, view), session.programs.operation);
-        Ok(Lent { session, txn, used_before, outside })
+        Ok(Lent { session, txn, used_before, outside, foresight: None })
     }
 
     /// Lends the transaction to a schema change.
@@ -357,7 +359,10 @@ impl Lent<'_> {
     }
 
     pub fn parts(&mut self) -> (&mut Txn, Host<'_>) {
-        (&mut self.txn, Host { session: &mut *self.session, owner: None, acting: None })
+        (
+            &mut self.txn,
+            Host { session: &mut *self.session, foresight: self.foresight.as_deref(), owner: None, acting: None },
+        )
     }
 }
 
@@ -379,6 +384,7 @@ fn exchange(session: &mut Session, txn: &mut Txn) {
 /// The session as a running plan calls it.
 pub(super) struct Host<'s> {
     session: &'s mut Session,
+    foresight: Option<&'s Foresight>,
     /// See [`Routines::act_for`].
     owner: Option<String>,
     /// The owner whose privileges the session has taken. It keeps them from call to call: plans are made anew after each change.
@@ -455,6 +461,10 @@ impl Routines for Host<'_> {
 
     fn may_have_changed(&self, table: TableId) -> bool {
         self.session.programs.changed.contains(&table.0)
+    }
+
+    fn may_read(&self, table: TableId) -> bool {
+        self.foresight.is_some_and(|foresight| foresight.may_read(table))
     }
 
     fn may_have_read(&self, table: TableId) -> bool {
