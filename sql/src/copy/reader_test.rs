@@ -5,6 +5,7 @@ fn options(format: Format) -> Options {
     Options {
         binary: false,
         format,
+        encoding: None,
         delimiter: if csv { b',' } else { b'\t' },
         null: if csv { String::new() } else { "\\N".to_owned() },
         header: false,
