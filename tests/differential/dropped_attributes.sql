@@ -23,3 +23,19 @@ SELECT * FROM trip ORDER BY k;
 SELECT k, (start).floor FROM trip WHERE (start).town = 'Ayr' ORDER BY k;
 SELECT * FROM child, starts;
 INSERT INTO child VALUES (9, NULL);
+
+-- With its type goes the attribute, and nothing else of the composite type or of the tables that hold it.
+CREATE TYPE hue AS ENUM ('red', 'blue');
+CREATE TYPE paint AS (litres int, hue hue, brand text, hues hue[]);
+CREATE TABLE shelf (id int PRIMARY KEY, can paint);
+INSERT INTO shelf VALUES (1, (5, 'red', 'Acme', '{blue}'));
+\set VERBOSITY terse
+DROP TYPE hue;
+DROP TYPE hue CASCADE;
+SELECT id, can, (can).brand FROM shelf;
+CREATE SCHEMA gone;
+CREATE TYPE gone.kind AS ENUM ('a');
+CREATE TYPE gone.pair AS (kind gone.kind, n int);
+CREATE TYPE stays AS (pair gone.pair, n int);
+DROP SCHEMA gone CASCADE;
+SELECT ROW(1)::stays;

@@ -28,3 +28,11 @@ CREATE FUNCTION kind(anyelement) RETURNS text LANGUAGE plpgsql AS $$ BEGIN RETUR
 SELECT kind('sad'::mood);
 CREATE FUNCTION kind(mood) RETURNS text LANGUAGE plpgsql AS $$ BEGIN RETURN 'mood'; END $$;
 SELECT kind('sad'::mood);
+
+-- A view keeps the primary key that its GROUP BY relies on.
+CREATE TABLE articles (id int PRIMARY KEY, title text);
+CREATE VIEW titles AS SELECT id, title FROM articles GROUP BY id;
+ALTER TABLE articles DROP CONSTRAINT articles_pkey;
+SELECT * FROM titles;
+ALTER TABLE articles DROP CONSTRAINT articles_pkey CASCADE;
+SELECT to_regclass('titles');

@@ -15,7 +15,7 @@ use super::{
     },
     create::{add_column_sequence, check_defaults, hidden_primary},
     domain::verify_domain_column,
-    drop::{Dependent, drop_all, remove_foreign_key, remove_index, still_needed, users_of_index},
+    drop::{Dependent, clear_way, drop_all, remove_foreign_key, remove_index, still_needed, users_of_index},
     exclusion::add_exclusion,
     foreign::{add_foreign_key, stored},
     identity,
@@ -372,16 +372,7 @@ async fn drop_constraint(
     if index.kind != IndexKind::Primary {
         return remove_index(change, id, &index, &what, cascade).await;
     }
-    let users = users_of_index(change, id, index.oid, &what);
-    if let (false, Some(_)) = (cascade, users.first()) {
-        return Err(still_needed(&what, &users));
-    }
-    for user in users {
-        if let Dependent::ForeignKey { table, name, .. } = user {
-            change.notice(SqlState("00000"), format!("drop cascades to constraint {name} on table {}", table.name));
-            remove_foreign_key(change, table.id, &name)?;
-        }
-    }
+    clear_way(change, &what, users_of_index(change, id, index.oid, &what), cascade).await?;
     drop_primary_key(change, id).await
 }
 

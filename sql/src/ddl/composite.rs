@@ -7,6 +7,8 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use sqlparser::ast;
 
+use base::BoxFuture;
+
 use super::{
     SchemaChange,
     callers::{calls, texts},
@@ -106,6 +108,18 @@ pub(super) async fn alter_attributes(
         }
     }
     Ok(())
+}
+
+/// Removes an attribute whose type goes, unless its composite type has gone already.
+pub(super) fn drop_attribute<'c>(
+    change: &'c mut SchemaChange<'_>,
+    ty: DataType,
+    name: String,
+) -> BoxFuture<'c, Result<()>> {
+    Box::pin(async move {
+        let Some(ty) = change.catalog.snapshot.user_type(ty).map(|ty| UserType::clone(&ty)) else { return Ok(()) };
+        alter_attributes(change, ty, &[AttributeChange::Drop { name, if_exists: false }]).await
+    })
 }
 
 /// Fails with 2BP01 if something that is kept as text goes by the positions of the type's fields: a constant or `ROW(…)` of it, and,

@@ -1,14 +1,15 @@
 //! DROP TABLE, VIEW, INDEX, SEQUENCE and SCHEMA, with what depends on them. (Types are dropped in `types`.)
 
-use std::{collections::BTreeSet, slice, sync::Arc};
+use std::{collections::BTreeSet, future::ready, slice, sync::Arc};
 
-use base::{IndexId, TableId};
+use base::{BoxFuture, IndexId, TableId};
 use sqlparser::ast::{self, ObjectType, Statement as Ast};
 
 use super::{
     SchemaChange,
     alter::drop_column,
     cascade::shown_name,
+    composite::drop_attribute,
     create::nextval_text,
     extension::remove_extension,
     foreign::stored,
@@ -25,6 +26,7 @@ use super::{
     view::dependent_views,
 };
 use crate::{
+    bind,
     catalog::{
         CatalogView, Column, Index, Relation, RelationKind, Routine, Schema,
         routine::Trigger,
@@ -48,6 +50,7 @@ pub(super) enum Dependent {
     Index { table: TableId, index: Index, on: String },
     Trigger { trigger: Arc<Trigger>, table: String, on: String },
     Type { ty: Arc<UserType>, on: String },
+    Attribute { ty: Arc<UserType>, name: String, on: String },
     Routine { routine: Arc<Routine>, on: String },
 }
 
@@ -63,7 +66,7 @@ impl Dependent {
             Dependent::DomainCheck { ty, .. } => ty.0,
             Dependent::Index { index, .. } => index.oid,
             Dependent::Trigger { trigger, .. } => trigger.oid,
-            Dependent::Type { ty, .. } => ty.oid.0,
+            Dependent::Type { ty, .. } | Dependent::Attribute { ty, .. } => ty.oid.0,
             Dependent::Routine { routine, .. } => routine.oid,
         };
         (oid, self.describe().0)
@@ -81,6 +84,7 @@ impl Dependent {
             Dependent::Index { index, on, .. } => (format!("index {}", index.name), on),
             Dependent::Trigger { trigger, table, on } => (format!("trigger {} on table {table}", trigger.name), on),
             Dependent::Type { ty, on } => (format!("type {}", ty.name), on),
+            Dependent::Attribute { ty, name, on } => (format!("column {name} of composite type {}", ty.name), on),
             Dependent::Routine { routine, on } => (format!("{} {}", routine.kind(), routine.signature()), on),
             Dependent::Check { table, name, on } => (format!("constraint {name} on table {}", table.name), on),
         }
@@ -218,21 +222,22 @@ fn remove_dependent(change: &mut SchemaChange<'_>, dependent: Dependent) -> Resu
         | Dependent::View { .. }
         | Dependent::Column { .. }
         | Dependent::Type { .. }
+        | Dependent::Attribute { .. }
         | Dependent::Routine { .. } => Err(SqlError::internal("not a part of a table")),
     }
 }
 
 /// Drops the dependents of the object called `what`; without `cascade`, fails with 2BP01 if there are any.
-pub(super) async fn clear_way(
-    change: &mut SchemaChange<'_>,
+pub(super) fn clear_way<'c>(
+    change: &'c mut SchemaChange<'_>,
     what: &str,
     dependents: Vec<Dependent>,
     cascade: bool,
-) -> Result<()> {
+) -> BoxFuture<'c, Result<()>> {
     if cascade || dependents.is_empty() {
-        drop_dependents(change, dependents).await
+        Box::pin(drop_dependents(change, dependents))
     } else {
-        Err(still_needed(what, &dependents))
+        Box::pin(ready(Err(still_needed(what, &dependents))))
     }
 }
 
@@ -255,6 +260,7 @@ pub(super) async fn drop_dependents(change: &mut SchemaChange<'_>, mut dependent
                 }
             }
             Dependent::Type { ty, .. } => Box::pin(drop_type(change, &ty, true)).await?,
+            Dependent::Attribute { ty, name, .. } => drop_attribute(change, ty.oid, name).await?,
             Dependent::Routine { routine, .. } => remove_routine(change, &routine, true).await?,
             Dependent::Index { index, .. } if change.catalog.snapshot.index_by_oid(index.oid).is_none() => {}
             Dependent::Index { table, index, on } => remove_index(change, table, &index, &on, true).await?,
@@ -404,24 +410,14 @@ pub(super) async fn remove_index(
     what: &str,
     cascade: bool,
 ) -> Result<()> {
-    let users = users_of_index(change, id, index.oid, what);
-    if let (false, Some(_)) = (cascade, users.first()) {
-        return Err(still_needed(what, &users));
-    }
-    for user in users {
-        let (described, _) = user.describe();
-        change.notice(SqlState("00000"), format!("drop cascades to {described}"));
-        if let Dependent::ForeignKey { table, name, .. } = user {
-            remove_foreign_key(change, table.id, &name)?;
-        }
-    }
+    clear_way(change, what, users_of_index(change, id, index.oid, what), cascade).await?;
     let mut relation = stored(change, id)?;
     table_mut(&mut relation)?.indexes.retain(|other| other.oid != index.oid);
     change.put(relation)?;
     discard(change, id, index.id).await
 }
 
-/// The foreign keys that rest on a unique index.
+/// The foreign keys that rest on a unique index, and the views whose GROUP BY does.
 pub(super) fn users_of_index(change: &SchemaChange<'_>, id: TableId, oid: u32, what: &str) -> Vec<Dependent> {
     let mut users = Vec::new();
     for table in change.catalog.snapshot.referencing(id) {
@@ -431,6 +427,9 @@ pub(super) fn users_of_index(change: &SchemaChange<'_>, id: TableId, oid: u32, w
             users.push(Dependent::ForeignKey { table, name: key.name.clone(), on: what.to_owned() });
         }
     }
+    let views = dependent_views(change, &[id]).into_iter();
+    let grouping = views.filter(|view| bind::grouping_keys(view, &change.catalog).contains(&oid));
+    users.extend(grouping.map(|view| Dependent::View { view, on: what.to_owned() }));
     users
 }
 
@@ -489,8 +488,14 @@ pub(super) async fn drop_schema(
     for routine in &routines {
         remove_routine(change, routine, true).await?;
     }
-    for ty in types {
-        drop_type(change, &ty, true).await?;
+    // Composite types go whole, and before the types of their attributes.
+    for ty in types
+        .iter()
+        .rev()
+        .filter(|ty| ty.attributes().is_some())
+        .chain(types.iter().filter(|ty| ty.attributes().is_none()))
+    {
+        drop_type(change, ty, true).await?;
     }
     for extension in change.catalog.snapshot.extensions() {
         if extension.schema_oid == schema.oid {

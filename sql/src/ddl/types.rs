@@ -332,9 +332,7 @@ pub(super) fn type_dependents(change: &SchemaChange<'_>, ty: DataType, on: &str)
     let mentions = |text: &str| names.iter().any(|name| text.contains(name));
     let on = on.to_owned();
     let over = |other: &&Arc<UserType>| {
-        let attributes = other.attributes().unwrap_or_default();
         other.domain().is_some_and(|domain| domain.over.is_some_and(uses) || uses(domain.base))
-            || attributes.iter().any(|attribute| uses(attribute.ty))
             || other.oid.is_range() && other.oid.range_values() == Some(ty)
     };
     let mut dependents: Vec<Dependent> = change
@@ -344,6 +342,11 @@ pub(super) fn type_dependents(change: &SchemaChange<'_>, ty: DataType, on: &str)
         .filter(over)
         .map(|other| Dependent::Type { ty: Arc::clone(other), on: on.clone() })
         .collect();
+    for other in change.catalog.snapshot.types() {
+        let attributes = other.attributes().unwrap_or_default().iter().filter(|attribute| uses(attribute.ty));
+        let names = attributes.map(|attribute| attribute.name.clone());
+        dependents.extend(names.map(|name| Dependent::Attribute { ty: Arc::clone(other), name, on: on.clone() }));
+    }
     let takes = |routine: &&Arc<Routine>| {
         uses(routine.returns)
             || routine.rests_on.contains(&ty.0)
