@@ -222,6 +222,12 @@ impl GatewaySettings {
     pub fn gateway(&self) -> ::gateway::Options {
         let mut options = ::gateway::Options { strangers_max: crate::process::share_of_files(8), ..Default::default() };
         set(&mut options.connections_max, self.connections_max);
+        // The other files are for the engine, strangers, temporary files and the connections to nodes.
+        let affordable = crate::process::share_of_files(4);
+        if options.connections_max > affordable {
+            tracing::warn!("the limit of open files (ulimit -Hn) allows {affordable} sessions only");
+            options.connections_max = affordable;
+        }
         set(&mut options.message_bytes_max, self.message_bytes_max);
         options
     }

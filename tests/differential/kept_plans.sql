@@ -36,3 +36,26 @@ ALTER TABLE articles DROP CONSTRAINT articles_pkey;
 SELECT * FROM titles;
 ALTER TABLE articles DROP CONSTRAINT articles_pkey CASCADE;
 SELECT to_regclass('titles');
+
+-- A view keeps the columns that `*` meant, also those of a function's rows and of a composite value.
+CREATE TABLE users (id int, name text, spare int);
+INSERT INTO users VALUES (1, 'ann');
+CREATE TYPE point2 AS (x int, y int);
+CREATE FUNCTION all_users() RETURNS SETOF users LANGUAGE sql AS 'SELECT * FROM users';
+CREATE FUNCTION origin() RETURNS point2 LANGUAGE sql AS 'SELECT NULL::point2';
+CREATE VIEW joined AS SELECT * FROM all_users() u JOIN (SELECT 1 AS k, 'z'::text AS z) o ON o.k = u.id;
+CREATE VIEW numbered AS SELECT * FROM all_users() WITH ORDINALITY;
+CREATE VIEW whole AS SELECT (u).*, 5 AS five FROM users u;
+CREATE VIEW placed AS SELECT (origin()).*, 5 AS five;
+ALTER TABLE users ADD COLUMN junk int DEFAULT 9;
+ALTER TYPE point2 ADD ATTRIBUTE z int;
+TABLE joined;
+TABLE numbered;
+TABLE whole;
+TABLE placed;
+DROP VIEW whole, numbered;
+ALTER TABLE users DROP COLUMN name;
+DROP VIEW joined, placed;
+CREATE VIEW counted AS SELECT count(*), max(id) FROM all_users();
+ALTER TABLE users DROP COLUMN spare;
+TABLE counted;

@@ -121,7 +121,8 @@ impl ExprBinder<'_> {
 
     /// `(expr).*`: names, values and modifiers.
     pub(super) fn all_fields(&self, expr: Expr) -> Result<Vec<(Attribute, Expr)>> {
-        let attributes = self.known_attributes(&expr, "*")?;
+        let mut attributes = self.known_attributes(&expr, "*")?;
+        self.binder.keep_known_fields(expr.ty(), &mut attributes);
         check_copies(&expr, attributes.len())?;
         let field = |(position, attribute): (usize, Attribute)| {
             let value = record::field(expr.clone(), position, attribute.ty)?;

@@ -114,6 +114,8 @@ pub struct Bound {
     pub types: BTreeSet<DataType>,
     /// The relations that its own text names.
     pub mentions: Vec<Mention>,
+    /// The composite types that its own text takes apart, with the numbers of their fields.
+    pub widths: BTreeMap<DataType, usize>,
     /// What whoever runs it must be allowed.
     pub needs: Needs,
     /// OIDs of the functions of users that it rests on, those of triggers included: if there are any, it may run statements.
@@ -275,6 +277,7 @@ fn bind_with(
             relations: binder.relations.into_inner(),
             types: binder.types.into_inner(),
             mentions: binder.mentions.into_inner(),
+            widths: binder.widths.into_inner(),
             needs: binder.needs.into_inner(),
             routines: binder.routines.into_inner(),
         });
@@ -316,6 +319,7 @@ pub(crate) struct Binder<'a> {
     relations: RefCell<BTreeMap<TableId, Arc<Relation>>>,
     types: RefCell<BTreeSet<DataType>>,
     mentions: RefCell<Vec<Mention>>,
+    widths: RefCell<BTreeMap<DataType, usize>>,
     next_cte: Cell<u32>,
     next_mark: Cell<Mark>,
     expansions: Rc<Expansions>,
@@ -352,6 +356,7 @@ impl<'a> Binder<'a> {
             relations: RefCell::default(),
             types: RefCell::default(),
             mentions: RefCell::default(),
+            widths: RefCell::default(),
             next_cte: Cell::new(1),
             next_mark: Cell::new(1),
             expansions: Rc::default(),

@@ -190,6 +190,7 @@ impl Binder<'_> {
             (None, Some(defined)) => defined.0.iter().map(column).collect(),
             (None, None) => return Err(definition_error("required for")),
         };
+        self.keep_known_fields(ty, &mut columns);
         if let [column] = &mut columns[..]
             && column.name == name
         {

@@ -98,6 +98,14 @@ impl Binder<'_> {
         })
     }
 
+    /// Cuts a list of all fields of a type to those that the view, if one is being bound, has known.
+    pub(super) fn keep_known_fields<T>(&self, ty: DataType, fields: &mut Vec<T>) {
+        match &*self.view.borrow() {
+            Some(view) => fields.truncate(view.query().and_then(|(_, known)| known.width_of(ty)).unwrap_or(usize::MAX)),
+            None => self.widths.borrow_mut().extend(ty.is_composite().then_some((ty, fields.len()))),
+        }
+    }
+
     /// Gives a relation in a view's FROM the names that the view's text knows.
     pub(super) fn name_as_meant(&self, scope: &mut Scope, schema: Option<&str>, name: &str, aliased: bool) {
         let view = self.view.borrow();

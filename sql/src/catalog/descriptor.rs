@@ -238,6 +238,20 @@ pub struct Meanings {
     pub objects: Vec<NamedObject>,
 }
 
+impl Meanings {
+    /// Notes that the text has seen so many fields of a composite type or a table's row type. It is kept among the objects, under
+    /// a name that no type has.
+    pub fn note_width(&mut self, ty: DataType, fields: usize) {
+        self.objects.push(NamedObject { ty: DataType::REGTYPE, name: format!("*{fields}"), oid: ty.0 });
+    }
+
+    /// Returns the number that [`Meanings::note_width`] was given for a type.
+    pub fn width_of(&self, ty: DataType) -> Option<usize> {
+        let mut of_type = self.objects.iter().filter(|object| object.ty == DataType::REGTYPE && object.oid == ty.0);
+        of_type.find_map(|object| object.name.strip_prefix('*')?.parse().ok())
+    }
+}
+
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct NamedRelation {
     /// As it was written.

@@ -156,10 +156,11 @@ pub(super) fn bind_view(change: &SchemaChange<'_>, query: &ast::Query, names: &[
         return Err(SqlError::new(SqlState::UNDEFINED_PARAMETER, "there is no parameter $1"));
     }
     let literals = bind::unread_literals(&mut bound.statement);
-    let meanings = Meanings {
+    let mut meanings = Meanings {
         relations: bind::named_relations(std::mem::take(&mut bound.mentions)),
         objects: named_objects(change, &literals)?,
     };
+    bound.widths.into_iter().for_each(|(ty, fields)| meanings.note_width(ty, fields));
     let outputs = bound.columns.unwrap_or_default();
     if names.len() > outputs.len() {
         let message = "CREATE VIEW specifies more column names than columns";
@@ -202,6 +203,18 @@ pub(super) fn views_reading(change: &SchemaChange<'_>, table: TableId, column: C
     let mut views = dependent_views(change, &[table]);
     // What cannot be read any more may use anything.
     views.retain(|view| bind::columns_read(view, &change.catalog).map_or(true, |read| read.contains(&(table, column))));
+    // Which fields of the table's row type a view takes is told by its text only.
+    let name = change.catalog.snapshot.get(table).and_then(|table| Some(table.table()?.column(column)?.name.clone()));
+    let takes_field = |view: &&Arc<Relation>| {
+        let (Some((query, meanings)), Some(ty), Some(name)) = (view.query(), Kind::Row.oid(u64::from(table.0)), &name)
+        else {
+            return false;
+        };
+        let is_named = query.replace("(*)", "").contains('*') || query.to_lowercase().contains(&name.to_lowercase());
+        meanings.width_of(ty).is_some() && is_named && views.iter().all(|known| known.id != view.id)
+    };
+    let takers: Vec<Arc<Relation>> = change.catalog.snapshot.relations().filter(takes_field).cloned().collect();
+    views.extend(takers);
     views
 }
 
