@@ -279,3 +279,25 @@ proptest! {
         }
     }
 }
+
+/// With its hints for inserting, RocksDB mixed up the skip lists of keys and of range deletions when writers met.
+#[test]
+fn batches_that_delete_ranges_and_put_keys_may_be_written_at_the_same_time() {
+    const WRITERS: usize = 12;
+    const KEYS: usize = 300;
+    let directory = tempfile::tempdir().unwrap();
+    let engine = &RocksEngine::open(directory.path(), &RocksOptions::default()).unwrap();
+    let cf = ColumnFamily::Intent;
+    let write = |writer: usize| {
+        for round in 1..=150 {
+            let (before, now) = (format!("{writer:02}-{:03}", round - 1), format!("{writer:02}-{round:03}"));
+            let mut batch = WriteBatch::default();
+            (0..KEYS).for_each(|key| batch.put(cf, format!("{now}-{key:03}"), "gone with the next round"));
+            batch.delete_range(cf, before, now);
+            engine.write(&batch).unwrap();
+        }
+    };
+    std::thread::scope(|scope| (0..WRITERS).for_each(|writer| drop(scope.spawn(move || write(writer)))));
+    let left = engine.few_entries(cf, &base::Span::all(), usize::MAX / 2).unwrap().unwrap();
+    assert_eq!(left.len(), WRITERS * KEYS);
+}

@@ -125,6 +125,14 @@ impl Job {
         Ok((!oids.is_empty()).then_some((target, oids)))
     }
 
+    /// Returns false once the index or constraint, or its table, is dropped.
+    pub async fn is_wanted(&self, database: &Database) -> Result<bool> {
+        match self.look_up(database, &mut database.client.begin()).await {
+            Err(error) if error.state() == SqlState::UNDEFINED_OBJECT => Ok(false),
+            found => Ok(found?.is_some()),
+        }
+    }
+
     /// Fails if the job is about a unique key, and a row lacks an entry.
     async fn count_entries(&self, database: &Database, routines: &mut dyn Routines) -> Result<()> {
         let mut txn = database.client.begin();
@@ -368,10 +376,10 @@ fn gone(id: BuildId) -> SqlError {
 
 /// Returns the jobs that are under way, here or elsewhere.
 pub async fn begun(database: &Database) -> Result<Vec<BuildId>> {
-    if !database.catalog.latest().is_some_and(|catalog| catalog.has_builds()) {
+    let mut txn = database.client.begin();
+    if !database.catalog.snapshot(&mut txn).await?.has_builds() {
         return Ok(Vec::new());
     }
-    let mut txn = database.client.begin();
     let begun = store::builds(&mut txn).await?;
     txn.rollback().await;
     Ok(begun.into_iter().map(|(id, _)| id).collect())

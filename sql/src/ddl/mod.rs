@@ -157,6 +157,11 @@ impl ChangeState {
         merged
     }
 
+    /// Returns true if the transaction sees another catalog than others do.
+    pub fn has_own_catalog(&self) -> bool {
+        self.own.is_some()
+    }
+
     /// Whether the descriptor with this OID was written or removed.
     pub fn has_changed(&self, oid: u32) -> bool {
         self.changed.contains(&oid)

@@ -6,6 +6,7 @@ use std::{
     time::Duration,
 };
 
+use futures::future::{Either, select};
 use sqlparser::ast;
 
 use super::{Ending, Portal, Session, Startup, Step, program::Lent, run::run_transactional, state::failed_block};
@@ -18,6 +19,8 @@ use crate::{
 
 /// How often each gateway looks for jobs whose gateway is gone.
 const LOOK_EVERY: Duration = Duration::from_secs(10);
+/// Such jobs that a gateway does at the same time.
+const ADOPTED_MAX: usize = 8;
 
 /// Whether a statement leaves a job to be done after its transaction.
 #[derive(Default)]
@@ -71,11 +74,13 @@ async fn run_job(session: &mut Session, job: &Job) -> Result<()> {
 
 /// Goes on with jobs whose gateway is gone, until this one is.
 pub(super) async fn adopt_jobs(database: Weak<Database>) {
+    // Each job that runs has a reference.
+    let running = Arc::new(());
     loop {
         let Some(strong) = database.upgrade() else { return };
         let runtime = Arc::clone(&strong.client.runtime);
-        if let Err(error) = resume_all(&strong).await {
-            tracing::warn!(%error, "a job is left to the next look");
+        if let Err(error) = resume_all(&strong, &running).await {
+            tracing::warn!(%error, "looking for jobs that other gateways have left: trying again later");
         }
         drop(strong);
         // Gateways that start together spread out.
@@ -84,10 +89,16 @@ pub(super) async fn adopt_jobs(database: Weak<Database>) {
     }
 }
 
-async fn resume_all(database: &Arc<Database>) -> Result<()> {
+async fn resume_all(database: &Arc<Database>, running: &Arc<()>) -> Result<()> {
     for id in job::begun(database).await? {
-        if job::is_left_alone(database, id).await? {
-            Box::pin(resume(database, id)).await?;
+        if Arc::strong_count(running) <= ADOPTED_MAX && job::is_left_alone(database, id).await? {
+            let (owned, counted) = (Arc::clone(database), Arc::clone(running));
+            database.client.runtime.spawn(Box::pin(async move {
+                if let Err(error) = resume(&owned, id).await {
+                    tracing::warn!(%error, "a job is left to the next look");
+                }
+                drop(counted);
+            }));
         }
     }
     Ok(())
@@ -99,12 +110,27 @@ async fn resume(database: &Arc<Database>, id: BuildId) -> Result<()> {
     let home = database.catalog.latest().and_then(|all| all.databases.get(all.home_of(id.table.0)?).cloned());
     let mut session = Session::new(Arc::clone(database), Startup::of_system(home.unwrap_or_default()))?;
     let job = Job { id, eval: session.environment().await?.eval };
-    match run_job(&mut session, &job).await {
-        Err(error) if !may_succeed_later(&error) => {
+    let done = match select(pin!(run_job(&mut session, &job)), pin!(until_unwanted(database, &job))).await {
+        Either::Left((done, _)) => Some(done),
+        Either::Right(_) => None,
+    };
+    match done {
+        Some(Err(error)) if !may_succeed_later(&error) => {
             // Whoever wanted it is not there to be told.
             tracing::warn!(%error, table = id.table.0, index = id.index, "the job has failed");
             job.give_up(database).await
         }
-        done => done,
+        Some(done) => done,
+        None => job.give_up(database).await,
+    }
+}
+
+/// No client is there to cancel an adopted job whose function does not return: dropping what it builds does.
+async fn until_unwanted(database: &Database, job: &Job) {
+    loop {
+        database.client.runtime.sleep(LOOK_EVERY).await;
+        if let Ok(false) = job.is_wanted(database).await {
+            return;
+        }
     }
 }

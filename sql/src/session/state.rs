@@ -275,10 +275,14 @@ impl Transaction {
         self.deferral.return_to(&savepoint.constraints);
         self.signals.return_to(savepoint.signals);
         activity.locks.lock().return_to(savepoint.listed_locks);
+        let has_own_catalog = self.changes.has_own_catalog();
         self.changes.return_to(&savepoint.changes);
         self.cursors.retain(|_, cursor| cursor.depth <= position);
         let settings = savepoint.settings.clone();
-        self.forget_catalog();
+        // That of the past would have to be read again, for each exception that a function handles.
+        if has_own_catalog {
+            self.forget_catalog();
+        }
         Some(settings)
     }
 }

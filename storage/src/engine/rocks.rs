@@ -59,7 +59,10 @@ impl Default for RocksOptions {
 /// An [`Engine`] in a directory. Holds the directory's lock until it is dropped (with all of its snapshots).
 pub struct RocksEngine {
     db: Arc<DB>,
-    write_options: WriteOptions,
+    plain_writes: WriteOptions,
+    /// Large batches are sorted: with these options each key is looked for where the one before went. They are not for a batch that
+    /// deletes a range: RocksDB 11.8 keeps such deletions in a skip list of their own, but follows the same hint into both lists.
+    hinted_writes: WriteOptions,
     /// In the order of [`ColumnFamily::ALL`].
     families: [Options; 3],
     staging: PathBuf,
@@ -93,13 +96,16 @@ impl RocksEngine {
         for cf in ColumnFamily::ALL {
             db.set_options_cf(family(&db, cf)?, &[REWRITE_DELAY]).map_err(failed)?;
         }
-        let mut write_options = WriteOptions::default();
-        write_options.disable_wal(true);
-        // Large batches are sorted: each key is looked for where the one before went.
-        write_options.set_memtable_insert_hint_per_batch(true);
+        let [plain_writes, hinted_writes] = [false, true].map(|is_hinted| {
+            let mut options = WriteOptions::default();
+            options.disable_wal(true);
+            options.set_memtable_insert_hint_per_batch(is_hinted);
+            options
+        });
         let (db, staging) = (Arc::new(db), path.join(STAGING));
         let (staged, ingested_bytes, deleted_intents) = Default::default();
-        let engine = RocksEngine { db, write_options, families, staging, staged, ingested_bytes, deleted_intents };
+        let engine =
+            RocksEngine { db, plain_writes, hinted_writes, families, staging, staged, ingested_bytes, deleted_intents };
         stage::recover(&engine)?;
         Ok(engine)
     }
@@ -257,7 +263,8 @@ impl Engine for RocksEngine {
                 }
             }
         }
-        self.db.write_opt(rocks, &self.write_options).map_err(failed)
+        let deletes_range = batch.ops.iter().any(|op| matches!(op, WriteOp::DeleteRange { .. }));
+        self.db.write_opt(rocks, if deletes_range { &self.plain_writes } else { &self.hinted_writes }).map_err(failed)
     }
 
     #[expect(clippy::disallowed_methods, reason = "only threads for jobs wait here")]
