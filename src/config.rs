@@ -15,6 +15,7 @@ use clap::Args;
 use serde::Deserialize;
 
 use crate::planted::PlantedFault;
+use crate::process::{FileUse, share_of_files};
 
 pub const DEFAULT_SQL_ADDR: &str = "127.0.0.1:7432";
 pub const DEFAULT_WEB_ADDR: &str = "127.0.0.1:7480";
@@ -220,10 +221,10 @@ impl GatewaySettings {
     }
 
     pub fn gateway(&self) -> ::gateway::Options {
-        let mut options = ::gateway::Options { strangers_max: crate::process::share_of_files(8), ..Default::default() };
+        let mut options =
+            ::gateway::Options { strangers_max: share_of_files(FileUse::Strangers), ..Default::default() };
         set(&mut options.connections_max, self.connections_max);
-        // The other files are for the engine, strangers, temporary files and the connections to nodes.
-        let affordable = crate::process::share_of_files(4);
+        let affordable = share_of_files(FileUse::Sessions);
         if options.connections_max > affordable {
             tracing::warn!("the limit of open files (ulimit -Hn) allows {affordable} sessions only");
             options.connections_max = affordable;
@@ -237,6 +238,7 @@ impl GatewaySettings {
         let scratch = ::gateway::TempDirectory::new(&temp_dir)
             .with_context(|| format!("cannot keep temporary files in {} (--temp-dir)", temp_dir.display()))?;
         let mut options = sql::session::Options { scratch: Arc::new(scratch), ..Default::default() };
+        options.temp_files_max = share_of_files(FileUse::TempFiles);
         options.backup.archives = Some(Arc::new(crate::backup::Locations));
         set(&mut options.statement_memory_bytes_max, self.statement_memory_bytes_max);
         set(&mut options.memory_bytes_max, self.memory_bytes_max);

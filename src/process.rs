@@ -17,8 +17,28 @@ pub fn raise_file_limit() {
     }
 }
 
-/// One `parts`-th of the files that this process may open. Whatever strangers can make it open is bounded by such a share.
-pub fn share_of_files(parts: u64) -> usize {
+/// What may hold file descriptors in numbers that clients choose. The engine has half of all, and must never find none: it would end
+/// the process. The shares here are 7/16 together; the last sixteenth is for listeners, connections to nodes, logs and backups.
+#[derive(Clone, Copy, Debug)]
+pub enum FileUse {
+    Sessions,
+    TempFiles,
+    /// Connections to the gateway that have not signed in.
+    Strangers,
+    /// Connections to the page.
+    Browsers,
+    /// Sessions of the page. Each has two sockets.
+    Relays,
+}
+
+/// How many of these the process can afford under its limit of open files.
+pub fn share_of_files(purpose: FileUse) -> usize {
+    let parts = match purpose {
+        FileUse::Sessions => 4,
+        FileUse::TempFiles | FileUse::Strangers => 16,
+        FileUse::Browsers => 32,
+        FileUse::Relays => 64,
+    };
     getrlimit(Resource::Nofile).current.and_then(|limit| usize::try_from(limit / parts).ok()).unwrap_or(usize::MAX)
 }
 

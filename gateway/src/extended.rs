@@ -60,7 +60,7 @@ impl Connection {
             None => None,
         };
         if let Some(prepared) = prepared.as_deref().filter(|_| !name.is_empty()) {
-            self.session.list_statement(&name, Some(prepared));
+            self.session.list_statement(&name, prepared)?;
         }
         self.statements.insert(name, Arc::new(PreparedStatement { prepared }));
         self.put_notices()?;
@@ -119,7 +119,7 @@ impl Connection {
         match target {
             Target::Statement => {
                 if self.statements.remove(name).is_some() {
-                    self.session.list_statement(name, None);
+                    self.session.unlist_statement(name);
                 }
             }
             Target::Portal => self.session.portals().close(name),

@@ -44,7 +44,7 @@ impl Connection {
             && self.session.status() != TransactionStatus::Failed
             && self.statements.remove(name).is_some()
         {
-            self.session.list_statement(name, None);
+            self.session.unlist_statement(name);
             return Ok(self.wire.put(&CommandComplete::new("DEALLOCATE".to_owned()))?);
         }
         let prepared = self.guard.drive(&mut self.wire, pin!(self.session.prepare(statement, &[]))).await?;

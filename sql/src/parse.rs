@@ -139,7 +139,9 @@ impl Body {
 pub(crate) fn weight(text: &str) -> usize {
     const TOKEN: usize = 350;
     const STATEMENT: usize = 16 << 10;
-    let mut bytes = 0;
+    // The text as a whole and by statements, and its literals in the tree and in the plan.
+    const COPIES: usize = 4;
+    let mut bytes = text.len() * COPIES;
     let mut in_word = false;
     let mut rest = text.as_bytes();
     while let [first, after @ ..] = rest {
@@ -183,7 +185,7 @@ pub fn parse(text: &str) -> Result<Vec<Parsed>> {
             let (mut body, as_of) = parse_one(text, piece, &tokens)
                 .map_err(|error| backup::without_quotation(&text[start..], missing::refuse(piece, error)))?;
             let placed = databases::take_databases(&mut body, piece);
-            Ok((body, as_of, placed))
+            Ok((with_concurrently(body, piece), as_of, placed))
         })?;
         let shown = match body.hidden() {
             // A password must not show up in lists of sessions and statements.
@@ -325,6 +327,16 @@ fn parse_one(text: &str, piece: &[TokenWithSpan], all: &[TokenWithSpan]) -> Resu
         return Err(near(text, token));
     }
     Ok((body, as_of))
+}
+
+/// Brings back the word that [`rescue`] has taken out of `DROP INDEX CONCURRENTLY`.
+fn with_concurrently(body: Body, piece: &[TokenWithSpan]) -> Body {
+    match body {
+        Body::Sql(drop) if rescue::starts(piece, &["DROP", "INDEX", "CONCURRENTLY"]) => {
+            Body::Own(Box::new(OwnStatement::ConcurrentDrop(drop)))
+        }
+        other => other,
+    }
 }
 
 /// Divides a CREATE SCHEMA that has statements in it. Each begins with one of two reserved words.

@@ -66,8 +66,13 @@ fn rescued_statements() {
         shown("insert into t values (1) on conflict (a) where b > 0 do nothing"),
         "INSERT INTO t VALUES (1) ON CONFLICT ON CONSTRAINT \"\u{1}a\u{2}b > 0\" DO NOTHING"
     );
-    assert_eq!(shown("drop index concurrently i"), "DROP INDEX i");
-    for text in ["vacuum t", "vacuum analyze t", "vacuum (verbose, analyze) t", "vacuum full analyze t"] {
+    for text in [
+        "drop index concurrently i",
+        "vacuum t",
+        "vacuum analyze t",
+        "vacuum (verbose, analyze) t",
+        "vacuum full analyze t",
+    ] {
         assert!(matches!(parse(text).unwrap()[0].body, Body::Own(_)), "{text}");
     }
     let freeze = shown("copy t from stdin with (freeze on, header off)");

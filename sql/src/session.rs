@@ -138,7 +138,7 @@ impl Session {
         database.register(Arc::clone(&activity));
         let session = Session {
             variables: Variables::new(Arc::clone(&database), Arc::clone(&activity), settings),
-            statements: Statements::new(),
+            statements: Statements::new(&database),
             state: State::Idle,
             repetitions: Repetitions::new(Arc::clone(&database)),
             notices: Notices::default(),
@@ -419,9 +419,14 @@ impl Session {
         if cursor.is_some_and(|cursor| cursor.is_binary) { Formats::binary() } else { Formats::text() }
     }
 
-    /// Notes that the protocol has given a statement this name; `None`: that it has taken the name away.
-    pub fn list_statement(&self, name: &str, prepared: Option<&Prepared>) {
-        self.statements.list(name, prepared, self.now_micros());
+    /// Notes that the protocol gives a statement this name. Fails with 53200 if there is no memory to keep it.
+    pub fn list_statement(&mut self, name: &str, prepared: &Prepared) -> Result<()> {
+        self.statements.list(name, prepared, self.now_micros())
+    }
+
+    /// Notes that the protocol has taken the name away.
+    pub fn unlist_statement(&mut self, name: &str) {
+        self.statements.unlist(name);
     }
 
     /// The connection ends: rolls back.

@@ -48,15 +48,13 @@ use self::{
 };
 use crate::{
     config::{DEFAULT_SQL_ADDR, DEFAULT_WEB_ADDR, File},
-    process::{StopSignal, share_of_files},
+    process::{FileUse, StopSignal, share_of_files},
 };
 
 /// Browsers connected at the same time to fetch files, or to ask for a session.
 const CONNECTIONS_MAX: usize = 256;
 /// Sessions relayed at the same time. A page has two to four.
 const RELAYS_MAX: usize = 256;
-/// Neither of the two gets more than one in so many of the files that the process may open.
-const FILE_PARTS: u64 = 16;
 /// How long a browser may take for the head of a request, which bounds idle connections as well.
 const HEAD_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long sessions may take to end at shutdown.
@@ -168,8 +166,8 @@ impl Server {
             origins: Origins::new(&settings.origins)?,
             identity: Identity::new(settings.tls_certificate.as_deref(), settings.tls_key.as_deref())?,
             allow_remote: settings.allow_remote,
-            lobby: Lobby::new(CONNECTIONS_MAX.min(share_of_files(FILE_PARTS))),
-            relays: Arc::new(Semaphore::new(RELAYS_MAX.min(share_of_files(FILE_PARTS)))),
+            lobby: Lobby::new(CONNECTIONS_MAX.min(share_of_files(FileUse::Browsers))),
+            relays: Arc::new(Semaphore::new(RELAYS_MAX.min(share_of_files(FileUse::Relays)))),
         }))
     }
 

@@ -11,6 +11,7 @@ mod demo;
 mod encodings;
 mod fuzz;
 mod heavy;
+mod hoarders;
 mod large;
 mod limits;
 mod members;

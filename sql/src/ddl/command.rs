@@ -15,6 +15,7 @@ pub fn changes_catalog(body: &Body) -> bool {
                     OwnStatement::AlterSequence(_)
                         | OwnStatement::UnloggedSequence(_)
                         | OwnStatement::AlterIdentity(_)
+                        | OwnStatement::ConcurrentDrop(_)
                         | OwnStatement::Materialized(_)
                         | OwnStatement::AlterExtension { .. }
                         | OwnStatement::Comment(_)

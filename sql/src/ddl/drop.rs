@@ -365,6 +365,22 @@ fn remove_default(change: &mut SchemaChange<'_>, id: TableId, column: &str) -> R
     change.put(relation).map(|_| ())
 }
 
+/// DROP INDEX CONCURRENTLY: writers go on while it waits for those that have written the table.
+pub(super) async fn drop_concurrently(change: &mut SchemaChange<'_>, syntax: &Ast) -> Result<()> {
+    let refused = |what: &str| {
+        let message = format!("DROP INDEX CONCURRENTLY does not support {what}");
+        Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message))
+    };
+    match syntax {
+        Ast::Drop { names, .. } if names.len() > 1 => refused("dropping multiple objects"),
+        Ast::Drop { cascade: true, .. } => refused("CASCADE"),
+        _ => {
+            change.is_online = true;
+            drop_objects(change, syntax).await
+        }
+    }
+}
+
 async fn drop_index(
     change: &mut SchemaChange<'_>,
     name: &ast::ObjectName,

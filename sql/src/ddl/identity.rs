@@ -50,6 +50,7 @@ pub(super) async fn apply_operations(
     id: TableId,
     operations: &[TableOperation],
 ) -> Result<()> {
+    change.is_online |= operations.iter().all(lets_writers_go_on);
     let mut retyped = Vec::new();
     for operation in super::order::in_order(operations)? {
         if let TableOperation::Own(TableChange::Type { column, .. }) = operation {
@@ -66,6 +67,21 @@ pub(super) async fn apply_operations(
         }
     }
     if retyped.is_empty() { Ok(()) } else { verify_keys(change, id, &retyped).await }
+}
+
+/// Whether PostgreSQL does this under a lock that no writer waits for (SHARE UPDATE EXCLUSIVE).
+fn lets_writers_go_on(operation: &TableOperation) -> bool {
+    match operation {
+        TableOperation::Own(alteration) => matches!(
+            alteration,
+            TableChange::Options(_)
+                | TableChange::ColumnOptions { .. }
+                | TableChange::Statistics { .. }
+                | TableChange::Cluster(_)
+        ),
+        TableOperation::Other(operation) => matches!(**operation, ast::AlterTableOperation::ValidateConstraint { .. }),
+        TableOperation::Identity { .. } => false,
+    }
 }
 
 async fn change_identity(

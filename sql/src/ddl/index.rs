@@ -103,6 +103,7 @@ pub(super) fn alter_index(
         .find(|index| index.oid == oid)
         .map_or(String::new(), |index| index.name.clone());
     must_own(change, &relation.owner, "index", &name)?;
+    change.is_online = true;
     let refused =
         || SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("this ALTER cannot be performed on index \"{name}\""));
     match operation {

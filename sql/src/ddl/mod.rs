@@ -323,6 +323,7 @@ impl SchemaChange<'_> {
                     OwnStatement::AlterSequence(alter) => sequences::alter_sequence(self, alter).await?,
                     OwnStatement::UnloggedSequence(create) => sequences::create_sequence(self, create, true).await?,
                     OwnStatement::AlterIdentity(alter) => identity::alter_identity(self, alter).await?,
+                    OwnStatement::ConcurrentDrop(syntax) => drop::drop_concurrently(self, syntax).await?,
                     OwnStatement::TransferLeader { range, node } => split::transfer_leader(self, *range, *node).await?,
                     OwnStatement::Schema(statements) => schema::create_filled_schema(self, statements).await?,
                     OwnStatement::AlterExtension { name, schema, version } => {

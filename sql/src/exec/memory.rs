@@ -34,6 +34,11 @@ impl MemoryPool {
         Arc::new(MemoryPool { bytes_max: unlimited_if_zero(bytes_max), used: AtomicUsize::new(0) })
     }
 
+    /// The limit; `usize::MAX` if there is none.
+    pub fn bytes_max(&self) -> usize {
+        self.bytes_max
+    }
+
     /// Bytes that are reserved now.
     pub fn used(&self) -> usize {
         self.used.load(Ordering::Relaxed)

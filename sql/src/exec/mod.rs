@@ -81,7 +81,7 @@ pub use self::{
     memory::MemoryPool,
     spill::{DiskQuota, Workspace},
 };
-pub(crate) use self::{indexed::IndexedRows, memory::Reservation, spool::Spool};
+pub(crate) use self::{indexed::IndexedRows, memory::Reservation, spill::FileBudget, spool::Spool};
 
 /// Rows handed on at a time, and their bytes, as soon as there is one row.
 const BATCH_ROWS: usize = 1024;

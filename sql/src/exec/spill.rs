@@ -18,7 +18,7 @@ use std::{
     marker::PhantomData,
     sync::{
         Arc,
-        atomic::{AtomicU64, Ordering},
+        atomic::{AtomicU64, AtomicUsize, Ordering},
     },
 };
 
@@ -54,12 +54,61 @@ pub struct DiskQuota {
     used: Arc<AtomicU64>,
     /// `temp_file_limit`, in bytes; `None`: as much as the disk has.
     pub bytes_max: Option<u64>,
+    own_files: Arc<FileBudget>,
+    gateway_files: Arc<FileBudget>,
+}
+
+/// The number of temporary files that may be open at a time. Each takes a file descriptor, without which the engine cannot write.
+#[derive(Debug)]
+pub(crate) struct FileBudget {
+    open: AtomicUsize,
+    open_max: usize,
+}
+
+impl Default for FileBudget {
+    fn default() -> FileBudget {
+        FileBudget::new(usize::MAX)
+    }
+}
+
+impl FileBudget {
+    pub fn new(open_max: usize) -> FileBudget {
+        FileBudget { open: AtomicUsize::new(0), open_max }
+    }
+
+    /// Counts one more file, or fails with 53000, which names the `holder` of the budget.
+    fn take(self: &Arc<Self>, holder: &str) -> Result<FilePermit> {
+        let one_more = |open| (open < self.open_max).then(|| open + 1);
+        if self.open.fetch_update(Ordering::Relaxed, Ordering::Relaxed, one_more).is_ok() {
+            return Ok(FilePermit(Arc::clone(self)));
+        }
+        Err(SqlError::new(SqlState::INSUFFICIENT_RESOURCES, "too many temporary files")
+            .detail(format!("A {holder} can have {} of them open at a time.", self.open_max))
+            .hint(
+                "Close cursors, raise work_mem, or start the gateway with a greater limit of open files (ulimit -Hn).",
+            ))
+    }
+}
+
+/// One file of a budget, until it is dropped.
+struct FilePermit(Arc<FileBudget>);
+
+impl Drop for FilePermit {
+    fn drop(&mut self) {
+        self.0.open.fetch_sub(1, Ordering::Relaxed);
+    }
 }
 
 impl DiskQuota {
+    /// For a new session, which may have half of its gateway's files.
+    pub(crate) fn within(gateway_files: &Arc<FileBudget>) -> DiskQuota {
+        let own_files = Arc::new(FileBudget::new(gateway_files.open_max.div_ceil(2)));
+        DiskQuota { used: Arc::default(), bytes_max: None, own_files, gateway_files: Arc::clone(gateway_files) }
+    }
+
     /// The same files under another limit.
     pub fn with_limit(&self, bytes_max: Option<u64>) -> DiskQuota {
-        DiskQuota { used: Arc::clone(&self.used), bytes_max }
+        DiskQuota { bytes_max, ..self.clone() }
     }
 
     fn take(&self, bytes: u64) -> Result<()> {
@@ -96,6 +145,7 @@ pub(crate) struct File {
     end: AtomicU64,
     disk: DiskQuota,
     block_bytes: usize,
+    _permits: [FilePermit; 2],
 }
 
 #[derive(Clone, Copy)]
@@ -112,9 +162,10 @@ impl File {
         let Some(workspace) = memory.workspace() else {
             return Err(SqlError::internal("nothing that stays in memory may go to disk"));
         };
-        let file = workspace.scratch.create().await.map_err(|error| failed("create", &error))?;
         let (disk, block_bytes) = (workspace.disk.clone(), workspace.block_bytes());
-        Ok(Arc::new(File { file, end: AtomicU64::new(0), disk, block_bytes }))
+        let permits = [disk.own_files.take("session")?, disk.gateway_files.take("gateway")?];
+        let file = workspace.scratch.create().await.map_err(|error| failed("create", &error))?;
+        Ok(Arc::new(File { file, end: AtomicU64::new(0), disk, block_bytes, _permits: permits }))
     }
 
     async fn append(&self, block: Vec<u8>, before: u64) -> Result<Block> {

@@ -38,6 +38,8 @@ pub enum OwnStatement {
     /// `CREATE UNLOGGED SEQUENCE`, as the statement without that word.
     UnloggedSequence(Box<ast::Statement>),
     AlterIdentity(AlterIdentity),
+    /// `DROP INDEX CONCURRENTLY`, as the statement without that word.
+    ConcurrentDrop(Box<ast::Statement>),
     /// `ALTER EXTENSION name SET SCHEMA schema`, or `UPDATE [TO version]`.
     AlterExtension {
         name: String,
@@ -73,6 +75,7 @@ impl OwnStatement {
             OwnStatement::UnloggedSequence(_) => "CREATE SEQUENCE",
             OwnStatement::AlterSequence(_) => "ALTER SEQUENCE",
             OwnStatement::AlterIdentity(alter) => alter.tag,
+            OwnStatement::ConcurrentDrop(_) => "DROP INDEX",
             OwnStatement::Materialized(statement) => statement.tag(),
             OwnStatement::AlterExtension { .. } => "ALTER EXTENSION",
             OwnStatement::Schema(_) => "CREATE SCHEMA",
@@ -87,6 +90,11 @@ impl OwnStatement {
         }
     }
 
+    /// What it is called where it is refused for not [standing alone](Self::stands_alone).
+    pub fn name(&self) -> &'static str {
+        if let OwnStatement::ConcurrentDrop(_) = self { "DROP INDEX CONCURRENTLY" } else { self.tag() }
+    }
+
     /// DO: nothing changes but by what it runs.
     pub fn is_do(&self) -> bool {
         matches!(self, OwnStatement::Routine(statement) if matches!(**statement, RoutineStatement::Do { .. }))
@@ -94,7 +102,10 @@ impl OwnStatement {
 
     /// Whether it is refused in a transaction with others.
     pub fn stands_alone(&self) -> bool {
-        matches!(self, OwnStatement::Database(statement) if statement.stands_alone())
+        match self {
+            OwnStatement::Database(statement) => statement.stands_alone(),
+            other => matches!(other, OwnStatement::ConcurrentDrop(_)),
+        }
     }
 
     /// The columns that it returns, all of them text; `None`: no rows.

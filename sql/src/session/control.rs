@@ -101,6 +101,8 @@ pub(super) async fn control(session: &mut Session, body: &Body) -> Result<String
             let settings = session.variables.settings.mark();
             match &mut session.state {
                 State::Open(transaction) => {
+                    // What is buffered now outlasts any error.
+                    transaction.account_writes(&session.database)?;
                     transaction.set_savepoint(&fold(name), settings, &session.activity);
                     session.note(|| Request::Savepoint(fold(name)));
                     Ok("SAVEPOINT".to_owned())

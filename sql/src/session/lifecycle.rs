@@ -130,10 +130,11 @@ impl Session {
                 self.variables.settings.return_to(transaction.settings.clone());
                 transaction.txn.rollback().await;
             }
-            State::Open(transaction) => {
+            State::Open(mut transaction) => {
                 let (settings, characteristics) = (transaction.settings.clone(), transaction.characteristics);
                 let is_lost = transaction.behind.is_some();
-                let transaction = if is_lost || transaction.savepoints.is_empty() {
+                let keep_writes = self.database.options.faults.drop_savepoint_undo;
+                let transaction = if is_lost || !transaction.discard_failed_writes(keep_writes) {
                     // Nothing can bring it back: let its locks go now.
                     transaction.txn.rollback().await;
                     None

@@ -39,8 +39,8 @@ pub(super) async fn prepare_named(
         types.iter().map(|ty| bind::data_type(ty, &catalog).map(|(ty, _)| ty)).collect::<Result<Vec<DataType>>>()?;
     let statement = synthetic(statement);
     let prepared = prepare_statement(session, &statement, &types).await?;
+    session.statements.name(name, text, prepared, session.now_micros())?;
     session.indelible += 1;
-    session.statements.name(name, text, prepared, session.now_micros());
     Ok(Advance::Finished(Vec::new(), "PREPARE".to_owned()))
 }
 
@@ -113,5 +113,5 @@ pub(super) fn synthetic(syntax: &Ast) -> Statement {
         placed: Vec::new(),
         truncated: Vec::new(),
     };
-    Statement { text, parsed: Arc::new(parsed), _memory: None }
+    Statement { text, parsed: Arc::new(parsed), memory: None }
 }

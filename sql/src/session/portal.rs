@@ -31,7 +31,7 @@ pub struct Statement {
     pub text: Arc<str>,
     pub(crate) parsed: Arc<Parsed>,
     /// What the whole text that it came in takes, where that is much.
-    pub(crate) _memory: Option<Arc<Reservation>>,
+    pub(crate) memory: Option<Arc<Reservation>>,
 }
 
 impl Statement {

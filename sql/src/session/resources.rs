@@ -37,7 +37,7 @@ impl Resources {
             held: BTreeMap::new(),
             portals: BoundPortals::default(),
             suspended: Vec::new(),
-            disk: DiskQuota::default(),
+            disk: DiskQuota::within(&database.temp_files),
         }
     }
 }

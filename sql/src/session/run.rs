@@ -107,7 +107,7 @@ pub(super) async fn execute_portal(
             Box::pin(change_with_job(session, portal, syntax, max_rows, ending)).await
         }
         (_, Body::Own(own)) if own.stands_alone() && !(session.state.is_idle() && ending == Ending::Commit) => {
-            let message = format!("{} cannot run inside a transaction block", own.tag());
+            let message = format!("{} cannot run inside a transaction block", own.name());
             Err(SqlError::new(SqlState::ACTIVE_SQL_TRANSACTION, message))
         }
         (_, body) => {

@@ -18,6 +18,9 @@ use crate::{
     shared::{Database, signals::Signals},
 };
 
+/// The savepoint of a block of PL/pgSQL that handles exceptions. No client can give this name.
+pub(super) const HANDLER_SAVEPOINT: &str = "\0exception";
+
 /// A role that changes what is legal is a type.
 pub(super) enum State {
     Idle,
@@ -175,6 +178,26 @@ impl Transaction {
         self.buffered.get_or_insert_with(|| Reservation::new(&database.memory, 0)).resize(bytes)
     }
 
+    /// A statement has failed: drops the writes since the client's newest savepoint, which no ROLLBACK TO can keep. Returns false if
+    /// there is no savepoint. `keep_writes` is a planted fault.
+    pub(super) fn discard_failed_writes(&mut self, keep_writes: bool) -> bool {
+        // A function that was cancelled has left its own behind.
+        self.savepoints.retain(|savepoint| savepoint.name != HANDLER_SAVEPOINT);
+        let Some(newest) = self.savepoints.last() else { return false };
+        if !keep_writes {
+            self.txn.undo_writes(newest.mark);
+            self.free_undone_writes();
+        }
+        true
+    }
+
+    /// Gives back the memory of writes that were undone. Those that stay were counted when their savepoint was set.
+    fn free_undone_writes(&mut self) {
+        if let Some(buffered) = &mut self.buffered {
+            buffered.free_bytes(buffered.bytes().saturating_sub(self.txn.buffered_bytes()));
+        }
+    }
+
     /// A statement begins, or is `preparing`.
     pub(super) fn begin_statement(&mut self, preparing: bool) {
         self.used = true;
@@ -278,6 +301,7 @@ impl Transaction {
         self.changes.return_to(&savepoint.changes);
         self.cursors.retain(|_, cursor| cursor.depth <= position);
         let settings = savepoint.settings.clone();
+        self.free_undone_writes();
         self.forget_catalog();
         Some(settings)
     }

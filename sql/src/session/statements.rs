@@ -12,6 +12,7 @@ use sqlparser::ast;
 use super::{Prepared, Statement};
 use crate::{
     error::{Result, SqlError, SqlState},
+    exec::Reservation,
     names::fold,
     parse::weight,
     shared::Database,
@@ -23,6 +24,9 @@ use crate::{
 const CACHED_TEXTS: usize = 256;
 /// Longer texts are not kept.
 const CACHED_TEXT_BYTES: usize = 8 << 10;
+/// Short statements with names take so much before they count in the pool: those that drivers keep in each of many idle sessions
+/// must leave it to the statements that run.
+const FREE_NAMED_BYTES: usize = 16 << 20;
 
 /// The text, the types of the parameters, and whether the rows have the hidden columns of a cursor.
 type PlanKey = (Arc<str>, Vec<DataType>, bool);
@@ -34,15 +38,17 @@ pub(super) struct Statements {
     named: BTreeMap<String, Arc<Prepared>>,
     /// These, and the ones that the protocol has named.
     listed: ListedStatements,
+    memory: NamedMemory,
 }
 
 impl Statements {
-    pub(super) fn new() -> Statements {
+    pub(super) fn new(database: &Database) -> Statements {
         Statements {
             texts: Mutex::new(TextCache::new(CACHED_TEXTS)),
             plans: TextCache::new(CACHED_TEXTS),
             named: BTreeMap::new(),
             listed: Arc::default(),
+            memory: NamedMemory::new(database),
         }
     }
 
@@ -57,7 +63,7 @@ impl Statements {
         };
         let statements: Arc<[Statement]> = crate::parse::parse(text)?
             .into_iter()
-            .map(|parsed| Statement { text: parsed.text.clone(), parsed: Arc::new(parsed), _memory: memory.clone() })
+            .map(|parsed| Statement { text: parsed.text.clone(), parsed: Arc::new(parsed), memory: memory.clone() })
             .collect();
         let secret = statements.iter().any(|statement| statement.parsed.body.is_secret());
         if text.len() <= CACHED_TEXT_BYTES && !secret {
@@ -81,11 +87,13 @@ impl Statements {
         self.plans.clear();
     }
 
-    /// Keeps the statement that the PREPARE of `text` has made, `now` microseconds after 2000.
-    pub(super) fn name(&mut self, name: String, text: &Arc<str>, prepared: Arc<Prepared>, now: i64) {
+    /// Keeps the statement that the PREPARE of `text` has made, `now` microseconds after 2000. Fails with 53200.
+    pub(super) fn name(&mut self, name: String, text: &Arc<str>, prepared: Arc<Prepared>, now: i64) -> Result<()> {
+        self.memory.add((Origin::Sql, name.clone()), &prepared.statement)?;
         let statement = ListedStatement { text: Arc::clone(text), from_sql: true, ..listed(&prepared, now) };
         self.listed.lock().insert(name.clone(), statement);
         self.named.insert(name, prepared);
+        Ok(())
     }
 
     pub(super) fn named(&self, name: &str) -> Result<Arc<Prepared>> {
@@ -101,25 +109,90 @@ impl Statements {
         }
         self.named.remove(&folded).ok_or_else(|| no_statement(&folded))?;
         self.listed.lock().remove(&folded);
+        self.memory.remove(&(Origin::Sql, folded));
         Ok("DEALLOCATE")
     }
 
     pub(super) fn deallocate_all(&mut self) {
         self.named.clear();
         self.listed.lock().clear();
+        self.memory.clear();
     }
 
-    /// Lists a statement of the protocol under `name`; `None` removes the name.
-    pub(super) fn list(&self, name: &str, prepared: Option<&Prepared>, now: i64) {
-        match prepared {
-            Some(prepared) => self.listed.lock().insert(name.to_owned(), listed(prepared, now)),
-            None => self.listed.lock().remove(name),
-        };
+    /// Lists a statement of the protocol under `name`. Fails with 53200.
+    pub(super) fn list(&mut self, name: &str, prepared: &Prepared, now: i64) -> Result<()> {
+        self.memory.add((Origin::Protocol, name.to_owned()), &prepared.statement)?;
+        self.listed.lock().insert(name.to_owned(), listed(prepared, now));
+        Ok(())
+    }
+
+    pub(super) fn unlist(&mut self, name: &str) {
+        self.memory.remove(&(Origin::Protocol, name.to_owned()));
+        self.listed.lock().remove(name);
     }
 
     /// The rows of `pg_prepared_statements`.
     pub(super) fn listed(&self) -> ListedStatements {
         Arc::clone(&self.listed)
+    }
+}
+
+/// Who has given a statement its name.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Origin {
+    Sql,
+    Protocol,
+}
+
+/// The memory of one named statement, in bytes.
+#[derive(Clone, Copy, Default)]
+struct Weight {
+    all: usize,
+    /// The part that no reservation of the statement's own counts.
+    unreserved: usize,
+}
+
+/// Accounts for the statements that have names: they stay as long as the client likes.
+struct NamedMemory {
+    weights: BTreeMap<(Origin, String), Weight>,
+    sum: Weight,
+    /// A session that holds so much gets no more: the pool is for others too.
+    bytes_max: usize,
+    reservation: Reservation,
+}
+
+impl NamedMemory {
+    fn new(database: &Database) -> NamedMemory {
+        let bytes_max = database.memory.bytes_max() / 2;
+        let reservation = Reservation::new(&database.memory, 0);
+        NamedMemory { weights: BTreeMap::new(), sum: Weight::default(), bytes_max, reservation }
+    }
+
+    fn add(&mut self, name: (Origin, String), statement: &Statement) -> Result<()> {
+        self.remove(&name);
+        if self.sum.all >= self.bytes_max {
+            return Err(SqlError::new(SqlState::OUT_OF_MEMORY, "out of memory")
+                .detail(format!("The prepared statements of this session take more than {} bytes.", self.bytes_max))
+                .hint("Deallocate some, or start the gateway with a greater --memory-bytes-max."));
+        }
+        let all = weight(&statement.parsed.source) + name.1.len();
+        let unreserved = if statement.memory.is_some() { name.1.len() } else { all };
+        self.reservation.resize((self.sum.unreserved + unreserved).saturating_sub(FREE_NAMED_BYTES))?;
+        self.sum = Weight { all: self.sum.all + all, unreserved: self.sum.unreserved + unreserved };
+        self.weights.insert(name, Weight { all, unreserved });
+        Ok(())
+    }
+
+    fn remove(&mut self, name: &(Origin, String)) {
+        let Some(Weight { all, unreserved }) = self.weights.remove(name) else { return };
+        self.sum = Weight { all: self.sum.all - all, unreserved: self.sum.unreserved - unreserved };
+        self.reservation.free_bytes(unreserved);
+    }
+
+    fn clear(&mut self) {
+        self.weights.clear();
+        self.sum = Weight::default();
+        self.reservation.clear();
     }
 }
 

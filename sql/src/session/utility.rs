@@ -40,6 +40,7 @@ pub(super) fn classify(body: &Body) -> Class {
                 | OwnStatement::AlterSequence(_)
                 | OwnStatement::UnloggedSequence(_)
                 | OwnStatement::AlterIdentity(_)
+                | OwnStatement::ConcurrentDrop(_)
                 | OwnStatement::Materialized(_)
                 | OwnStatement::TransferLeader { .. }
                 | OwnStatement::AlterExtension { .. }

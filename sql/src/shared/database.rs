@@ -33,7 +33,7 @@ use crate::{
         system::PUBLIC_OID,
     },
     error::{Result, SqlError, SqlState},
-    exec::{MemoryPool, Reservation},
+    exec::{FileBudget, MemoryPool, Reservation},
     scratch::{InMemory, Scratch},
     security::{Security, audit::Backlog},
 };
@@ -51,6 +51,8 @@ pub struct Options {
     pub memory_bytes_max: usize,
     /// Where statements go on when `work_mem` is not enough.
     pub scratch: Arc<dyn Scratch>,
+    /// Limit for the files that all sessions have open there, of which one may have half (53000).
+    pub temp_files_max: usize,
     /// How long versions of the past are kept; also how long the key space of a dropped table stays.
     pub retention: Duration,
     /// How often each gateway looks for garbage. `None`: never.
@@ -92,6 +94,7 @@ impl Default for Options {
             statement_memory_bytes_max: 256 << 20,
             memory_bytes_max: 1 << 30,
             scratch: Arc::new(InMemory::default()),
+            temp_files_max: usize::MAX,
             retention: Duration::from_secs(4 * 3600),
             garbage_interval: Some(Duration::from_secs(300)),
             attempts_max: 12,
@@ -114,6 +117,7 @@ pub struct Database {
     /// When this gateway was started, by the wall clock.
     pub(crate) started_micros: i64,
     pub(crate) memory: Arc<MemoryPool>,
+    pub(crate) temp_files: Arc<FileBudget>,
     pub(crate) catalog: CatalogCache,
     pub(crate) sequences: Arc<SequenceCache>,
     pub(crate) listeners: Arc<Listeners>,
@@ -138,6 +142,7 @@ impl Database {
             conflicts: ConflictStatistics::default(),
             transfers: Transfers::default(),
             memory: MemoryPool::new(options.memory_bytes_max),
+            temp_files: Arc::new(FileBudget::new(options.temp_files_max)),
             presence: Presence::new(client.clone()),
             started_micros: client.runtime.wall_micros(),
             client,

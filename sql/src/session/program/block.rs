@@ -19,12 +19,9 @@ use crate::{
         prelude::routine_prelude,
         syntax::{Block, Condition, Statement},
     },
-    session::{Session, conflict::explain, modes::mirror_characteristics},
+    session::{Session, conflict::explain, modes::mirror_characteristics, state::HANDLER_SAVEPOINT},
     types::{DataType, RowType, Value},
 };
-
-/// Where a block that handles exceptions goes back to. No client can name it.
-const SAVEPOINT: &str = "\0exception";
 
 /// What follows a statement.
 #[derive(Debug, PartialEq, Eq)]
@@ -170,10 +167,10 @@ impl Frame<'_> {
 
     /// Runs a block that handles exceptions: what it has done until then is undone.
     async fn guarded(&mut self, block: &Block, returning: &Returning) -> Result<Flow> {
-        set_mark(self.session, SAVEPOINT)?;
+        set_mark(self.session, HANDLER_SAVEPOINT)?;
         let error = match self.statements(&block.body, returning).await {
             Ok(flow) => {
-                release_mark(self.session, SAVEPOINT);
+                release_mark(self.session, HANDLER_SAVEPOINT);
                 return Ok(flow);
             }
             Err(error) => error,
@@ -187,10 +184,10 @@ impl Frame<'_> {
                 .find(|handler| handler.conditions.iter().any(|condition| condition.fits(error.state()))),
         };
         let Some(handler) = handler else {
-            release_mark(self.session, SAVEPOINT);
+            release_mark(self.session, HANDLER_SAVEPOINT);
             return Err(error);
         };
-        return_to_mark(self.session, SAVEPOINT);
+        return_to_mark(self.session, HANDLER_SAVEPOINT);
         let error = explain(self.session, error);
         let error = if mem::take(&mut self.told) { error } else { error.within(self.place()) };
         if let Some((state, message)) = block.error {

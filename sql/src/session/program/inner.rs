@@ -282,7 +282,7 @@ pub(super) fn run_utility<'a>(
             }
             (Body::Own(own), _) => {
                 if own.stands_alone() {
-                    let message = format!("{} cannot be executed from a function", own.tag());
+                    let message = format!("{} cannot be executed from a function", own.name());
                     return Err(SqlError::new(SqlState::ACTIVE_SQL_TRANSACTION, message));
                 }
                 if let OwnStatement::Routine(routine) = &**own
@@ -353,7 +353,7 @@ pub(super) fn statements(text: &str) -> Result<Vec<Statement>> {
     let statements = parsed.into_iter().map(|parsed| Statement {
         text: Arc::clone(&parsed.text),
         parsed: Arc::new(parsed),
-        _memory: None,
+        memory: None,
     });
     Ok(statements.collect())
 }
