@@ -100,6 +100,8 @@ impl WriteBuffer {
                 self.size_bytes -= cost(&key, undone.value.as_ref());
             }
         }
+        // Nobody counts the room that undone entries have left.
+        undo.shrink_to(2 * undo.len());
     }
 
     /// Nothing will be undone any more.
