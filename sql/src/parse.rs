@@ -7,6 +7,7 @@ mod conflict;
 mod cursor;
 pub mod databases;
 pub(crate) mod depth;
+mod escapes;
 mod exclusion;
 mod grants;
 mod identity;
@@ -227,7 +228,10 @@ fn position(text: &str, location: Location) -> Option<u32> {
 }
 
 fn tokenize(text: &str) -> Result<Vec<TokenWithSpan>> {
-    let tokens = Tokenizer::new(&PostgreSqlDialect {}, text).tokenize_with_location().map_err(|error| {
+    let tokens = Tokenizer::new(&PostgreSqlDialect {}, text).tokenize_with_location().or_else(|error| {
+        if let Some(tokens) = escapes::tokens_with_bytes(text)? {
+            return Ok(tokens);
+        }
         let position = position(text, error.location);
         let rest: String = text.chars().skip(position.unwrap_or(1).saturating_sub(1) as usize).collect();
         let message = if error.message.contains("Unterminated string") {
@@ -242,7 +246,7 @@ fn tokenize(text: &str) -> Result<Vec<TokenWithSpan>> {
             let word: String = rest.chars().take_while(|character| !character.is_whitespace()).collect();
             format!("syntax error at or near \"{word}\"")
         };
-        SqlError::new(SqlState::SYNTAX_ERROR, message).at(position)
+        Err(SqlError::new(SqlState::SYNTAX_ERROR, message).at(position))
     })?;
     let junk = |index: &usize| has_trailing_junk(&tokens[*index], tokens.get(*index + 1));
     if let Some(index) = (0..tokens.len()).find(junk) {

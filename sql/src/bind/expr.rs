@@ -479,14 +479,8 @@ impl<'b> ExprBinder<'b> {
         escape: Option<&Syntax>,
     ) -> Result<Expr> {
         let name = names[usize::from(negated)];
-        if let Syntax::Function(call) = pattern
-            && call.name.to_string().eq_ignore_ascii_case("all")
-            && let [patterns] = super::call::plain_args(call)?[..]
-        {
-            return self.any_all(left, name, patterns, true);
-        }
-        if any {
-            return self.any_all(left, name, pattern, false);
+        if let Some((patterns, all)) = quantified_patterns(any, pattern) {
+            return self.any_all(left, name, patterns, all);
         }
         let operand = self.expr(left)?;
         let mut right = self.expr(pattern)?;
@@ -526,6 +520,17 @@ impl<'b> ExprBinder<'b> {
             (None, None) => Err(SqlError::unsupported(format!("an array of {element}"))),
         }
     }
+}
+
+/// Returns what stands behind `LIKE ANY` or `LIKE ALL`, and whether it is the second, which the parser takes for a call.
+pub(super) fn quantified_patterns(is_any: bool, pattern: &Syntax) -> Option<(&Syntax, bool)> {
+    if let Syntax::Function(call) = pattern
+        && call.name.to_string().eq_ignore_ascii_case("all")
+        && let Ok(&[patterns]) = super::call::plain_args(call).as_deref()
+    {
+        return Some((patterns, true));
+    }
+    is_any.then_some((pattern, false))
 }
 
 /// The SQL text of a binary operator.

@@ -52,9 +52,9 @@ impl ExprBinder<'_> {
                     args.push(self.expr(length)?);
                 }
                 if let [_, pattern, escape] = &args[..]
-                    && pattern.ty() == DataType::UNKNOWN
-                    && escape.ty() == DataType::UNKNOWN
-                    && matches!(pattern, Expr::Const { .. })
+                    && (pattern.ty() == DataType::TEXT
+                        || matches!(pattern, Expr::Const { ty: DataType::UNKNOWN, .. })
+                            && escape.ty() == DataType::UNKNOWN)
                     && matches!(syntax, Syntax::Substring { shorthand: false, .. })
                 {
                     let pattern = self.call_at("similar_to_escape", args.split_off(1), at)?;
@@ -210,7 +210,7 @@ impl ExprBinder<'_> {
 }
 
 /// The fields of `ROW(…)`, where it names each.
-fn row_fields(function: &ast::Function) -> Option<Vec<&Syntax>> {
+pub(super) fn row_fields(function: &ast::Function) -> Option<Vec<&Syntax>> {
     let ast::FunctionArguments::List(list) = &function.args else { return None };
     let field = |arg| match arg {
         &ast::FunctionArg::Unnamed(ast::FunctionArgExpr::Expr(ref field)) => Some(field),

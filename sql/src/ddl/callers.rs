@@ -5,7 +5,12 @@ use std::{borrow::Cow, ops::ControlFlow, sync::Arc};
 use sqlparser::ast::{self, TableFactor, VisitMut};
 
 use super::{
-    SchemaChange, drop::Dependent, role::acting, routine::put_routine, standard_body, trigger::put_trigger,
+    SchemaChange,
+    drop::Dependent,
+    role::acting,
+    routine::put_routine,
+    standard_body,
+    trigger::{put_trigger, triggers_using},
     types::put_type,
 };
 use crate::{
@@ -25,7 +30,7 @@ use crate::{
     },
 };
 
-/// Defaults, constraints, indexes, views, domains and routines that call a routine.
+/// Defaults, constraints, indexes, views, triggers, domains and routines that call a routine.
 pub(super) fn users_of(change: &SchemaChange<'_>, routine: &Routine) -> Vec<Dependent> {
     let is_it =
         |schema: Option<&str>, name: &str| name == routine.name && schema.is_none_or(|schema| schema == routine.schema);
@@ -67,7 +72,7 @@ pub(super) fn calls(text: &str, is_wanted: &dyn Fn(Option<&str>, &str) -> bool) 
     found
 }
 
-/// The views and parts of tables that have a text for which `uses` holds, as dependents of the object called `on`.
+/// The views, triggers and parts of tables that have a text for which `uses` holds, as dependents of the object called `on`.
 pub(super) fn with_text(change: &SchemaChange<'_>, on: &str, uses: &dyn Fn(&str) -> bool) -> Vec<Dependent> {
     let mut found = Vec::new();
     for relation in change.catalog.snapshot.relations() {
@@ -95,6 +100,7 @@ pub(super) fn with_text(change: &SchemaChange<'_>, on: &str, uses: &dyn Fn(&str)
             }
         }
     }
+    found.extend(triggers_using(change, on, &|trigger| trigger.condition.as_deref().is_some_and(uses)));
     found
 }
 

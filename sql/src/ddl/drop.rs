@@ -22,7 +22,7 @@ use super::{
     table::must_be_settled,
     table_mut, table_of,
     trigger::{remove_trigger, remove_triggers_of},
-    types::drop_type,
+    types::{drop_type, type_dependents},
     view::dependent_views,
 };
 use crate::{
@@ -33,10 +33,11 @@ use crate::{
         snapshot::Named,
         store::{self, Garbage},
         system::{self, kind_word},
+        types::row_type,
     },
     error::{Result, SqlError, SqlState},
     names::object_name,
-    types::{DataType, UserType},
+    types::{DataType, UserType, user::with_names},
 };
 
 /// What stands in the way of dropping something.
@@ -170,9 +171,15 @@ fn is_no_identity(change: &SchemaChange<'_>, relation: &Relation) -> Result<()> 
 }
 
 /// Drops relations together with all that depends on them, or says what does.
-pub(super) async fn drop_all(
+pub(super) async fn drop_all(change: &mut SchemaChange<'_>, targets: Vec<Arc<Relation>>, cascade: bool) -> Result<()> {
+    drop_before_routines(change, targets, &BTreeSet::new(), cascade).await
+}
+
+/// As [`drop_all`], for a caller that goes on to drop the `routines` with these OIDs: they stand in nobody's way.
+pub(super) async fn drop_before_routines(
     change: &mut SchemaChange<'_>,
     mut targets: Vec<Arc<Relation>>,
+    routines: &BTreeSet<u32>,
     cascade: bool,
 ) -> Result<()> {
     let mut ids: BTreeSet<TableId> = targets.iter().map(|relation| relation.id).collect();
@@ -180,12 +187,15 @@ pub(super) async fn drop_all(
     while position < targets.len() {
         let target = Arc::clone(&targets[position]);
         position += 1;
-        let dependents = dependents(change, &target, &ids);
+        let mut dependents = dependents(change, &target, &ids);
+        dependents
+            .retain(|user| !matches!(user, Dependent::Routine { routine, .. } if routines.contains(&routine.oid)));
         if let (false, Some(_)) = (cascade, dependents.first()) {
             return Err(still_needed(&format!("{} {}", kind_word(&target), target.name), &dependents));
         }
         for dependent in dependents {
-            let (what, _) = dependent.describe();
+            // A signature may have the type of these rows, which has no name once they are gone.
+            let what = with_names(&dependent.describe().0, &change.catalog).into_owned();
             change.notice(SqlState("00000"), format!("drop cascades to {what}"));
             match dependent {
                 Dependent::View { view, .. } => {
@@ -217,6 +227,17 @@ fn remove_dependent(change: &mut SchemaChange<'_>, dependent: Dependent) -> Resu
             table_mut(&mut relation)?.checks.retain(|check| check.name != name);
             change.put(relation).map(|_| ())
         }
+        Dependent::Trigger { trigger, .. }
+            if change
+                .catalog
+                .snapshot
+                .routines
+                .triggers_of(trigger.table)
+                .iter()
+                .all(|other| other.oid != trigger.oid) =>
+        {
+            Ok(())
+        }
         Dependent::Trigger { trigger, .. } => remove_trigger(change, &trigger),
         Dependent::Index { .. }
         | Dependent::View { .. }
@@ -246,8 +267,8 @@ pub(super) async fn drop_dependents(change: &mut SchemaChange<'_>, mut dependent
     for dependent in &dependents {
         change.notice(SqlState("00000"), format!("drop cascades to {}", dependent.describe().0));
     }
-    // A view would keep the columns that it reads.
-    dependents.sort_by_key(|dependent| !matches!(dependent, Dependent::View { .. }));
+    // A view or a trigger would keep the columns that it reads.
+    dependents.sort_by_key(|dependent| !matches!(dependent, Dependent::View { .. } | Dependent::Trigger { .. }));
     for dependent in dependents {
         match dependent {
             Dependent::View { view, .. } if change.catalog.snapshot.get(view.id).is_none() => {}
@@ -309,6 +330,11 @@ fn dependents(change: &SchemaChange<'_>, target: &Relation, dropped: &BTreeSet<T
     dependents.extend(standard_body::users(change, target.id.0, &on));
     let views = dependent_views(change, &[target.id]).into_iter().filter(|view| !dropped.contains(&view.id));
     dependents.extend(views.map(|view| Dependent::View { view, on: on.clone() }));
+    let known: BTreeSet<_> = dependents.iter().map(Dependent::identity).collect();
+    let of_rows =
+        row_type(target).into_iter().flat_map(|ty| type_dependents(change, ty, &format!("type {}", target.name)));
+    dependents
+        .extend(of_rows.filter(|user| matches!(user, Dependent::Routine { .. }) && !known.contains(&user.identity())));
     dependents
 }
 
@@ -484,7 +510,7 @@ pub(super) async fn drop_schema(
     for (_, what) in told {
         change.notice(SqlState("00000"), format!("drop cascades to {what}"));
     }
-    drop_all(change, free_standing, true).await?;
+    drop_before_routines(change, free_standing, &routines.iter().map(|routine| routine.oid).collect(), true).await?;
     for routine in &routines {
         remove_routine(change, routine, true).await?;
     }

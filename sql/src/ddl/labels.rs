@@ -12,11 +12,12 @@ use super::{
     callers::texts,
     qualified,
     routine::{check_body, put_routine},
+    trigger::put_trigger,
     types::put_type,
 };
 use crate::{
     bind::{self, BindOptions},
-    catalog::{Relation, RelationKind, Routine, SessionCatalog, store::Stored},
+    catalog::{Relation, RelationKind, Routine, SessionCatalog, Trigger, store::Stored},
     error::{Result, SqlError},
     parse::{self, Body},
     types::{DataType, UserType},
@@ -58,7 +59,17 @@ pub(super) fn put_renamed_label(change: &mut SchemaChange<'_>, ty: UserType, fro
         }
         routines.extend(is_user.then_some(next));
     }
+    let mut triggers = Vec::new();
+    for trigger in change.catalog.snapshot.routines.triggers() {
+        let (Some(text), Some(table)) = (&trigger.condition, change.catalog.snapshot.get(trigger.table)) else {
+            continue;
+        };
+        let failure = |text: String| bind::bind_trigger_condition(&text, table, &change.catalog).err();
+        let renamed = relabelled(text, oid, (&old, &new), failure);
+        triggers.extend((renamed != *text).then(|| Trigger { condition: Some(renamed), ..Trigger::clone(trigger) }));
+    }
     put_type(change, ty)?;
+    triggers.into_iter().try_for_each(|trigger| put_trigger(change, trigger))?;
     routines.into_iter().try_for_each(|routine| put_routine(change, routine))?;
     for relation in changed {
         change.put(relation)?;

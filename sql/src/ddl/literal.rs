@@ -94,18 +94,34 @@ pub(super) fn read_literal(change: &SchemaChange<'_>, ty: DataType, text: &str) 
 
 /// Writes types that users have made as references, which outlive a rename (`types::user`).
 pub(super) fn settle_types<T: ast::VisitMut>(change: &SchemaChange<'_>, syntax: &mut T) {
-    let _ = walk::expressions_mut(syntax, |part| {
-        settle_type(change, part);
-        ControlFlow::<()>::Continue(())
-    });
+    let _ = walk::walk_mut(syntax, &mut Types(change));
+}
+
+struct Types<'t, 'c>(&'t SchemaChange<'c>);
+
+impl walk::WalkerMut for Types<'_, '_> {
+    fn post_visit_expr(&mut self, expr: &mut Expr) -> ControlFlow<()> {
+        settle_type(self.0, expr);
+        ControlFlow::Continue(())
+    }
+
+    fn post_visit_table_factor(&mut self, factor: &mut ast::TableFactor) -> ControlFlow<()> {
+        if let ast::TableFactor::Table { alias: Some(alias), .. }
+        | ast::TableFactor::Function { alias: Some(alias), .. } = factor
+        {
+            alias.columns.iter_mut().flat_map(|column| &mut column.data_type).for_each(|ty| make_reference(self.0, ty));
+        }
+        ControlFlow::Continue(())
+    }
 }
 
 fn settle_type(change: &SchemaChange<'_>, expr: &mut Expr) {
-    let written = match expr {
-        Expr::Cast { data_type, .. } => data_type,
-        Expr::TypedString(typed) => &mut typed.data_type,
-        _ => return,
-    };
+    if let Expr::Cast { data_type, .. } | Expr::TypedString(ast::TypedString { data_type, .. }) = expr {
+        make_reference(change, data_type);
+    }
+}
+
+fn make_reference(change: &SchemaChange<'_>, written: &mut ast::DataType) {
     // What is no type was refused when the expression was bound, or will be.
     if let Ok((ty, _)) = data_type(&written.to_string(), &change.catalog)
         && ty.user_kind().is_some()

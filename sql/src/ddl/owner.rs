@@ -8,7 +8,7 @@ use sqlparser::ast;
 use super::{
     SchemaChange,
     databases::{find_database, may_create_databases, turn_to},
-    drop::{drop_all, drop_schema},
+    drop::{drop_before_routines, drop_schema},
     foreign::stored,
     grant::{denied, put_schema},
     no_schema,
@@ -285,7 +285,8 @@ async fn drop_objects_of(change: &mut SchemaChange<'_>, owner: &str, cascade: bo
     let stands_alone = |relation: &Relation| !matches!(&relation.kind, RelationKind::Sequence(sequence) if sequence.owned_by.is_some());
     let relations =
         before.relations().filter(|relation| relation.owner == owner && stands_alone(relation)).cloned().collect();
-    drop_all(change, relations, cascade).await?;
+    let routines = before.routines.all().filter(|routine| routine.owner == owner).map(|routine| routine.oid).collect();
+    drop_before_routines(change, relations, &routines, cascade).await?;
     while let Some(routine) =
         { change.catalog.snapshot.routines.all().filter(|routine| routine.owner == owner).last().cloned() }
     {

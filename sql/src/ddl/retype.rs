@@ -20,6 +20,7 @@ use super::{
     online::verify_now,
     parameters::collation_for,
     table_mut, table_of,
+    trigger::must_not_be_in_trigger,
     view::views_reading,
 };
 use crate::{
@@ -49,6 +50,7 @@ pub(super) async fn change_type(
     }
     let collation = collation.map(|collation| collation_for(ty, collation)).transpose()?;
     must_not_be_computed_from(change, &old, column)?;
+    must_not_be_in_trigger(change, &old, column)?;
     if let Some(default) = &column.default
         && let Err(error) = RowExpression::bind(default, None, Some((ty, typmod)), &change.catalog)
         && error.state() == SqlState::DATATYPE_MISMATCH

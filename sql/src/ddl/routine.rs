@@ -9,7 +9,7 @@ use super::{
     SchemaChange,
     callers::{qualify_calls, rename_calls, users_of},
     databases::assigned_value,
-    drop::{Dependent, clear_way},
+    drop::clear_way,
     grant::initial_acl,
     literal::settle_names,
     no_schema,
@@ -488,11 +488,7 @@ pub(super) fn remove_routine<'c>(
             return super::range::drop_range(change, family, cascade).await;
         }
         let what = format!("{} {}", routine.kind(), routine.signature());
-        let mut users = Vec::new();
-        for trigger in catalog.routines.triggers().filter(|trigger| trigger.function == routine.oid) {
-            let table = catalog.get(trigger.table).map_or("?", |table| &table.name).to_owned();
-            users.push(Dependent::Trigger { trigger: Arc::clone(trigger), table, on: what.clone() });
-        }
+        let mut users = super::trigger::triggers_using(change, &what, &|trigger| trigger.function == routine.oid);
         if cascade {
             check_unambiguous(change, routine, "DROP … CASCADE")?;
         }

@@ -9,6 +9,8 @@ use sqlparser::ast::{self, AlterTableOperation as Op};
 use super::{
     SchemaChange,
     callers::qualify_calls,
+    drop::Dependent,
+    literal::settle_types,
     no_column,
     owner::{may, must_own_relation},
     role::{acting, is_superuser},
@@ -101,6 +103,7 @@ fn condition(
 ) -> Result<String> {
     let mut syntax = parse::parse_expression(text)?;
     qualify_calls(change, &mut syntax)?;
+    settle_types(change, &mut syntax);
     let text = deparse::expression(&syntax);
     let condition = bind::bind_trigger_condition(&text, relation, &change.catalog)?;
     let width = relation.columns().len();
@@ -145,6 +148,16 @@ pub(super) fn remove_triggers_of(change: &mut SchemaChange<'_>, table: TableId) 
     referring.try_for_each(|trigger| remove_trigger(change, trigger))
 }
 
+/// The triggers for which `uses` holds, as dependents of the object called `on`.
+pub(super) fn triggers_using(change: &SchemaChange<'_>, on: &str, uses: &dyn Fn(&Trigger) -> bool) -> Vec<Dependent> {
+    let catalog = &change.catalog.snapshot;
+    let dependent = |trigger: &Arc<Trigger>| {
+        let table = catalog.get(trigger.table).map_or("?", |table| &table.name).to_owned();
+        Dependent::Trigger { trigger: Arc::clone(trigger), table, on: on.to_owned() }
+    };
+    catalog.routines.triggers().filter(|trigger| uses(trigger)).map(dependent).collect()
+}
+
 /// The triggers that name a column, in `UPDATE OF` or in their condition.
 pub(super) fn triggers_naming(change: &SchemaChange<'_>, relation: &Relation, column: &Column) -> Vec<Arc<Trigger>> {
     let is_named = |text: &String| renamed_in(text, &column.name, "").is_ok_and(|renamed| renamed.is_some());
@@ -153,6 +166,14 @@ pub(super) fn triggers_naming(change: &SchemaChange<'_>, relation: &Relation, co
         .filter(|trigger| trigger.columns.contains(&column.id) || trigger.condition.iter().any(is_named))
         .cloned()
         .collect()
+}
+
+/// Fails with 0A000 if a trigger names a column whose type is about to change.
+pub(super) fn must_not_be_in_trigger(change: &SchemaChange<'_>, relation: &Relation, column: &Column) -> Result<()> {
+    let Some(trigger) = triggers_naming(change, relation, column).into_iter().next() else { return Ok(()) };
+    let detail = format!("trigger {} on table {} depends on column \"{}\"", trigger.name, relation.name, column.name);
+    let message = "cannot alter type of a column used in a trigger definition";
+    Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message).detail(detail))
 }
 
 /// Makes the conditions of triggers follow a column to its new name.

@@ -17,6 +17,7 @@ use super::{
     owner::{must_own, new_owner},
     range::{create_range, drop_range},
     role::{DENIED, acting, acts_as},
+    trigger::triggers_using,
 };
 use crate::{
     catalog::{
@@ -26,7 +27,7 @@ use crate::{
         types::{data_type, is_type_name_free},
     },
     error::{Result, SqlError, SqlState},
-    names::object_name,
+    names::{object_name, quote_identifier},
     parse::types::{TypeChange, TypeStatement},
     types::{
         DataType, UserType,
@@ -323,12 +324,10 @@ pub(super) async fn drop_type(change: &mut SchemaChange<'_>, ty: &UserType, casc
     Ok(())
 }
 
-/// Columns of the type or its array type, views, domains made over it, and expressions of other columns that mention it.
+/// Columns of the type or its array type, views, domains made over it, and expressions of other columns and of triggers that mention it.
 pub(super) fn type_dependents(change: &SchemaChange<'_>, ty: DataType, on: &str) -> Vec<Dependent> {
     let uses = |column: DataType| column == ty || column.element() == Some(ty);
-    // A type of an extension is written by its name, which a column may have too.
-    let written = |ty: &DataType| if ty.user_kind().is_some() { ty.to_string() } else { format!("::{ty}") };
-    let names: Vec<String> = [Some(ty), ty.array()].iter().flatten().map(written).collect();
+    let names = kept_names(change, ty);
     let mentions = |text: &str| names.iter().any(|name| text.contains(name));
     let on = on.to_owned();
     let over = |other: &&Arc<UserType>| {
@@ -388,7 +387,17 @@ pub(super) fn type_dependents(change: &SchemaChange<'_>, ty: DataType, on: &str)
             }
         }
     }
+    dependents.extend(triggers_using(change, &on, &|trigger| trigger.condition.as_deref().is_some_and(mentions)));
     dependents
+}
+
+/// Returns how kept texts name a type or its array type. One of an extension goes by its name, which a column may have too.
+fn kept_names(change: &SchemaChange<'_>, ty: DataType) -> Vec<String> {
+    if ty.user_kind().is_some() {
+        return [Some(ty), ty.array()].iter().flatten().map(DataType::to_string).collect();
+    }
+    let schemas = change.catalog.snapshot.schemas().map(|schema| format!("::{}.{ty}", quote_identifier(&schema.name)));
+    schemas.chain([format!("::{ty}")]).collect()
 }
 
 fn labels_mut(ty: &mut UserType) -> Result<&mut Vec<Label>> {

@@ -165,8 +165,9 @@ pub fn call(name: &str, schema: Option<&str>, args: Vec<Expr>) -> Result<Expr> {
         Ok(resolved) => build(resolved, args),
         Err(error) => {
             if let ([from], Ok((to, typmod))) = (&types[..], parse_type_name(name))
-                && error.state() == SqlState::UNDEFINED_FUNCTION
-                && (*from == DataType::UNKNOWN || cast::can_cast(*from, to, CastContext::Explicit))
+                && (*from == DataType::UNKNOWN
+                    || error.state() == SqlState::UNDEFINED_FUNCTION
+                        && cast::can_cast(*from, to, CastContext::Explicit))
             {
                 let arg = args.into_iter().next().unwrap_or(Expr::null(to));
                 return cast::coerce(arg, to, typmod, CastContext::Explicit);

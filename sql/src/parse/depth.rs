@@ -13,7 +13,10 @@ use sqlparser::{
     tokenizer::{Token, TokenWithSpan, Word},
 };
 
-use super::walk::{WalkerMut, walk_mut};
+use super::{
+    signs,
+    walk::{WalkerMut, walk_mut},
+};
 use crate::error::{Result, SqlError};
 
 /// Parentheses, calls and subqueries within each other.
@@ -31,7 +34,7 @@ const RAW_LEVELS_MAX: usize = 500_000;
 const RAW_LEVEL_BYTES: usize = 1 << 10;
 
 /// Shorter chains of AND and OR stay as they were written.
-const CHAIN_KEPT: usize = 32;
+pub(crate) const CHAIN_KEPT: usize = 32;
 
 /// Runs the parser with room for whatever tree these tokens can become.
 pub(super) fn with_room<T>(tokens: &[TokenWithSpan], parse: impl FnOnce() -> Result<T>) -> Result<T> {
@@ -139,6 +142,7 @@ impl WalkerMut for Levels {
 
     fn pre_visit_expr(&mut self, expr: &mut Expr) -> ControlFlow<()> {
         flatten(expr);
+        signs::keep_apart(expr);
         if let Expr::Function(ast::Function { args: ast::FunctionArguments::List(list), .. }) = expr {
             name_arguments(&mut list.args);
         }

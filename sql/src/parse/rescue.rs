@@ -17,6 +17,7 @@
 //! | `INTERVAL(2) '1 day'` | `'1 day'::INTERVAL(2)` |
 //! | `inet '10.0.0.1'` | `'10.0.0.1'::inet` |
 //! | `(expr).*` | `(expr)."*"`, a field of that name |
+//! | `$1.*` | `($1).*` |
 //! | `COPY … (FREEZE ON, HEADER OFF)` | `COPY … (FREEZE TRUE, HEADER FALSE)` |
 //! | `UPDATE t SET a[1] = 2` | see [`subscripts`] |
 //! | `CREATE TABLE t (…) WITHOUT OIDS` | `CREATE TABLE t (…)` |
@@ -39,6 +40,7 @@ const CLAUSES: &[Rewrite] = &[
     exclusion::rewrite,
     table_query,
     all_quoted,
+    parameter_fields,
     spellings::null_test,
     spellings::extension_options,
     spellings::signature_length,
@@ -144,6 +146,15 @@ fn table_query(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Optio
     begins_query.then(|| {
         let words = [Token::make_keyword("SELECT"), Token::Mul, Token::make_keyword("FROM")];
         output.extend(words.map(|token| TokenWithSpan { token, span: table.span }));
+        1
+    })
+}
+
+fn parameter_fields(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let [parameter @ TokenWithSpan { token: Token::Placeholder(_), .. }, period, star, ..] = rest else { return None };
+    (period.token == Token::Period && star.token == Token::Mul).then(|| {
+        let tokens = [Token::LParen, parameter.token.clone(), Token::RParen];
+        output.extend(tokens.map(|token| TokenWithSpan { token, span: parameter.span }));
         1
     })
 }

@@ -2,6 +2,7 @@
 //! `+` or `-` only if it has a character that the SQL standard has no use for.
 
 use sqlparser::{
+    ast::{Expr, UnaryOperator},
     dialect::PostgreSqlDialect,
     tokenizer::{Location, Span, Token, TokenWithSpan, Tokenizer},
 };
@@ -12,6 +13,19 @@ pub(super) fn separated(tokens: Vec<TokenWithSpan>) -> Vec<TokenWithSpan> {
         return tokens;
     }
     tokens.into_iter().flat_map(|token| parts(&token).unwrap_or_else(|| vec![token])).collect()
+}
+
+/// Puts parentheses between two prefix operators. They are printed without a space, and the kept text of `- -a` would be a comment.
+pub(super) fn keep_apart(expr: &mut Expr) {
+    let Expr::UnaryOp { op, expr: operand } = expr else { return };
+    let mut first = &**operand;
+    while let Expr::BinaryOp { left, .. } = first {
+        first = left;
+    }
+    if *op != UnaryOperator::Not && matches!(first, Expr::UnaryOp { .. }) {
+        let inner = std::mem::replace(&mut **operand, Expr::Tuple(Vec::new()));
+        **operand = Expr::Nested(Box::new(inner));
+    }
 }
 
 fn joined_text(token: &TokenWithSpan) -> Option<&str> {

@@ -37,6 +37,9 @@ pub const CONFIGS: [(&str, u32, Config); 2] = [("simple", 3748, Config::Simple),
 pub const DICTIONARIES: [(&str, u32, Config); 2] =
     [("simple", 3765, Config::Simple), ("english_stem", 13163, Config::English)];
 
+/// The name and the OID of the dictionary that the extension of this name brings. Only the function `unaccent` takes it.
+pub const UNACCENT: (&str, u32) = ("unaccent", 13165);
+
 /// `pg_ts_parser.oid` of the only parser, `default`.
 pub const PARSER_OID: u32 = 3722;
 

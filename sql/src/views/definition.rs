@@ -9,13 +9,13 @@ use crate::{
     bind::{self, Subject},
     catalog::{ColumnId, Relation, RelationKind, SessionCatalog, definition::view_definition},
     names::quote_identifier,
-    parse::Event,
+    parse::{Event, respelled},
     types::{DataType, Value, user::with_names},
 };
 
 pub(super) fn expression(catalog: &SessionCatalog, text: &str, subject: Subject<'_>, is_pretty: bool) -> String {
     let shown = bind::show_expression(text, subject, is_pretty, catalog);
-    with_names(shown.as_deref().unwrap_or(text), catalog).into_owned()
+    with_names(&shown.unwrap_or_else(|| respelled(text)), catalog).into_owned()
 }
 
 /// Returns the query of a view; nothing for other relations.

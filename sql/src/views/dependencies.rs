@@ -53,6 +53,7 @@ pub(super) fn pg_depend(catalog: &SessionCatalog, output: &mut Output<'_>) {
     for trigger in snapshot.routines.triggers() {
         found.add((class::TRIGGER, trigger.oid, 0), (class::RELATION, trigger.table.0, 0), 'a');
         found.add((class::TRIGGER, trigger.oid, 0), (class::ROUTINE, trigger.function, 0), 'n');
+        trigger.condition.iter().for_each(|text| found.text((class::TRIGGER, trigger.oid, 0), text));
         for column in &trigger.columns {
             found.add((class::TRIGGER, trigger.oid, 0), (class::RELATION, trigger.table.0, column.0), 'n');
         }

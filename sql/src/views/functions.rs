@@ -22,7 +22,7 @@ use crate::{
     encode::classes,
     error::{Result, SqlError, SqlState},
     names::{is_temporary, quote_all, quote_identifier},
-    search::DICTIONARIES,
+    search::{DICTIONARIES, UNACCENT},
     settings,
     shared::Database,
     types::{
@@ -418,6 +418,9 @@ impl CatalogFunctions for SessionFunctions {
                 built_in.or_else(|| routine_text::named(&self.catalog, &parts))
             }
             DataType::REGOPERATOR => operators::by_signature(&self.catalog, name),
+            DataType::REGDICTIONARY if parts.last()? == UNACCENT.0 => {
+                (parts.len() == 1 || self.catalog.holds_extension(&parts[0])).then_some(UNACCENT.1)
+            }
             DataType::REGDICTIONARY => {
                 let name = parts.last().filter(|_| parts.len() == 1 || parts[0] == "pg_catalog")?;
                 DICTIONARIES.iter().find(|(known, ..)| known == name).map(|(_, oid, _)| *oid)
@@ -454,6 +457,7 @@ impl CatalogFunctions for SessionFunctions {
                 routine_text::reference(&self.catalog, oid, ty == DataType::REGPROCEDURE)
             }
             DataType::REGOPERATOR => operators::signature(&self.catalog, oid),
+            DataType::REGDICTIONARY if oid == UNACCENT.1 => Some(self.catalog.extension_member(UNACCENT.0, UNACCENT.0)),
             DataType::REGDICTIONARY => {
                 DICTIONARIES.iter().find(|(_, known, _)| *known == oid).map(|(name, ..)| (*name).to_owned())
             }

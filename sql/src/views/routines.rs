@@ -9,7 +9,7 @@ use crate::{
         routine::{Event, Language, Mode, Timing},
     },
     expr::function::Volatility,
-    types::{Array, DataType, Value},
+    types::{Array, DataType, Value, user::with_names},
 };
 
 /// `pg_language.oid` of PL/pgSQL.
@@ -215,7 +215,10 @@ impl SystemViews {
                     ("event_object_schema", text(table.schema.as_str())),
                     ("event_object_table", text(table.name.as_str())),
                     ("action_order", int4(order as i64)),
-                    ("action_condition", trigger.condition.as_ref().map_or(Value::Null, |one| text(one.as_str()))),
+                    (
+                        "action_condition",
+                        trigger.condition.as_ref().map_or(Value::Null, |one| text(&*with_names(one, &self.catalog))),
+                    ),
                     ("action_statement", text(routine_text::action(&self.catalog, trigger))),
                     ("action_orientation", text(if trigger.each_row { "ROW" } else { "STATEMENT" })),
                     ("action_timing", text(trigger.timing.name())),

@@ -7,13 +7,14 @@ use sqlparser::ast::{self, AccessExpr, Expr as Syntax, FunctionArguments};
 use super::expr::{Binding, ExprPrinter, bare, operand_types};
 use crate::{
     bind::{
-        call::{is_star, plain_args},
+        call::{is_star, plain_arg},
         scope::{column_and_rest, qualified},
     },
     catalog::Routine,
     expr::{Expr, function, resolve},
     names::{fold, quote_identifier},
-    types::DataType,
+    parse::VARIADIC,
+    types::{DataType, registry},
 };
 
 impl ExprPrinter<'_> {
@@ -95,18 +96,36 @@ impl ExprPrinter<'_> {
             FunctionArguments::Subquery(query) => return self.subquery("ARRAY(", query, ")"),
             FunctionArguments::List(list) => list,
         };
-        let args = if is_star(call) { Vec::new() } else { plain_args(call).ok()? };
+        let labelled = list.args.iter().filter(|_| !is_star(call)).map(labelled);
+        let (labels, args): (Vec<Option<String>>, Vec<&Syntax>) = labelled.collect::<Option<_>>()?;
+        if let (Some(ty), [value]) = (self.extension_cast(call, &args), &args[..]) {
+            return self.operand(value, ty, Binding::Atom);
+        }
         if let ("normalize", [value, Syntax::Identifier(form)]) = (&*qualified(&call.name).ok()?.1, &args[..]) {
             self.arguments(&[value], &[DataType::TEXT], &["NORMALIZE("])?;
             return self.word(&format!(", {})", form.value.to_uppercase()));
         }
-        let (name, types) = self.signature(call, &args).filter(|_| call.within_group.is_empty())?;
+        let (name, mut types) = self.signature(call, &args).filter(|_| call.within_group.is_empty())?;
         let is_distinct = list.duplicate_treatment == Some(ast::DuplicateTreatment::Distinct);
         self.word(&format!("{name}({}", if is_star(call) { "*" } else { "" }))?;
-        self.arguments(&args, &types, &[if is_distinct { "DISTINCT " } else { "" }])?;
+        self.word(if is_distinct { "DISTINCT " } else { "" })?;
+        // The types were found by position, which tells nothing once there are names.
+        let has_names = labels.iter().flatten().any(|label| label != VARIADIC);
+        for (position, ((label, arg), ty)) in labels.iter().zip(&args).zip(&mut types).enumerate() {
+            self.out.separate(position);
+            match label.as_deref() {
+                Some(VARIADIC) => self.word("VARIADIC ")?,
+                Some(name) => self.word(&format!("{} => ", quote_identifier(name)))?,
+                None => {}
+            }
+            if has_names || label.is_some() {
+                *ty = DataType::ANY;
+            }
+            self.operand(arg, *ty, Binding::Loosest)?;
+        }
         for clause in &list.clauses {
             let ast::FunctionArgumentClause::OrderBy(keys) = clause else { return None };
-            self.sort_keys(" ORDER BY ", keys)?;
+            self.sort_keys(" ORDER BY ", keys, &args, &types)?;
         }
         if let Some(filter) = &call.filter {
             self.word(") FILTER (WHERE ")?;
@@ -117,6 +136,15 @@ impl ExprPrinter<'_> {
             Some(ast::WindowType::NamedWindow(name)) => self.word(&format!(") OVER {}", quote_identifier(&fold(name)))),
             Some(ast::WindowType::WindowSpec(window)) => self.word(") OVER ").and_then(|()| self.window(window)),
         }
+    }
+
+    /// Returns the type of an extension that a call such as `hstore('')` casts to. PostgreSQL shows it as a cast.
+    fn extension_cast(&mut self, call: &ast::Function, args: &[&Syntax]) -> Option<DataType> {
+        let (schema, name) = qualified(&call.name).ok()?;
+        let ty = registry::by_name(&name).map(|ty| ty.oid).filter(|ty| registry::extension(*ty).is_some())?;
+        let is_function = !self.expressions.binder.catalog.routines(schema.as_deref(), &name).is_empty()
+            || function::resolve(&name, None, &self.types_of(args)?).is_ok();
+        (!is_function).then_some(ty)
     }
 
     /// Returns the name that a function is shown by, and the types of its parameters.
@@ -189,7 +217,7 @@ impl ExprPrinter<'_> {
             self.list("PARTITION BY ", &window.partition_by, DataType::ANY, " ")?;
         }
         if !window.order_by.is_empty() {
-            self.sort_keys("ORDER BY ", &window.order_by)?;
+            self.sort_keys("ORDER BY ", &window.order_by, &[], &[])?;
             self.word(" ")?;
         }
         if let Some(ast::WindowFrame { units, start_bound, end_bound }) = &window.window_frame {
@@ -204,14 +232,36 @@ impl ExprPrinter<'_> {
         self.word(")")
     }
 
-    fn sort_keys(&mut self, head: &str, keys: &[ast::OrderByExpr]) -> Option<()> {
+    /// Prints keys. One that is among the `args` of an aggregate is cast as that is: DISTINCT takes no others.
+    fn sort_keys(&mut self, head: &str, keys: &[ast::OrderByExpr], args: &[&Syntax], types: &[DataType]) -> Option<()> {
         self.word(head)?;
         for (position, key) in keys.iter().enumerate() {
             self.out.separate(position);
-            self.key(&key.expr)?;
+            let bound = self.bound(&key.expr)?;
+            // What is put aside, such as a subquery, is bound to the same marker whatever it is.
+            let is_comparable = self.expressions.collected.is_empty();
+            let cast = args.iter().zip(types).find(|(arg, ty)| {
+                ![bound.ty(), DataType::ANY, DataType::RECORD].contains(ty)
+                    && (***arg == key.expr || is_comparable && self.bound(arg).as_ref() == Some(&bound))
+            });
+            match cast {
+                Some((arg, ty)) => {
+                    let (open, close) = self.around_cast(bound.ty(), *ty);
+                    self.word(open)?;
+                    self.operand(arg, *ty, Binding::Loosest)?;
+                    self.word(close)?;
+                }
+                None => self.key(&key.expr)?,
+            }
             self.word(direction(&key.options)?)?;
         }
         Some(())
+    }
+
+    /// Returns what stands around a key that is a cast. One that calls no function has no parentheses of its own.
+    fn around_cast(&self, from: DataType, to: DataType) -> (&'static str, &'static str) {
+        let is_free = [DataType::VARCHAR, DataType::CITEXT].contains(&from) && to == DataType::TEXT;
+        if is_free && !self.out.is_pretty { ("", "") } else { ("(", ")") }
     }
 
     /// Prints what is sorted or grouped by.
@@ -220,7 +270,11 @@ impl ExprPrinter<'_> {
             // It would be taken for a position.
             _ if matches!(self.bound(syntax)?, Expr::Const { .. }) => return None,
             Syntax::Identifier(_) | Syntax::CompoundIdentifier(_) => ("", ""),
-            Syntax::Function(_) | Syntax::Cast { .. } | Syntax::Extract { .. } => ("(", ")"),
+            Syntax::Cast { expr, .. } => {
+                let (from, to) = (self.type_of(expr)?, self.type_of(syntax)?);
+                self.around_cast(from, to)
+            }
+            Syntax::Function(_) | Syntax::Extract { .. } => ("(", ")"),
             _ if self.out.is_pretty => ("(", ")"),
             _ => ("", ""),
         };
@@ -282,6 +336,14 @@ impl ExprPrinter<'_> {
             }
             AccessExpr::Dot(_) => None,
         })
+    }
+}
+
+/// Returns an argument with its name or `VARIADIC`, if it has one.
+fn labelled(arg: &ast::FunctionArg) -> Option<(Option<String>, &Syntax)> {
+    match arg {
+        ast::FunctionArg::Named { name, arg: ast::FunctionArgExpr::Expr(value), .. } => Some((Some(fold(name)), value)),
+        other => Some((None, plain_arg(other).ok()?)),
     }
 }
 

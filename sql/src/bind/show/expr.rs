@@ -4,11 +4,11 @@ use std::ops::ControlFlow;
 
 use sqlparser::ast::{self, BinaryOperator, Expr as Syntax, UnaryOperator};
 
-use super::{Text, query::QueryPrinter};
+use super::{Text, query::QueryPrinter, row};
 use crate::{
     bind::{
         Binder,
-        expr::{Clause, ExprBinder, operator_name},
+        expr::{Clause, ExprBinder, operator_name, quantified_patterns},
         from::Ctes,
         scope::Names,
     },
@@ -16,10 +16,8 @@ use crate::{
     interrupt,
     names::{fold, quote_identifier},
     parse::walk::{WalkerMut, walk_mut},
-    types::{
-        DataType, FormatOptions, Value, convert::CastContext, format_type, name::exact_type_name, registry, to_text,
-        user::UserTypes,
-    },
+    search::UNACCENT,
+    types::{DataType, FormatOptions, Value, convert::CastContext, registry, to_text, user::UserTypes},
 };
 
 pub(super) struct ExprPrinter<'p> {
@@ -41,6 +39,9 @@ pub(super) enum Binding {
 
 impl Binding {
     fn of(syntax: &Syntax) -> Binding {
+        if let Some(tests) = row::by_fields(syntax) {
+            return Binding::of(&tests);
+        }
         match bare(syntax) {
             Syntax::Between { negated, low, .. } if crate::parse::first_bound(low).1 => {
                 if *negated {
@@ -59,6 +60,11 @@ impl Binding {
             Syntax::BinaryOp { op, .. } => Binding::of_operator(&operator_name(op)),
             Syntax::InList { list, .. } if list.len() > 1 => Binding::Loosest,
             Syntax::AnyOp { .. } | Syntax::AllOp { .. } => Binding::Loosest,
+            Syntax::Like { any, pattern, .. } | Syntax::ILike { any, pattern, .. }
+                if quantified_patterns(*any, pattern).is_some() =>
+            {
+                Binding::Loosest
+            }
             literal if is_literal(literal) => Binding::Atom,
             Syntax::Value(_)
             | Syntax::Identifier(_)
@@ -119,6 +125,9 @@ impl<'p> ExprPrinter<'p> {
     }
 
     pub fn expr(&mut self, syntax: &Syntax) -> Option<()> {
+        if let Some(tests) = row::by_fields(syntax) {
+            return self.expr(&tests);
+        }
         let (length, indent) = (self.out.text.len(), self.out.indent);
         self.known_form(syntax).or_else(|| {
             self.out.text.truncate(length);
@@ -170,6 +179,7 @@ impl<'p> ExprPrinter<'p> {
             Syntax::BinaryOp { op: op @ (BinaryOperator::And | BinaryOperator::Or), .. } => {
                 self.enclosed(&mut |this| this.junction(syntax, op))
             }
+            Syntax::BinaryOp { left, op, right } if row::fields(left).is_some() => self.row_order(left, op, right),
             Syntax::BinaryOp { left, op, right } => self.operator(left, &operator_name(op), right),
             Syntax::UnaryOp { op: UnaryOperator::Not, expr } => {
                 self.negated(true, &mut |this| this.operand(expr, DataType::BOOL, Binding::Comparison))
@@ -187,11 +197,11 @@ impl<'p> ExprPrinter<'p> {
             Syntax::IsNotDistinctFrom(left, right) => {
                 self.negated(true, &mut |this| this.operator(left, DISTINCT, right))
             }
-            Syntax::Like { negated, any: false, expr, pattern, escape_char: None } => {
-                self.operator(expr, if *negated { "!~~" } else { "~~" }, pattern)
+            Syntax::Like { negated, any, expr, pattern, escape_char: None } => {
+                self.like(expr, if *negated { "!~~" } else { "~~" }, *any, pattern)
             }
-            Syntax::ILike { negated, any: false, expr, pattern, escape_char: None } => {
-                self.operator(expr, if *negated { "!~~*" } else { "~~*" }, pattern)
+            Syntax::ILike { negated, any, expr, pattern, escape_char: None } => {
+                self.like(expr, if *negated { "!~~*" } else { "~~*" }, *any, pattern)
             }
             Syntax::Between { expr, negated, low, high } => {
                 if let Some(both) = crate::parse::both_orders(syntax) {
@@ -215,11 +225,9 @@ impl<'p> ExprPrinter<'p> {
             Syntax::Exists { subquery, negated } => {
                 self.negated(*negated, &mut |this| this.subquery("(EXISTS (", subquery, "))"))
             }
-            Syntax::InSubquery { expr, subquery, negated } => self.negated(*negated, &mut |this| {
-                this.word("(")?;
-                this.operand(expr, DataType::ANY, Binding::Atom)?;
-                this.subquery(" IN (", subquery, "))")
-            }),
+            Syntax::InSubquery { expr, subquery, negated } => {
+                self.negated(*negated, &mut |this| this.against_subquery(expr, "=", None, subquery))
+            }
             other => self.call_like(other),
         }
     }
@@ -285,8 +293,11 @@ impl<'p> ExprPrinter<'p> {
         if ty == DataType::UNKNOWN || is_number && typmod < 0 { Some(()) } else { self.type_suffix(ty, typmod) }
     }
 
-    /// Returns the name that the relation or type which a view means by a literal has now.
+    /// Returns the name that the relation, type or dictionary which a view means by a literal has now.
     fn object_name(&self, ty: DataType, literal: &str) -> Option<String> {
+        if ty == DataType::REGDICTIONARY && literal.rsplit('.').next() == Some(UNACCENT.0) {
+            return Some(self.out.catalog.extension_member(UNACCENT.0, UNACCENT.0));
+        }
         let (view, catalog) = (self.expressions.binder.view.borrow().clone()?, &self.out.catalog);
         let oid = view.query()?.1.objects.iter().find(|object| object.ty == ty && object.name == literal)?.oid;
         match ty {
@@ -297,7 +308,7 @@ impl<'p> ExprPrinter<'p> {
     }
 
     /// Returns an operator as it is shown between operands of these types.
-    fn symbol(&self, name: &str, left: DataType, right: DataType) -> String {
+    pub fn symbol(&self, name: &str, left: DataType, right: DataType) -> String {
         let extension = registry::extension(left).or_else(|| {
             super::extension_of(function::get(function::resolve_operator(name, Some(left), right).ok()?.id))
         });
@@ -308,11 +319,7 @@ impl<'p> ExprPrinter<'p> {
     }
 
     pub fn type_suffix(&mut self, ty: DataType, typmod: i32) -> Option<()> {
-        let name = self.out.catalog.type_name(ty);
-        self.word(&format!(
-            "::{}",
-            name.unwrap_or_else(|| if typmod < 0 { exact_type_name(ty) } else { format_type(ty, typmod) })
-        ))
+        self.word(&format!("::{}", self.out.type_name(ty, typmod)))
     }
 
     fn cast(&mut self, inner: &Syntax, written: &ast::DataType) -> Option<()> {
@@ -418,11 +425,38 @@ impl<'p> ExprPrinter<'p> {
         })
     }
 
+    fn like(&mut self, left: &Syntax, name: &str, is_any: bool, pattern: &Syntax) -> Option<()> {
+        match quantified_patterns(is_any, pattern) {
+            Some((patterns, all)) => self.quantified(left, name, if all { "ALL" } else { "ANY" }, patterns),
+            None => self.operator(left, name, pattern),
+        }
+    }
+
+    /// Prints `left name quantifier (query)`; without a quantifier it is IN, unless the operator needs its schema.
+    fn against_subquery(
+        &mut self,
+        left: &Syntax,
+        name: &str,
+        quantifier: Option<&str>,
+        query: &ast::Query,
+    ) -> Option<()> {
+        let (_, columns) = self.expressions.subquery(query).ok()?;
+        let qualified = row::fields(left).unwrap_or(vec![left]).into_iter().zip(columns).find_map(|(field, column)| {
+            let [left, right] = operand_types(name, self.type_of(field)?, column.ty)?;
+            Some(self.symbol(name, left, right)).filter(|symbol| symbol != name)
+        });
+        let words = match (qualified.as_deref(), quantifier) {
+            (None, None) => " IN (".to_owned(),
+            (symbol, _) => format!(" {} {} (", symbol.unwrap_or(name), quantifier.unwrap_or("ANY")),
+        };
+        self.word("(")?;
+        self.operand(left, DataType::ANY, Binding::Atom)?;
+        self.subquery(&words, query, "))")
+    }
+
     fn quantified(&mut self, left: &Syntax, name: &str, quantifier: &str, array: &Syntax) -> Option<()> {
         if let Syntax::Subquery(query) = bare(array) {
-            self.word("(")?;
-            self.operand(left, DataType::ANY, Binding::Atom)?;
-            return self.subquery(&format!(" {name} {quantifier} ("), query, "))");
+            return self.against_subquery(left, name, Some(quantifier), query);
         }
         let [left_type, element] =
             operand_types(name, self.type_of(left)?, self.type_of(array)?.element().unwrap_or(DataType::UNKNOWN))?;

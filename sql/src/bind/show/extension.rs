@@ -12,7 +12,7 @@ pub fn extension_of(function: &Function) -> Option<&'static str> {
         "digest" | "hmac" | "gen_random_bytes" | "crypt" | "gen_salt" => Some("pgcrypto"),
         "pg_stat_statements_reset" => Some("pg_stat_statements"),
         "unaccent" => Some("unaccent"),
-        name if name.starts_with("uuid_") => Some("uuid-ossp"),
+        name if name.starts_with("uuid_") && name != "uuid_send" => Some("uuid-ossp"),
         name if name.ends_with("similarity") || ["show_trgm", "show_limit", "set_limit"].contains(&name) => {
             Some("pg_trgm")
         }

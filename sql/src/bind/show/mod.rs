@@ -10,6 +10,7 @@ mod change;
 mod expr;
 mod extension;
 mod query;
+mod row;
 
 pub use extension::extension_of;
 
@@ -27,7 +28,7 @@ use crate::{
     parse,
     plan::OutputColumn,
     stack,
-    types::DataType,
+    types::{DataType, format_type, name::exact_type_name, user::UserTypes},
 };
 
 /// A longer text is shown as it is kept: each part is bound once for every part around it.
@@ -175,6 +176,11 @@ impl Text {
 
     fn push(&mut self, text: &str) {
         self.text.push_str(text);
+    }
+
+    fn type_name(&self, ty: DataType, typmod: i32) -> String {
+        let built_in = || if typmod < 0 { exact_type_name(ty) } else { format_type(ty, typmod) };
+        self.catalog.type_name(ty).unwrap_or_else(built_in)
     }
 
     /// Appends a parenthesis that pretty printing leaves out.

@@ -290,14 +290,19 @@ impl QueryPrinter<'_> {
             _ => return None,
         };
         let (_, name) = qualified(&call.name).ok().filter(|(_, name)| name != crate::parse::ROWS_FROM)?;
-        let name = alias.as_ref().map_or(Some(name), |alias| alias_text(alias).map(|_| fold(&alias.name)))?;
+        let name = alias.as_ref().map_or(name, |alias| fold(&alias.name));
         let table = all.find_table(None, &name);
-        let columns: Vec<String> = all
+        let mut columns: Vec<String> = all
             .columns
             .iter()
             .filter(|column| column.table == table)
             .map(|column| quote_identifier(&column.name))
             .collect();
+        for (column, written) in columns.iter_mut().zip(alias.iter().flat_map(|alias| &alias.columns)) {
+            let Some(written) = &written.data_type else { continue };
+            let (ty, typmod) = self.binder.data_type(written).ok()?;
+            column.extend([" ", &self.out.type_name(ty, typmod)]);
+        }
         let is_lateral = self.scope(&[ast::TableWithJoins { relation: factor.clone(), joins: Vec::new() }]).is_none();
         self.out.push(if is_lateral { "LATERAL " } else { "" });
         self.printer(all).call(&call)?;

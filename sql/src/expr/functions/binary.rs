@@ -47,6 +47,7 @@ pub(super) fn register(registry: &mut Registry) {
     define!(registry, "int2send(int2) bytea", |_, x: i16| bytea(&x.to_be_bytes()));
     define!(registry, "int4send(int4) bytea", |_, x: i32| bytea(&x.to_be_bytes()));
     define!(registry, "int8send(int8) bytea", |_, x: i64| bytea(&x.to_be_bytes()));
+    define!(registry, "uuid_send(uuid) bytea", |_, x: [u8; 16]| bytea(&x));
     define!(registry, "float4send(float4) bytea", |_, x: f32| bytea(&x.to_be_bytes()));
     define!(registry, "float8send(float8) bytea", |_, x: f64| bytea(&x.to_be_bytes()));
 }

@@ -9,8 +9,11 @@ use crate::{
         function::{Call, Registry, define},
     },
     interrupt,
-    search::trigram::{self, similarity, word_similarity},
-    types::{Array, DataType, Value},
+    search::{
+        UNACCENT,
+        trigram::{self, similarity, word_similarity},
+    },
+    types::{Array, DataType, Value, convert::Oid},
 };
 
 const THRESHOLD: &str = "pg_trgm.similarity_threshold";
@@ -46,14 +49,12 @@ pub(super) fn register(registry: &mut Registry) {
         Array::new(DataType::TEXT, values)
     });
     define!(registry, "unaccent(text) text", |_, text: &str| unaccent(text)).stable();
-    define!(registry, "unaccent(text, text) text", |_, dictionary: &str, text: &str| {
-        if dictionary.rsplit('.').next() == Some("unaccent") {
-            return unaccent(text).map(Value::text);
+    define!(registry, "unaccent(regdictionary, text) text", |_, dictionary: Oid, text: &str| {
+        if dictionary.0 == UNACCENT.1 {
+            unaccent(text)
+        } else {
+            Err(SqlError::unsupported("unaccent with another dictionary"))
         }
-        Err::<Value, _>(SqlError::new(
-            SqlState::UNDEFINED_OBJECT,
-            format!("text search dictionary \"{dictionary}\" does not exist"),
-        ))
     })
     .stable();
 }
