@@ -80,3 +80,11 @@ CREATE TABLE fine (ratio float8 PRIMARY KEY, long text UNIQUE);
 INSERT INTO fine VALUES (0.1, repeat('a', 70)), (0.10000000001, NULL);
 SELECT count(*) FROM fine WHERE ratio::float4 = 0.1::float4;
 SELECT count(*) FROM fine WHERE long::name = repeat('a', 70)::name;
+
+-- Columns that the primary key determines need no equality; keys do.
+CREATE TABLE documents (id int PRIMARY KEY, body json, drafts json[], path jsonpath);
+INSERT INTO documents VALUES (1, '{"a": 1}', '{"[]"}', '$.a'), (2, NULL, NULL, NULL);
+SELECT documents.*, count(*) FROM documents GROUP BY id ORDER BY id;
+SELECT d.*, count(n) FROM documents d LEFT JOIN generate_series(1, 3) n ON n > d.id GROUP BY d.id ORDER BY d.id;
+SELECT count(*) FROM documents GROUP BY id, body;
+SELECT count(*) FROM documents GROUP BY ROLLUP (body);

@@ -7,7 +7,8 @@ use crate::{
     types::DataType,
 };
 
-/// 42883 where rows are grouped, made distinct or sorted by what has no operator for it.
+/// 42883 where rows are made distinct or sorted by what has no operator for it. The keys of GROUP BY are checked where they are
+/// bound: a plan does not tell them from the columns that they determine, which need no operator.
 pub(super) fn check(statement: &Statement) -> Result<()> {
     match statement {
         Statement::Query(plan) => check_plan(plan),
@@ -18,8 +19,7 @@ pub(super) fn check(statement: &Statement) -> Result<()> {
 
 fn check_plan(plan: &Plan) -> Result<()> {
     match plan {
-        Plan::Aggregate { groups, aggregates, .. } => {
-            groups.iter().try_for_each(|group| equality(group.ty()))?;
+        Plan::Aggregate { aggregates, .. } => {
             for call in aggregates {
                 if call.distinct {
                     call.args.iter().try_for_each(|arg| equality(arg.ty()))?;
@@ -49,7 +49,8 @@ fn order(keys: &[SortKey]) -> Result<()> {
     })
 }
 
-fn equality(ty: DataType) -> Result<()> {
+/// 42883 unless values of the type can be told apart.
+pub(super) fn equality(ty: DataType) -> Result<()> {
     has_operator("=", ty, "an equality")
 }
 

@@ -2,6 +2,7 @@
 
 use super::{
     collect::{Marker, renumber},
+    comparable::equality,
     expr::ExprBinder,
     scope::Scope,
     sets::{GroupBy, asked},
@@ -30,6 +31,7 @@ impl ExprBinder<'_> {
     pub(super) fn group(&mut self, plan: Plan, by: GroupBy, outputs: &mut [&mut Expr]) -> Result<Plan> {
         let mut aggregates = std::mem::take(&mut self.collected.aggregates);
         let GroupBy { keys: groups, items, sets } = by;
+        groups.iter().try_for_each(|key| equality(key.ty()))?;
         let asked = aggregates.iter().map(|call| asked(call, &groups)).collect::<Result<Vec<_>>>()?;
         let mut keys = groups.clone();
         let mut before: Vec<&mut Expr> = keys.iter_mut().collect();
