@@ -30,6 +30,7 @@ pub(crate) mod table;
 mod transaction;
 pub mod trigger;
 pub mod types;
+mod unreserved;
 pub(crate) mod walk;
 
 use std::sync::Arc;

@@ -7,6 +7,7 @@
 //! | `CREATE TABLE … (LIKE …)` | see [`like`] |
 //! | `EXCLUDE` of frames | see [`exclusion`] |
 //! | `ISNULL`, `SELECT INTO` and others | see [`spellings`] |
+//! | `interval`, `top` and others as names | see [`unreserved`] |
 //! | `TABLE t` | `SELECT * FROM t` |
 //! | `DROP INDEX CONCURRENTLY` | `DROP INDEX` |
 //! | `INSERT INTO t … OVERRIDING USER VALUE` | `INSERT INTO TABLE t …` |
@@ -27,7 +28,7 @@ use sqlparser::{
     tokenizer::{Token, TokenWithSpan, Word},
 };
 
-use super::{conflict, exclusion, like, locking, spellings, subscripts};
+use super::{conflict, exclusion, like, locking, spellings, subscripts, unreserved};
 use crate::types::{DataType, described, registry};
 
 /// Appends another form of the clause at the beginning of the input, if there is one, and returns how many tokens it stands for.
@@ -125,7 +126,7 @@ pub(super) fn rescue(tokens: Vec<TokenWithSpan>) -> Vec<TokenWithSpan> {
             rest = tail;
         }
     }
-    subscripts::rewrite(output)
+    unreserved::as_names(subscripts::rewrite(output))
 }
 
 fn table_query(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
