@@ -136,9 +136,9 @@ pub(super) fn coerce_column(plan: Plan, index: usize, ty: DataType, typmod: i32,
             }
             Ok(Plan::Sort { input, keys, limit })
         }
-        Plan::Cte { id, name, definition, input } => {
+        Plan::Cte { id, name, definition, is_lazy, input } => {
             let input = Box::new(coerce_column(*input, index, ty, typmod, context)?);
-            Ok(Plan::Cte { id, name, definition, input })
+            Ok(Plan::Cte { id, name, definition, is_lazy, input })
         }
         other => {
             let types = other.types().into_iter().enumerate();

@@ -527,7 +527,7 @@ pub(crate) fn is_change(query: &ast::Query) -> bool {
 /// A plan that reads what was defined before it.
 pub(super) fn defined(mut plan: Plan, definitions: Vec<(u32, String, Plan)>) -> Plan {
     for (id, name, definition) in definitions.into_iter().rev() {
-        plan = Plan::Cte { id, name, definition: Box::new(definition), input: Box::new(plan) };
+        plan = Plan::Cte { id, name, definition: definition.into(), is_lazy: false, input: Box::new(plan) };
     }
     plan
 }

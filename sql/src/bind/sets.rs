@@ -154,6 +154,6 @@ impl Binder<'_> {
             right: Box::new(right),
         };
         let input = sets.iter().map(one).reduce(union).unwrap_or_else(Plan::one_row);
-        Plan::Cte { id, name, definition: Box::new(plan), input: Box::new(input) }
+        Plan::Cte { id, name, definition: plan.into(), is_lazy: false, input: Box::new(input) }
     }
 }

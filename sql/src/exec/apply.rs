@@ -186,6 +186,9 @@ impl Apply {
                     output.push(pair)?;
                 }
             }
+            if run.ends_batch(calls) && !output.is_empty() {
+                return Ok(output.finish());
+            }
             match joining.subrows.next(subplan, run).await? {
                 Some(block) => (joining.block, joining.next) = (block, 0),
                 None => {

@@ -140,7 +140,11 @@ impl Operator for Limit {
         };
         let mut result = None;
         while give != Some(0) {
-            let Some(mut batch) = self.input.batch(input, run).await? else { break };
+            let was_limited = run.state.is_limited;
+            run.state.is_limited |= give.is_some();
+            let batch = self.input.batch(input, run).await;
+            run.state.is_limited = was_limited;
+            let Some(mut batch) = batch? else { break };
             let skipped = skip.min(batch.rows.len() as u64);
             skip -= skipped;
             batch.rows.drain(..skipped as usize);

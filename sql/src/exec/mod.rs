@@ -7,7 +7,7 @@
 //! Reading order: `operator` (the trait, rows on their way, from plan to operators), `pace`, `memory`, `spill` and `spool` (what is too
 //! much for memory), `scan` and `lookup` (rows from the cluster), `rows` (what is known of a table's keys and values), `recheck` (locked
 //! rows that are newer), `earlier` (rows before a change behind WITH), `basic`, `project_set`, `pairs`, `join` and `parts`, `apply`, `aggregate` and `arguments`, `sorting`, `sorter` and
-//! `sort`, `seen` and `set`, `recursive`, `window`, `partition` and `frame`, then `change`; `explain` and `measure` tell about the others.
+//! `sort`, `seen` and `set`, `cte`, `recursive`, `window`, `partition` and `frame`, then `change`; `explain` and `measure` tell about the others.
 
 mod aggregate;
 mod apply;
@@ -15,6 +15,7 @@ mod arguments;
 mod basic;
 pub(crate) mod bulk;
 pub mod change;
+mod cte;
 mod earlier;
 mod explain;
 mod frame;
@@ -65,7 +66,6 @@ use self::{
     operator::{Batch, Input},
     pace::Pace,
     routine::Routines,
-    spool::Shared,
 };
 use crate::{
     catalog::Relation,
@@ -123,6 +123,7 @@ impl Context<'_> {
             calls: 0,
             foreseen: Default::default(),
             draws_singly: false,
+            is_limited: false,
             earlier: earlier::Earlier::default(),
             postponed: Vec::new(),
             written: Written { before: self.txn.buffered_bytes(), memory: Reservation::new(self.memory, 0) },
@@ -199,7 +200,7 @@ enum Body {
 
 /// What the operators of one execution share.
 pub(crate) struct StatementState {
-    ctes: BTreeMap<u32, Arc<Shared<Row>>>,
+    ctes: BTreeMap<u32, cte::Rows>,
     /// What the statement keeps until its end. Operators have reservations of their own.
     memory: Reservation,
     pace: Pace,
@@ -213,12 +214,14 @@ pub(crate) struct StatementState {
     earlier: earlier::Earlier,
     /// What the changes behind WITH have left for the end of the statement.
     postponed: Vec<change::Postponed>,
-    /// Calls of functions and triggers of users so far.
+    /// Calls so far of functions and triggers of users, and others whose effects are not to run ahead ([`Run::ends_batch`]).
     calls: u64,
     /// See [`Run::foresee`].
     foreseen: std::collections::BTreeSet<TableId>,
     /// See [`sequence::asks_for_last_value`].
     draws_singly: bool,
+    /// The rows that are being made are for a LIMIT, which may not ask for more.
+    is_limited: bool,
 }
 
 /// What the statement adds to the transaction's buffered writes. They have a limit of their own, but count in the pool; when the

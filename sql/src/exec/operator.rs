@@ -3,7 +3,7 @@
 use async_trait::async_trait;
 
 use super::{
-    BATCH_BYTES, BATCH_ROWS, Run, aggregate, apply, basic, change, earlier::AsBefore, join, lock, lookup,
+    BATCH_BYTES, BATCH_ROWS, Run, aggregate, apply, basic, change, cte, earlier::AsBefore, join, lock, lookup,
     measure::Measured, memory::Reservation, project_set, recursive, scan, search, sequence, set, settled::SettledScan,
     sort, window,
 };
@@ -200,9 +200,9 @@ impl Run<'_> {
             Plan::Window { input, .. } => Box::new(window::Window::new(build(input))),
             Plan::Sequence { input, .. } => Box::new(sequence::Sequence { input: build(input) }),
             Plan::Lock { input, .. } => Box::new(lock::Lock::new(build(input))),
-            Plan::Cte { .. } => Box::new(recursive::Cte::default()),
-            Plan::CteScan { .. } => Box::new(recursive::CteScan::default()),
-            Plan::Recursive { .. } => Box::new(recursive::Recursive::new(memory())),
+            Plan::Cte { .. } => Box::new(cte::Cte::default()),
+            Plan::CteScan { .. } => Box::new(cte::CteScan::default()),
+            Plan::Recursive { initial, .. } => Box::new(recursive::Recursive::new(build(initial), memory())),
             Plan::Change(_) => Box::new(change::ChangeOperator::new()),
         }
     }

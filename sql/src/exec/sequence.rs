@@ -26,10 +26,12 @@ impl Operator for Sequence {
     async fn next(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Batch>> {
         let Plan::Sequence { input, calls } = plan else { return Err(mismatch()) };
         run.state.draws_singly |= asks_for_last_value(plan);
-        if run.state.draws_singly || calls.iter().any(|call| call.function != SequenceFunction::NextValue) {
-            // One row at a time: `WHERE pg_try_advisory_lock(id) LIMIT 1` takes one lock. Numbers of a sequence may have gaps.
+        let only_draws = calls.iter().all(|call| call.function == SequenceFunction::NextValue);
+        if run.state.draws_singly || run.state.is_limited || !only_draws {
+            // One row at a time: `WHERE pg_try_advisory_lock(id) LIMIT 1` takes one lock.
             let Some(mut row) = self.input.row(input, run).await? else { return Ok(None) };
             extend(std::slice::from_mut(&mut row), calls, run).await?;
+            run.state.calls += 1;
             let mut output = run.output();
             output.push(row)?;
             return Ok(output.finish());

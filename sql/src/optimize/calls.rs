@@ -105,10 +105,11 @@ fn read_before(mut plan: Plan, id: &mut u32) -> Plan {
     if may_write {
         plan.for_each_child_mut(&mut |input, _| {
             if streams(input) {
-                let definition = Box::new(std::mem::replace(input, Plan::one_row()));
+                let definition = std::mem::replace(input, Plan::one_row());
                 let name = "rows".to_owned();
                 let scan = Plan::CteScan { id: *id, name: name.clone(), types: definition.types() };
-                *input = Plan::Cte { id: *id, name, definition, input: Box::new(scan) };
+                *input =
+                    Plan::Cte { id: *id, name, definition: definition.into(), is_lazy: false, input: Box::new(scan) };
                 *id -= 1;
             }
         });

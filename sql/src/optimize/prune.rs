@@ -1,6 +1,9 @@
 //! Columns that nobody looks at are not carried along; projections that change nothing go.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use super::rewrite_children;
 use crate::{
@@ -96,10 +99,10 @@ fn narrow(plan: Plan, wanted: &BTreeSet<usize>) -> Result<(Plan, Slots)> {
             exprs.into_iter().for_each(|expr| remap(expr, &inner));
             Ok((Plan::Aggregate { input: Box::new(input), groups, aggregates }, slots))
         }
-        Plan::Cte { id, name, definition, input } => {
-            let definition = Box::new(whole(*definition)?);
+        Plan::Cte { id, name, definition, is_lazy, input } => {
+            let definition = Arc::new(whole(Arc::unwrap_or_clone(definition))?);
             let (input, slots) = narrow(*input, wanted)?;
-            Ok((Plan::Cte { id, name, definition, input: Box::new(input) }, slots))
+            Ok((Plan::Cte { id, name, definition, is_lazy, input: Box::new(input) }, slots))
         }
         mut other => {
             rewrite_children(&mut other, &mut whole)?;

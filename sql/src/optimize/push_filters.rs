@@ -1,5 +1,7 @@
 //! Conditions move down to where the rows come from. Outer joins whose padded rows a condition would drop become inner.
 
+use std::sync::Arc;
+
 use super::rewrite_children;
 use crate::{
     error::Result,
@@ -91,10 +93,10 @@ fn push(plan: Plan, mut conditions: Vec<Expr>) -> Result<Plan> {
             let (down, above) = partition(conditions, &|slot| slot < width);
             Ok(filtered(Plan::Sequence { input: Box::new(push(*input, down)?), calls }, above))
         }
-        Plan::Cte { id, name, definition, input } => {
-            let definition = Box::new(push(*definition, Vec::new())?);
+        Plan::Cte { id, name, definition, is_lazy, input } => {
+            let definition = Arc::new(push(Arc::unwrap_or_clone(definition), Vec::new())?);
             let input = Box::new(push(*input, conditions)?);
-            Ok(Plan::Cte { id, name, definition, input })
+            Ok(Plan::Cte { id, name, definition, is_lazy, input })
         }
         mut other => {
             rewrite_children(&mut other, &mut |child| push(child, Vec::new()))?;

@@ -177,7 +177,10 @@ pub enum Plan {
     Cte {
         id: u32,
         name: String,
-        definition: Box<Plan>,
+        /// Shared with the running statement, where any reader may come to evaluate it.
+        definition: Arc<Plan>,
+        /// The definition is evaluated as far as it is read, and not to its end before `input` begins.
+        is_lazy: bool,
         input: Box<Plan>,
     },
     CteScan {

@@ -1,6 +1,6 @@
 //! Walking plans: children, and all expressions with the number of `Apply` levels between them and the root.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, sync::Arc};
 
 use txn::LockMode;
 
@@ -12,7 +12,7 @@ use crate::{catalog::Relation, expr::Expr, types::DataType};
 
 /// Both walks over the inputs of a node; the last argument is `mut` or nothing.
 macro_rules! visit_inputs {
-    ($plan:expr, $visit:expr, $source:ident $(, $mutable:tt)?) => {
+    ($plan:expr, $visit:expr, $source:ident, $shared:path $(, $mutable:tt)?) => {
         match $plan {
             Plan::Values { .. } | Plan::Scan(_) | Plan::System { .. } | Plan::CteScan { .. } => {}
             Plan::Filter { input, .. }
@@ -39,7 +39,7 @@ macro_rules! visit_inputs {
                 $visit(right, false);
             }
             Plan::Cte { definition, input, .. } => {
-                $visit(definition, false);
+                $visit($shared(definition), false);
                 $visit(input, false);
             }
             Plan::Recursive { initial, step, .. } => {
@@ -199,11 +199,11 @@ expression_walks!(for_each_own_expr_mut, for_each_expr_mut, aggregate_exprs_mut,
 impl Plan {
     /// The inputs of this node. The flag tells whether the child is the subplan of an `Apply` (one level further down).
     pub fn for_each_child_mut(&mut self, visit: &mut dyn FnMut(&mut Plan, bool)) {
-        visit_inputs!(self, visit, source_mut, mut);
+        visit_inputs!(self, visit, source_mut, Arc::make_mut, mut);
     }
 
     pub fn for_each_child(&self, visit: &mut dyn FnMut(&Plan, bool)) {
-        visit_inputs!(self, visit, source);
+        visit_inputs!(self, visit, source, Arc::as_ref);
     }
 
     /// Levels of the tree.
@@ -260,6 +260,11 @@ impl Plan {
     pub fn is_volatile(&self) -> bool {
         self.any(&|node| matches!(node, Plan::Sequence { .. } | Plan::Lock { .. } | Plan::Change(_)))
             || self.any_expr(Expr::is_volatile)
+    }
+
+    /// Whether it writes or locks rows.
+    pub fn acts(&self) -> bool {
+        self.any(&|node| matches!(node, Plan::Change(_) | Plan::Lock { .. }))
     }
 
     /// Whether any node calls a function of a user.

@@ -180,7 +180,7 @@ fn reads_ahead(plan: &Plan) -> bool {
         | Plan::Limit { input, .. }
         | Plan::Sequence { input, .. }
         | Plan::ProjectSet { input, .. }
-        | Plan::Cte { input, .. } => reads_ahead(input),
+        | Plan::Cte { input, is_lazy: false, .. } => reads_ahead(input),
         _ => false,
     }
 }
