@@ -10,6 +10,11 @@ CREATE VIEW monthly AS SELECT top, interval FROM plans WHERE interval LIKE 'm%';
 TABLE monthly;
 WITH top AS (SELECT 1 AS id) SELECT top.id FROM top;
 
+CREATE TABLE shapes (cube int, index int);
+ALTER TABLE shapes DROP index;
+SELECT cube FROM shapes GROUP BY cube;
+SELECT cube FROM shapes GROUP BY CUBE (cube);
+
 -- As aliases without AS.
 SELECT settings.id, format.id, output.id, open.id, global.id, partition.id, pivot.id
 FROM plans settings JOIN plans format USING (id) JOIN plans output USING (id) JOIN plans open USING (id)

@@ -46,7 +46,8 @@ fn is_name(keyword: Keyword, before: &[TokenWithSpan], after: &[TokenWithSpan]) 
     let precedes = |words| after.first().is_some_and(|next| is_one_of(next, words));
     let opens = || after.first().is_some_and(|next| next.token == Token::LParen);
     match keyword {
-        Keyword::TRIM => !opens(),
+        Keyword::TRIM | Keyword::CUBE | Keyword::ROLLUP => !opens(),
+        Keyword::INDEX => starts(before, &["ALTER", "TABLE"]) && follows(&["DROP"]),
         Keyword::EXISTS => {
             let leader = before.iter().rev().find(|token| !is_word(token, "NOT"));
             !opens() && !leader.is_some_and(|leader| is_word(leader, "IF"))
