@@ -2,7 +2,7 @@
 
 mod bucket;
 mod directory;
-mod http;
+pub mod http;
 
 use std::{fs, io, path::PathBuf, sync::Arc};
 
@@ -53,12 +53,15 @@ pub async fn run(arguments: BackupArgs) -> Result<()> {
         let numbers = [backup.files as u64, backup.entries, backup.size_bytes].map(|number| number.to_string());
         [backup.kind.to_owned(), backup.database, backup.as_of].into_iter().chain(numbers).collect()
     };
+    let span = verified.backups.first().zip(verified.backups.last());
+    let span = span.map(|(first, last)| format!("It covers {} to {}.", first.as_of, last.as_of));
     let rows: Vec<Vec<String>> = verified.backups.into_iter().map(row).collect();
     table::print(&["KIND", "DATABASE", "AS OF", "FILES", "ENTRIES", "BYTES"], &rows);
     for name in &verified.strays {
         println!("Of no whole backup: {name}");
     }
-    println!("The backup is whole{}.", if verified.is_encrypted { ", and encrypted" } else { "" });
+    let encrypted = if verified.is_encrypted { ", and encrypted" } else { "" };
+    println!("The backup is whole{encrypted}. {}", span.unwrap_or_default());
     Ok(())
 }
 

@@ -33,6 +33,8 @@ pub struct File {
     pub sql_addr: Option<SocketAddr>,
     #[serde(deserialize_with = "listen_address_in_file")]
     pub metrics_addr: Option<SocketAddr>,
+    pub otlp: crate::traces::Collector,
+    pub trace_ratio: Option<f64>,
     /// Of a node; and of a gateway where its own part does not say.
     pub secrets: Option<PathBuf>,
     pub insecure: Option<bool>,
@@ -52,6 +54,9 @@ pub struct File {
     /// The gateway that `locus web` relays to.
     pub web_gateway: Option<String>,
     pub web: crate::web::WebSettings,
+    /// What this process speaks: the versions of the binary, unless a test gives others.
+    #[serde(skip)]
+    pub versions: storage::Versions,
 }
 
 /// How much a node takes for itself.
@@ -70,12 +75,23 @@ pub struct NodeSettings {
     /// A range that is greater than this is split, in bytes; the same on all nodes
     #[arg(long, env = "LOCUS_SPLIT_BYTES", value_name = "BYTES")]
     pub split_bytes: Option<u64>,
+    /// A range with more requests per second is hot, and is split where that shares them out; 0: never. The same on all nodes
+    /// [default: 2500]
+    #[arg(long, env = "LOCUS_SPLIT_LOAD", value_name = "REQUESTS")]
+    pub split_load: Option<u64>,
+    /// A small range that has been cold for so long is merged into its neighbour, in seconds; 0: only by UNSPLIT and DROP. The same
+    /// on all nodes [default: 300]
+    #[arg(long, env = "LOCUS_MERGE_AFTER", value_name = "SECONDS")]
+    pub merge_after: Option<u64>,
     /// Log entries kept in memory, in bytes
     #[arg(long, env = "LOCUS_LOG_BYTES_MAX", value_name = "BYTES")]
     pub log_bytes_max: Option<u64>,
     /// The replicas of a node that has been silent for so long are replaced, in seconds; the same on all nodes [default: 300]
     #[arg(long, env = "LOCUS_DEAD_AFTER", value_name = "SECONDS")]
     pub dead_after: Option<u64>,
+    /// The copies of each range are read and compared once in this time, in seconds; 0: only by `locus check` [default: 86400]
+    #[arg(long, env = "LOCUS_CHECK_INTERVAL", value_name = "SECONDS")]
+    pub check_interval: Option<u32>,
     /// Believe this node's disk although it has lost writes that were reported as done: they are given up. For the last resort,
     /// on all nodes that are left
     #[arg(long, env = "LOCUS_ACCEPT_LOST_WRITES", num_args = 0..=1, default_missing_value = "true", value_name = "BOOL")]
@@ -112,6 +128,10 @@ pub struct GatewaySettings {
     /// gateways
     #[arg(long, env = "LOCUS_RETENTION_SECONDS", value_name = "SECONDS")]
     pub retention_seconds: Option<u64>,
+    /// How long old versions are kept at most for a replication slot, a backup or a restore that needs them, in seconds; who is
+    /// further behind fails; the same on all gateways [default: 86400]
+    #[arg(long, env = "LOCUS_RETENTION_MAX_SECONDS", value_name = "SECONDS")]
+    pub retention_max_seconds: Option<u64>,
     /// Given for all tiers at once: see [`File::plant`].
     #[arg(skip)]
     #[serde(skip)]
@@ -167,8 +187,11 @@ impl NodeSettings {
                 block_cache_bytes,
                 write_buffer_bytes,
                 split_bytes,
+                split_load,
+                merge_after,
                 log_bytes_max,
                 dead_after,
+                check_interval,
                 accept_lost_writes,
                 planted_fault,
             }
@@ -180,8 +203,13 @@ impl NodeSettings {
         set(&mut options.rocks.block_cache_bytes, self.block_cache_bytes);
         set(&mut options.rocks.write_buffer_bytes, self.write_buffer_bytes);
         set(&mut options.store.split_bytes, self.split_bytes);
+        let unless_zero = |value: u64| (value > 0).then_some(value);
+        set(&mut options.store.split_load, self.split_load.map(unless_zero));
+        set(&mut options.store.merge_after, self.merge_after.map(|after| unless_zero(after).map(Duration::from_secs)));
         set(&mut options.store.log_bytes_max, self.log_bytes_max);
         set(&mut options.store.dead_after, self.dead_after.map(Duration::from_secs));
+        let check_interval = |seconds| (seconds > 0).then(|| Duration::from_secs(u64::from(seconds)));
+        set(&mut options.store.check_interval, self.check_interval.map(check_interval));
         set(&mut options.store.accept_lost_writes, self.accept_lost_writes);
         set(&mut options.store.faults, self.planted_fault.map(PlantedFault::in_storage));
     }
@@ -209,6 +237,7 @@ impl GatewaySettings {
                 temp_dir,
                 operation_timeout_seconds,
                 retention_seconds,
+                retention_max_seconds,
                 planted_fault,
                 secrets,
                 insecure,
@@ -243,6 +272,7 @@ impl GatewaySettings {
         set(&mut options.statement_memory_bytes_max, self.statement_memory_bytes_max);
         set(&mut options.memory_bytes_max, self.memory_bytes_max);
         set(&mut options.retention, self.retention_seconds.map(Duration::from_secs));
+        set(&mut options.retention_max, self.retention_max_seconds.map(Duration::from_secs));
         set(&mut options.faults, self.planted_fault.map(PlantedFault::in_sessions));
         Ok(options)
     }

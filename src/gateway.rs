@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, net::SocketAddr, sync::Arc, time::Duration};
 
 use anyhow::{Context, Result, bail};
-use base::{NodeId, Runtime};
+use base::{NodeId, Runtime, trace::Tracer};
 use clap::Args;
 use gateway::{Gateway, HashingThreads};
 use sql::{Database, security::Security};
@@ -20,14 +20,18 @@ use crate::{
     metrics::{MetricsArgs, Sources},
     process::StopSignal,
     secrets::{self, Holder, Secrets},
+    traces::{Collector, Sampling},
 };
 
 /// Said where nobody proves anything.
 pub const INSECURE: &str =
     "INSECURE: every client on this machine is trusted to be who it says it is, and nothing is encrypted";
 
-/// How long a gateway that stops goes on releasing what its sessions have held.
+/// How long a gateway that stops goes on releasing what its sessions have held, and tries to save its history.
 const RELEASE_PATIENCE: Duration = Duration::from_secs(2);
+
+/// The pause between two saves of the history of statements: so much of it is lost when a gateway is killed.
+const SAVE_HISTORY_EVERY: Duration = Duration::from_secs(10);
 
 #[derive(Args)]
 pub struct GatewayArgs {
@@ -40,10 +44,17 @@ pub struct GatewayArgs {
     /// Name of the cluster
     #[arg(long, env = "LOCUS_CLUSTER", value_name = "NAME")]
     cluster: Option<String>,
+    /// Where the gateway stands, as for nodes: region=eu,zone=eu-1. The leaders of the ranges that it keeps busy move near it
+    #[arg(long, env = "LOCUS_LOCALITY", value_name = "TIERS")]
+    locality: Option<storage::Locality>,
     #[command(flatten)]
     joining: Joining,
     #[command(flatten)]
     metrics: MetricsArgs,
+    #[command(flatten)]
+    collector: Collector,
+    #[command(flatten)]
+    sampling: Sampling,
     #[command(flatten)]
     settings: GatewaySettings,
 }
@@ -63,10 +74,17 @@ pub async fn run(arguments: GatewayArgs, file: &File, stop: StopSignal) -> Resul
         joining.bring(settings.secrets.as_deref(), Holder::Gateway, Some(sql_addr)).await?;
     }
     let transport = secrets::transport(settings.secrets.as_deref(), settings.is_insecure(), Holder::Gateway)?;
-    let client = Arc::new(TcpClient::new(&cluster, &nodes, &transport, &Handle::current()));
+    let locality = arguments.locality.or_else(|| file.node.locality.clone()).unwrap_or_default();
+    let client =
+        Arc::new(TcpClient::located(locality, file.versions, &cluster, &nodes, &transport, &Handle::current()));
     let listener = listen(sql_addr).await?;
     let exporter = arguments.metrics.serve(file).await?;
-    serve(client, nodes, listener, &settings, &exporter.sources, stop).await
+    let process = ("gateway", listener.local_addr()?.to_string());
+    let traces = arguments.collector.export(Some(&arguments.sampling), file, process, &exporter.sources)?;
+    let serving = serve(client.clone(), nodes, listener, &settings, &exporter.sources, traces.tracer.clone(), stop);
+    let served = client.unless_outdated(serving).await?;
+    traces.finish().await;
+    served
 }
 
 /// The address for PostgreSQL clients: flag (or variable), file, default.
@@ -86,17 +104,19 @@ pub async fn serve(
     listener: TcpListener,
     settings: &GatewaySettings,
     metrics: &Sources,
+    tracer: Option<Arc<Tracer>>,
     mut stop: StopSignal,
 ) -> Result<()> {
     let address = listener.local_addr()?;
     let runtime: Arc<dyn Runtime> = Arc::new(TokioRuntime::new(Handle::current()));
     let router = Router::new(client, runtime.clone(), RouterOptions::new(nodes));
     let transactions = TxnClient::new(Arc::new(router), runtime.clone(), settings.transactions());
-    let mut options = sql::session::Options { gateway: address.to_string(), ..settings.database()? };
+    let mut options = sql::session::Options { gateway: address.to_string(), tracer, ..settings.database()? };
     let mut front = settings.gateway();
     prepare_security(settings, address, &mut options.security, &mut front)?;
     let database = Database::new(transactions.clone(), options);
-    metrics.add_gateway(database.clone());
+    let counted = database.clone();
+    metrics.add(move || counted.metrics());
     tokio::select! {
         () = bootstrap(&database) => {}
         () = stop.raised() => return Ok(()),
@@ -109,7 +129,11 @@ pub async fn serve(
     }
     // Programs wait for this line and read no further.
     println!("SQL: postgresql://locus@{address}/locus");
-    Arc::new(Gateway::new(database, runtime, front)).serve(listener, stop.receiver()).await;
+    runtime.spawn(Box::pin(keep_history(database.clone())));
+    Arc::new(Gateway::new(database.clone(), runtime, front)).serve(listener, stop.receiver()).await;
+    if !matches!(tokio::time::timeout(RELEASE_PATIENCE, database.save_history()).await, Ok(Ok(()))) {
+        tracing::info!("the last seconds are missing in the history of statements");
+    }
     // Else others would wait until the locks of its last transactions have expired.
     let (runtime, until) = (&transactions.runtime, transactions.runtime.now() + RELEASE_PATIENCE);
     while transactions.has_background_work() && runtime.now() < until {
@@ -117,6 +141,16 @@ pub async fn serve(
     }
     tracing::info!("gateway stopped");
     Ok(())
+}
+
+/// Runs until the process ends.
+async fn keep_history(database: Arc<Database>) {
+    loop {
+        tokio::time::sleep(SAVE_HISTORY_EVERY).await;
+        if let Err(error) = database.save_history().await {
+            tracing::debug!(%error, "saving the history of statements: trying again later");
+        }
+    }
 }
 
 /// Secrets from disk, threads for passwords, a certificate for clients; or a loud word that nobody proves anything.

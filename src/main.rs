@@ -6,6 +6,7 @@
 
 mod backup;
 mod cert;
+mod check;
 mod config;
 mod demo;
 mod gateway;
@@ -22,6 +23,7 @@ mod secrets;
 mod start;
 mod status;
 mod table;
+mod traces;
 mod web;
 
 use std::{os::unix::process::CommandExt, path::PathBuf, process::ExitCode};
@@ -62,6 +64,9 @@ struct Global {
     /// Run with a bug that tests must find
     #[arg(long, global = true, hide = true, value_name = "NAME")]
     planted_fault: Option<planted::PlantedFault>,
+    /// Pass for a release that speaks these versions, as in 6-7: for tests of upgrades. Never on data that is needed
+    #[arg(long, global = true, hide = true, env = "LOCUS_SPEAK_VERSIONS", value_name = "OLDEST-NEWEST")]
+    speak_versions: Option<storage::Versions>,
 }
 
 #[derive(Subcommand)]
@@ -70,7 +75,7 @@ enum Subcommands {
     Start(start::StartArgs),
     /// Run a cluster of processes on this machine, with sample data
     Demo(demo::DemoArgs),
-    /// Run one data node; or list, drain and decommission nodes
+    /// Run one data node; or list, drain and decommission nodes, and hold the cluster's version
     Node(node::NodeArgs),
     /// Run one SQL gateway
     Gateway(gateway::GatewayArgs),
@@ -78,6 +83,8 @@ enum Subcommands {
     Web(web::WebArgs),
     /// Show the nodes and ranges of a running cluster
     Status(status::StatusArgs),
+    /// Compare the copies of all ranges, and have bad ones replaced
+    Check(check::CheckArgs),
     /// Open psql on a running cluster
     Sql(SqlArgs),
     /// Check claims about consistency: on histories, on Locus, on other databases
@@ -120,11 +127,12 @@ fn main() -> ExitCode {
 fn run(cli: Cli) -> Result<ExitCode> {
     let mut file = config::File::load(cli.global.config.as_deref())?;
     file.plant(cli.global.planted_fault);
+    file.versions = cli.global.speak_versions.unwrap_or_default();
     let filter = cli.global.log.clone().or_else(|| file.log.clone());
     // Tools that print to the terminal log only what goes wrong.
     let quiet = match &cli.command {
         Subcommands::Status(_) | Subcommands::Sql(_) | Subcommands::Demo(_) | Subcommands::Jepsen(_) => true,
-        Subcommands::Backup(_) => true,
+        Subcommands::Backup(_) | Subcommands::Check(_) => true,
         Subcommands::Cert(arguments) => arguments.is_tool(),
         Subcommands::Node(arguments) => arguments.is_tool(),
         _ => false,
@@ -155,7 +163,8 @@ fn run(cli: Cli) -> Result<ExitCode> {
             Subcommands::Node(arguments) => node::run(arguments, &file, stop).await,
             Subcommands::Gateway(arguments) => gateway::run(arguments, &file, stop).await,
             Subcommands::Web(arguments) => web::run(arguments, &file, stop).await,
-            Subcommands::Status(arguments) => status::run(arguments).await,
+            Subcommands::Status(arguments) => status::run(arguments, file.versions).await,
+            Subcommands::Check(arguments) => return check::run(arguments, stop).await,
             Subcommands::Backup(arguments) => backup::run(arguments).await,
             Subcommands::Jepsen(arguments) => return jepsen::run(arguments, cli.global.planted_fault, stop).await,
             Subcommands::Cert(arguments) => cert::run(arguments, stop).await,

@@ -1,5 +1,7 @@
-//! `locus node ls|drain|decommission|recommission`: the members of a running cluster. The cluster does the work; these tools ask for
-//! it and watch, so they may be interrupted and run again.
+//! `locus node ls|drain|decommission|recommission|…`: the members of a running cluster, and its [`version`]. The cluster does the
+//! work; these tools ask for it and watch, so they may be interrupted and run again.
+
+mod version;
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
@@ -37,6 +39,10 @@ pub enum Tool {
     Decommission(Order),
     /// End the draining of a node, or a decommissioning that is not complete
     Recommission(Order),
+    /// Keep the version of the cluster as it is, so that the previous release can be started again after an upgrade
+    HoldVersion(Access),
+    /// End the hold, and wait until the cluster is at the newest version that its nodes speak. There is no way back
+    RaiseVersion(Access),
 }
 
 #[derive(Args)]
@@ -77,6 +83,8 @@ struct Row {
     leaders: usize,
     /// Known of live nodes only.
     locality: Option<String>,
+    versions: Option<String>,
+    cluster_version: Option<u16>,
 }
 
 pub async fn run(tool: Tool, file: &File, mut stop: StopSignal) -> Result<()> {
@@ -86,6 +94,8 @@ pub async fn run(tool: Tool, file: &File, mut stop: StopSignal) -> Result<()> {
             Tool::Drain(order) => change(order, MemberChange::Drain, file).await,
             Tool::Decommission(order) => change(order, MemberChange::Decommission, file).await,
             Tool::Recommission(order) => change(order, MemberChange::Recommission, file).await,
+            Tool::HoldVersion(access) => version::hold(&Session::open(access, file)?).await,
+            Tool::RaiseVersion(access) => version::raise(&Session::open(access, file)?).await,
         }
     };
     tokio::select! {
@@ -112,7 +122,7 @@ async fn list(session: &Session) -> Result<()> {
         return Ok(());
     }
     let cells = |row: Row| {
-        let Row { node_id, address, state, is_live, replicas, leaders, locality } = row;
+        let Row { node_id, address, state, is_live, replicas, leaders, locality, versions, .. } = row;
         let [node_id, is_live] = [node_id.to_string(), is_live.to_string()];
         vec![
             node_id,
@@ -122,10 +132,12 @@ async fn list(session: &Session) -> Result<()> {
             replicas.to_string(),
             leaders.to_string(),
             locality.unwrap_or_default(),
+            versions.unwrap_or_default(),
         ]
     };
-    let headings = ["node_id", "address", "state", "is_live", "replicas", "leaders", "locality"];
+    let headings = ["node_id", "address", "state", "is_live", "replicas", "leaders", "locality", "versions"];
     table::print(&headings, &rows.into_iter().map(cells).collect::<Vec<_>>());
+    println!("\n{}", version::Standing::of(&members, session).await?);
     Ok(())
 }
 
@@ -165,6 +177,7 @@ async fn change(order: Order, change: fn(NodeId) -> MemberChange, file: &File) -
 }
 
 struct Session {
+    client: Arc<TcpClient>,
     router: Router,
     runtime: Arc<dyn Runtime>,
     json: bool,
@@ -179,17 +192,18 @@ impl Session {
         let cluster = access.cluster.or_else(|| file.cluster.clone()).unwrap_or_else(|| DEFAULT_CLUSTER.to_owned());
         let secrets = access.secrets.or_else(|| file.secrets.clone());
         let transport = secrets::transport(secrets.as_deref(), secrets.is_none(), Holder::Gateway)?;
-        let client = Arc::new(TcpClient::new(&cluster, &nodes, &transport, &Handle::current()));
+        let client = Arc::new(TcpClient::speaking(file.versions, &cluster, &nodes, &transport, &Handle::current()));
         let runtime: Arc<dyn Runtime> = Arc::new(TokioRuntime::new(Handle::current()));
         Ok(Session {
-            router: Router::new(client, runtime.clone(), RouterOptions::new(nodes)),
+            router: Router::new(client.clone(), runtime.clone(), RouterOptions::new(nodes)),
+            client,
             runtime,
             json: access.json,
         })
     }
 
     async fn members(&self, change: Option<MemberChange>) -> Result<Members> {
-        match self.router.members(change, self.runtime.now() + PATIENCE).await {
+        match self.client.unless_outdated(self.router.members(change, self.runtime.now() + PATIENCE)).await? {
             Err(storage::Error::Refused(reason)) => bail!("{reason}"),
             answer => answer.context("the cluster does not answer"),
         }
@@ -205,6 +219,8 @@ impl Session {
             state: member.state.name(),
             is_live: live(*id).is_some(),
             locality: live(*id).map(|node| node.locality.to_string()),
+            versions: live(*id).and_then(|node| Some(node.versions?.binary.to_string())),
+            cluster_version: live(*id).and_then(|node| Some(node.versions?.cluster.active.0)),
             replicas: ranges.iter().filter(|range| range.descriptor.is_held_by(*id)).count(),
             leaders: ranges.iter().filter(|range| range.leader == Some(*id)).count(),
         });

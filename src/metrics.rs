@@ -1,5 +1,5 @@
 //! `--metrics-addr`: the counters and gauges of this process in Prometheus's text format, at `/metrics`. They are this process's rows of
-//! `locus.metrics`: numbers only, nothing out of anybody's tables, so nobody is asked to sign in.
+//! `locus.metrics`, and those of the web tier and of traces: numbers only, nothing out of anybody's tables, so nobody is asked to sign in.
 
 use std::{
     convert::Infallible,
@@ -16,7 +16,7 @@ use gateway::{Lobby, Stranger};
 use http_body_util::Full;
 use hyper::{Request, Response, StatusCode, body::Incoming, header, server::conn::http1, service::service_fn};
 use hyper_util::rt::TokioIo;
-use sql::Database;
+use parking_lot::Mutex;
 use storage::{
     Metric,
     message::{RequestBody, ResponseBody},
@@ -53,7 +53,8 @@ pub struct Exporter {
 #[derive(Default)]
 pub struct Sources {
     node: OnceLock<NodeHandle>,
-    gateway: OnceLock<Arc<Database>>,
+    /// Those that answer at once.
+    others: Mutex<Vec<Box<dyn Fn() -> Vec<Metric> + Send>>>,
 }
 
 impl MetricsArgs {
@@ -74,15 +75,15 @@ impl Sources {
         self.node.get_or_init(|| node);
     }
 
-    pub fn add_gateway(&self, database: Arc<Database>) {
-        self.gateway.get_or_init(|| database);
+    pub fn add(&self, source: impl Fn() -> Vec<Metric> + Send + 'static) {
+        self.others.lock().push(Box::new(source));
     }
 
     async fn answer(&self, request: Request<Incoming>) -> Response<Full<Bytes>> {
         if request.uri().path() != "/metrics" {
             return plain(StatusCode::NOT_FOUND, "The metrics are at /metrics.\n");
         }
-        let mut metrics = self.gateway.get().map(|database| database.metrics()).unwrap_or_default();
+        let mut metrics: Vec<Metric> = self.others.lock().iter().flat_map(|source| source()).collect();
         if let Some(node) = self.node.get() {
             match node.request(RequestBody::NodeStatus, SCRAPE_TIMEOUT / 2).await {
                 Ok(ResponseBody::Node(status)) => metrics.extend(status.metrics()),

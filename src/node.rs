@@ -1,19 +1,29 @@
 //! `locus node`: the data tier.
 
-use std::{net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
+use std::{
+    io::Write,
+    net::SocketAddr,
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::Duration,
+};
 
 use anyhow::{Context, Result, bail};
 use base::NodeId;
 use clap::Args;
-use storage::shell::{Join, Node, NodeOptions};
+use storage::{
+    EvaluateFactory,
+    shell::{Join, Node, NodeOptions},
+};
 
 use crate::{
     cert::Joining,
     config::{DEFAULT_CLUSTER, File, NodeList, NodeSettings, default_data},
     members,
     metrics::MetricsArgs,
-    process::StopSignal,
+    process::{self, StopSignal},
     secrets::{self, Holder},
+    traces::Collector,
 };
 
 /// How long a node that is told to stop tries to hand over its leaderships.
@@ -56,6 +66,8 @@ pub struct NodeArgs {
     #[command(flatten)]
     metrics: MetricsArgs,
     #[command(flatten)]
+    collector: Collector,
+    #[command(flatten)]
     settings: NodeSettings,
 }
 
@@ -95,6 +107,7 @@ pub async fn run(arguments: NodeArgs, file: &File, mut stop: StopSignal) -> Resu
     let advertised = peers.get(&id).cloned().or(arguments.advertise).or_else(|| file.advertise.clone());
     let address = advertised.or_else(|| is_reachable.then(|| listen.to_string()));
     let mut options = NodeOptions::new(id, listen, peers);
+    options.store.versions = file.versions;
     options.store.addresses.extend(address.clone().map(|address| (id, address)));
     if let Some(contact) = contact {
         let address = address
@@ -103,17 +116,28 @@ pub async fn run(arguments: NodeArgs, file: &File, mut stop: StopSignal) -> Resu
     }
     options.transport = secrets::transport(secrets.as_deref(), insecure, Holder::Node(id))?;
     let exporter = arguments.metrics.serve(file).await?;
-    let node = start(options, data, cluster, &settings, settings.leaders())?;
+    let traces = arguments.collector.export(None, file, ("node", id.0.to_string()), &exporter.sources)?;
+    options.tracer = traces.tracer.clone();
+    let factory = prepare(&mut options, &data, cluster, &settings, settings.leaders());
+    let node = tokio::select! {
+        started = Node::start_repairing(options, factory) => started.with_context(|| cannot_start(id, &data))?,
+        () = stop.raised() => return Ok(()),
+    };
     exporter.sources.add_node(node.client());
-    println!("node {} listens on {}", id.0, node.local_addr());
+    // Whoever has read the line of the first start may be gone at a restart.
+    let _ = writeln!(std::io::stdout(), "node {} listens on {}", id.0, node.local_addr());
     let ended = tokio::select! {
         () = stop.raised() => Ok(()),
+        () = node.wants_restart() => process::restart(),
         () = node.decommissioned() => Err(anyhow::Error::msg(storage::members::decommissioned(id))),
+        objection = node.outdated() => Err(anyhow::Error::msg(objection)),
     };
     if ended.is_ok() && !node.hand_over(HAND_OVER_PATIENCE).await {
         tracing::warn!("not all leaderships were handed over: those ranges will have an election");
     }
-    shut_down(node).await.and(ended)
+    let stopped = shut_down(node).await;
+    traces.finish().await;
+    stopped.and(ended)
 }
 
 /// Starts a node with SQL's evaluators.
@@ -124,13 +148,27 @@ pub fn start(
     settings: &NodeSettings,
     leaders: txn::server::Options,
 ) -> Result<Node> {
-    let id = options.id;
+    let (id, factory) = (options.id, prepare(&mut options, &data, cluster, settings, leaders));
+    Node::start(options, factory).with_context(|| cannot_start(id, &data))
+}
+
+/// Completes `options`, and returns SQL's evaluators.
+fn prepare(
+    options: &mut NodeOptions,
+    data: &Path,
+    cluster: Option<String>,
+    settings: &NodeSettings,
+    leaders: txn::server::Options,
+) -> EvaluateFactory {
     options.cluster = cluster.unwrap_or_else(|| DEFAULT_CLUSTER.to_owned());
-    options.data_dir = Some(data.clone());
-    settings.apply(&mut options);
+    options.data_dir = Some(data.to_owned());
+    settings.apply(options);
     let pushdown = Arc::new(sql::pushdown::Compiler);
-    let factory = txn::server::evaluate_factory(pushdown, leaders);
-    Node::start(options, factory).with_context(|| format!("cannot start node {} on {}", id.0, data.display()))
+    txn::server::evaluate_factory(pushdown, leaders)
+}
+
+fn cannot_start(id: NodeId, data: &Path) -> String {
+    format!("cannot start node {} on {}", id.0, data.display())
 }
 
 pub async fn shut_down(node: Node) -> Result<()> {

@@ -42,6 +42,17 @@ pub fn share_of_files(purpose: FileUse) -> usize {
     getrlimit(Resource::Nofile).current.and_then(|limit| usize::try_from(limit / parts).ok()).unwrap_or(usize::MAX)
 }
 
+/// Replaces this process by a new one with the same arguments and the same pid. To its files that is a crash. The program is found as
+/// it was the first time, since its file may have been upgraded.
+pub fn restart() -> ! {
+    use std::os::unix::process::CommandExt;
+    tracing::warn!("this process starts anew");
+    let mut words = std::env::args_os();
+    let error = std::process::Command::new(words.next().unwrap_or_default()).args(words).exec();
+    tracing::error!(%error, "cannot start anew; start this process again");
+    std::process::abort()
+}
+
 /// Becomes true when this process shall stop: by SIGINT, by SIGTERM, or by the end of standard input if that was asked for.
 #[derive(Clone)]
 pub struct StopSignal(watch::Receiver<bool>);

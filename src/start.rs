@@ -15,6 +15,7 @@ use crate::{
     node,
     process::StopSignal,
     secrets::{self, Holder},
+    traces::{Collector, Sampling},
     web::{self, WebSettings},
 };
 
@@ -37,6 +38,10 @@ pub struct StartArgs {
     gateway: GatewaySettings,
     #[command(flatten)]
     metrics: MetricsArgs,
+    #[command(flatten)]
+    collector: Collector,
+    #[command(flatten)]
+    sampling: Sampling,
 }
 
 pub async fn run(arguments: StartArgs, file: &File, stop: StopSignal) -> Result<()> {
@@ -52,6 +57,7 @@ pub async fn run(arguments: StartArgs, file: &File, stop: StopSignal) -> Result<
     // Where there is room for the data.
     settings.temp_dir.get_or_insert_with(|| data.join("temp"));
     let mut options = NodeOptions::new(id, listen, BTreeMap::new());
+    options.store.versions = file.versions;
     options.transport = secrets::transport(settings.secrets.as_deref(), settings.is_insecure(), Holder::Node(id))?;
     let node_settings = arguments.node.over(&file.node);
     // No session outlives this process, so none comes back for its locks.
@@ -68,12 +74,16 @@ pub async fn run(arguments: StartArgs, file: &File, stop: StopSignal) -> Result<
         page_settings.gateway_authority = page_settings.gateway_authority.or(own);
     }
     let gateway = secrets::reachable(listener.local_addr()?);
-    let server = web::Server::new(gateway.to_string(), &page_settings)?;
+    let (metrics, process) = (&exporter.sources, ("start", gateway.to_string()));
+    let traces = arguments.collector.export(Some(&arguments.sampling), file, process, metrics)?;
+    let server = web::Server::new(gateway.to_string(), &page_settings, metrics, traces.tracer.clone())?;
     let page = serve_page(server.announce(&page)?, page, stop.clone());
-    let served = gateway::serve(Arc::new(node.client()), nodes, listener, &settings, &exporter.sources, stop).await;
+    let (client, tracer) = (Arc::new(node.client()), traces.tracer.clone());
+    let served = gateway::serve(client, nodes, listener, &settings, metrics, tracer, stop).await;
     // It was told to stop as well, or the gateway could not serve and the page is of no use.
     page.abort();
     let ended = node::shut_down(node).await;
+    traces.finish().await;
     served.and(ended)
 }
 

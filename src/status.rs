@@ -11,7 +11,7 @@ use clap::Args;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use storage::{
-    Cluster, NodeStatus, RangeStatus, ReplicaView,
+    Cluster, NodeStatus, Policies, RangeStatus, ReplicaView, Versions,
     router::{Router, RouterOptions},
     shell::{TcpClient, TokioRuntime, Transport},
 };
@@ -33,7 +33,19 @@ const PATIENCE: Duration = Duration::from_secs(10);
 const CONNECT_PATIENCE: Duration = Duration::from_secs(2);
 /// How long replicas may take to have what was committed at the first look.
 const CATCH_UP_PATIENCE: Duration = Duration::from_secs(2);
-const HEADINGS_FIRST: &[&str] = &["node_id", "range_id", "address", "is_live", "leader", "start_key", "end_key"];
+const POLICIES_PATIENCE: Duration = Duration::from_secs(1);
+const HEADINGS_FIRST: &[&str] = &[
+    "node_id",
+    "range_id",
+    "address",
+    "is_live",
+    "leader",
+    "start_key",
+    "end_key",
+    "schema_name",
+    "table_name",
+    "index_name",
+];
 
 #[derive(Args)]
 pub struct StatusArgs {
@@ -57,16 +69,16 @@ pub struct StatusArgs {
     json: bool,
 }
 
-pub async fn run(arguments: StatusArgs) -> Result<()> {
+pub async fn run(arguments: StatusArgs, versions: Versions) -> Result<()> {
     let source = match (&arguments.nodes, &arguments.data) {
         (Some(nodes), _) => {
             let insecure = arguments.secrets.is_none();
             let transport = secrets::transport(arguments.secrets.as_deref(), insecure, Holder::Gateway)?;
-            Source::nodes(nodes, &arguments.cluster, &transport)
+            Source::nodes(nodes, &arguments.cluster, &transport, versions)
         }
         (None, Some(data)) => {
             let found = demo::nodes_of(data)?;
-            Source::nodes(&found.nodes, &found.cluster, &found.transport)
+            Source::nodes(&found.nodes, &found.cluster, &found.transport, versions)
         }
         (None, None) => Source::Gateway(arguments.url),
     };
@@ -81,6 +93,10 @@ pub async fn run(arguments: StatusArgs) -> Result<()> {
     println!();
     print(&status, "ranges");
     println!();
+    if status["placements"].as_array().is_some_and(|placements| !placements.is_empty()) {
+        print(&status, "placements");
+        println!();
+    }
     if reasons.is_empty() {
         println!("Any one node may be stopped: every range is complete on all of its nodes.");
     } else {
@@ -109,20 +125,21 @@ async fn look(source: &Source) -> Result<(Value, Vec<String>)> {
 /// Who is asked.
 enum Source {
     Gateway(String),
-    Nodes { router: Router, runtime: Arc<dyn Runtime> },
+    Nodes { client: Arc<TcpClient>, router: Router, runtime: Arc<dyn Runtime> },
 }
 
 impl Source {
-    fn nodes(nodes: &NodeList, cluster: &str, transport: &Transport) -> Source {
-        let client = Arc::new(TcpClient::new(cluster, &nodes.0, transport, &Handle::current()));
+    fn nodes(nodes: &NodeList, cluster: &str, transport: &Transport, versions: Versions) -> Source {
+        let client = Arc::new(TcpClient::speaking(versions, cluster, &nodes.0, transport, &Handle::current()));
         let runtime: Arc<dyn Runtime> = Arc::new(TokioRuntime::new(Handle::current()));
-        Source::Nodes { router: Router::new(client, runtime.clone(), RouterOptions::new(nodes.0.clone())), runtime }
+        let router = Router::new(client.clone(), runtime.clone(), RouterOptions::new(nodes.0.clone()));
+        Source::Nodes { client, router, runtime }
     }
 
     async fn ask(&self) -> Result<Value> {
         match self {
             Source::Gateway(url) => ask_gateway(url).await,
-            Source::Nodes { router, runtime } => ask_nodes(router, &**runtime).await,
+            Source::Nodes { client, router, runtime } => client.unless_outdated(ask_nodes(router, &**runtime)).await?,
         }
     }
 }
@@ -139,11 +156,32 @@ async fn ask_nodes(router: &Router, runtime: &dyn Runtime) -> Result<Value> {
         runtime.sleep(Duration::from_millis(50)).await;
     };
     let ranges = router.ranges(deadline).await.context("the cluster does not answer")?;
+    // The rest is wanted most when the system range does not answer.
+    let policies = router.policies(runtime.now() + POLICIES_PATIENCE).await.ok();
     Ok(json!({
+        "placements": policies.map(|policies| placements(&policies, &ranges, &nodes)),
         "nodes": nodes.iter().map(node).collect::<Vec<Value>>(),
         "ranges": ranges.iter().map(range).collect::<Vec<Value>>(),
         "replicas": nodes.iter().flat_map(replicas).collect::<Vec<Value>>(),
     }))
+}
+
+/// With the names of the system view `locus.placements`; nodes know spans of keys, not tables.
+fn placements(policies: &Policies, ranges: &[RangeStatus], nodes: &[NodeStatus]) -> Vec<Value> {
+    let rows = policies.spans().map(|(span, policy)| {
+        let fulfilment = policies.fulfilment(&span, policy, ranges, nodes);
+        json!({
+            "start_key": span.start.escape_ascii().to_string(),
+            "end_key": span.end.escape_ascii().to_string(),
+            "copies": policy.copies,
+            "locality": policy.locality.to_string(),
+            "ranges": fulfilment.ranges,
+            "ranges_placed": fulfilment.ranges_placed,
+            "state": fulfilment.state(),
+            "reason": fulfilment.obstacle,
+        })
+    });
+    rows.collect()
 }
 
 /// With the names of the system view `locus.replicas`.
@@ -171,6 +209,10 @@ fn node(node: &NodeStatus) -> Value {
         "ranges": node.ranges,
         "leaders": node.leaders,
         "counters": counters,
+        "versions": node.versions.map(|versions| versions.binary.to_string()),
+        "ready_for_version": node.versions.map(|versions| versions.ready_for.0),
+        "cluster_version": node.versions.map(|versions| versions.cluster.active.0),
+        "is_version_held": node.versions.map(|versions| versions.cluster.is_held),
     })
 }
 
@@ -196,7 +238,8 @@ async fn ask_gateway(url: &str) -> Result<Value> {
         let nodes = view(&client, "locus.nodes").await?;
         let ranges = view(&client, "locus.ranges").await?;
         let replicas = view(&client, "locus.replicas").await?;
-        Ok::<Value, anyhow::Error>(json!({ "nodes": nodes, "ranges": ranges, "replicas": replicas }))
+        let placements = view(&client, "locus.placements").await?;
+        anyhow::Ok(json!({ "nodes": nodes, "ranges": ranges, "replicas": replicas, "placements": placements }))
     };
     tokio::select! {
         status = questions => status,

@@ -46,14 +46,18 @@ pub enum Fault {
     ReplaceDead,
     /// All ranges are told to move, again and again.
     MoveStorm,
+    /// One node after the other is restarted with the next release; one may go back to the previous release for a while.
+    Upgrade,
     /// A voter misses that its range goes on without it and without a second one; then it can reach only that one.
     Strand,
     /// A planned stop of one node, which hands over its leaderships first; back after a while.
     Stop,
+    /// Ranges are merged and split again at the same keys, again and again.
+    MergeStorm,
 }
 
 impl Fault {
-    pub const ALL: [Fault; 23] = [
+    pub const ALL: [Fault; 25] = [
         Fault::Crash,
         Fault::CrashAll,
         Fault::IsolateNode,
@@ -75,8 +79,10 @@ impl Fault {
         Fault::Decommission,
         Fault::ReplaceDead,
         Fault::MoveStorm,
+        Fault::Upgrade,
         Fault::Strand,
         Fault::Stop,
+        Fault::MergeStorm,
     ];
 }
 

@@ -8,6 +8,7 @@ use std::{
     sync::Arc,
 };
 
+use base::trace;
 use futures::FutureExt;
 use pgwire::messages::{
     response::{NotificationResponse, ReadyForQuery, TransactionStatus as WireStatus},
@@ -238,7 +239,8 @@ impl Connection {
     }
 
     pub(crate) async fn end_pipeline(&mut self) -> Outcome<()> {
-        Ok(self.guard.drive(&mut self.wire, pin!(self.session.sync())).await?)
+        let commit = pin!(self.session.sync());
+        Ok(self.guard.drive(&mut self.wire, pin!(trace::within(self.pipeline.span.take(), commit))).await?)
     }
 
     /// Tells the client of an error; ends the connection where the fault says so.

@@ -18,6 +18,7 @@ use crate::{
     error::{Fault, Outcome, state},
     message::{Bind, Target},
     rows,
+    spans::traced,
 };
 
 /// Limit of named statements of one connection.
@@ -107,7 +108,9 @@ impl Connection {
         let mut portal = self.session.portals().take(name)?;
         let ending = if self.sync_follows() { Ending::Commit } else { Ending::More };
         let before = self.session.status();
-        let outcome = self.run_portal(&mut portal, max_rows, ending, false).await;
+        let span = portal.prepared.as_ref().and_then(|prepared| self.session.begin_span(prepared.statement()));
+        let (span, outcome) = traced(span, pin!(self.run_portal(&mut portal, max_rows, ending, false))).await;
+        self.pipeline.span = span;
         // A portal ends with its error; but not with the refusal of a failed block, which a savepoint may bring back.
         let goes_on = outcome.is_ok() || before == TransactionStatus::Failed;
         self.session.portals().put_back(name, goes_on.then_some(portal));

@@ -84,11 +84,11 @@ pub struct Gateway {
     lobby: Arc<Lobby>,
 }
 
-/// Where a connection comes from, and the port that it has reached.
+/// Where a connection comes from, and the address that it has reached, if the system tells.
 #[derive(Clone, Copy)]
 struct Ends {
     peer: SocketAddr,
-    port: u16,
+    own: Option<SocketAddr>,
 }
 
 impl Gateway {
@@ -137,7 +137,7 @@ impl Gateway {
                     prepare_socket(&stream);
                     let gateway = self.clone();
                     let shutdown = shutdown.clone();
-                    let ends = Ends { peer, port: stream.local_addr().map_or(0, |own| own.port()) };
+                    let ends = Ends { peer, own: stream.local_addr().ok() };
                     tasks.spawn(async move { gateway.welcome(stranger, Socket::new(stream), ends, shutdown).await });
                 }
             }
@@ -216,13 +216,17 @@ impl Gateway {
         &self,
         wire: &mut Wire,
         packet: Packet,
-        Ends { peer, port }: Ends,
+        Ends { peer, own }: Ends,
         identity: Option<&Identity>,
     ) -> Result<(Session, Place, Registration), End> {
         packet.negotiate(wire)?;
         let end_point = identity.map(|identity| &*identity.end_point);
         let SignedIn { role, database, factors } =
             sign_in::sign_in(wire, &packet, peer.ip(), &self.database, end_point).await?;
+        if packet.is_replication && !role.superuser && !role.replication {
+            let message = "must be superuser or replication role to start walsender";
+            return Err(End::Fatal(SqlError::new(SqlState("42501"), message)));
+        }
         wire.set_message_bytes_max(self.options.message_bytes_max);
         let place = self.places.take(&role).map_err(End::Fatal)?;
         let registration = self.registry.register(self.runtime.random_u64() as i32);
@@ -230,10 +234,12 @@ impl Gateway {
         let defaults = database.settings.iter().chain(&role.settings).chain(of_both).cloned().collect();
         let client = ClientInfo {
             address: Some(peer.ip()),
+            port: Some(peer.port()),
             encrypted: wire.is_encrypted(),
-            listener: Some(ListenerInfo { port, offers_tls: identity.is_some() }),
+            listener: own.map(|address| ListenerInfo { address, offers_tls: identity.is_some() }),
             factors,
             superuser: role.superuser,
+            is_replication: packet.is_replication,
         };
         let startup = Startup {
             role: role.oid,

@@ -3,6 +3,7 @@
 
 use std::pin::pin;
 
+use base::trace::Parent;
 use bytes::Bytes;
 use sql::{SqlError, session::Progress};
 
@@ -23,11 +24,13 @@ pub(crate) struct Pipeline {
     messages: Vec<(u8, Bytes)>,
     bytes: usize,
     attempts: u32,
+    /// Of the last statement, if it was traced.
+    pub(crate) span: Option<Parent>,
 }
 
 impl Pipeline {
     pub(crate) fn new() -> Pipeline {
-        Pipeline { start: None, messages: Vec::new(), bytes: 0, attempts: 0 }
+        Pipeline { start: None, messages: Vec::new(), bytes: 0, attempts: 0, span: None }
     }
 
     /// A text of the simple protocol is about to run: it is repeated alone, so nothing may stand before it.
@@ -43,6 +46,7 @@ impl Pipeline {
         self.messages.clear();
         self.bytes = 0;
         self.attempts = 0;
+        self.span = None;
     }
 }
 

@@ -5,12 +5,13 @@ use std::pin::pin;
 use pgwire::messages::response::{CommandComplete, EmptyQueryResponse};
 use sql::{
     SqlState,
-    session::{Ending, OpenPortal, Statement, TransactionStatus},
+    session::{Ending, OpenPortal, Statement, TransactionStatus, replication},
 };
 
 use crate::{
     connection::{Connection, contained},
     error::{End, Fault, Outcome},
+    spans::traced,
 };
 
 impl Connection {
@@ -28,6 +29,9 @@ impl Connection {
     }
 
     async fn run_text(&mut self, text: &str) -> Outcome<()> {
+        if let Some(command) = replication::parse(&self.session, text)? {
+            return Box::pin(crate::replication::run(self, command, text)).await;
+        }
         let statements = self.session.parse(text)?;
         let Some((last, others)) = statements.split_last() else {
             return Ok(self.wire.put(&EmptyQueryResponse::new())?);
@@ -40,6 +44,13 @@ impl Connection {
     }
 
     async fn run_statement(&mut self, statement: &Statement, ending: Ending) -> Outcome<()> {
+        let span = self.session.begin_span(statement);
+        let (span, outcome) = traced(span, pin!(self.prepare_and_run(statement, ending))).await;
+        self.pipeline.span = span;
+        outcome
+    }
+
+    async fn prepare_and_run(&mut self, statement: &Statement, ending: Ending) -> Outcome<()> {
         if let Some(name) = deallocated(&statement.text)
             && self.session.status() != TransactionStatus::Failed
             && self.statements.remove(name).is_some()

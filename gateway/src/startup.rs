@@ -28,6 +28,8 @@ pub(crate) struct Packet {
     /// Empty when the client did not say: the session has a default.
     pub(crate) database: String,
     pub(crate) settings: Vec<(String, String)>,
+    /// `replication=database`.
+    pub(crate) is_replication: bool,
     /// A one-time code (`-c locus.otp=…`). Kept apart from the settings: nothing ever shows it.
     pub(crate) code: Option<String>,
     /// The client wants a newer minor version or options that we do not know: it is told what we speak.
@@ -91,7 +93,12 @@ impl Packet {
                 "database" => result.database = truncate_name(&value).to_owned(),
                 "options" => result.settings.extend(options(&value)?),
                 "replication" if matches!(value.as_str(), "false" | "off" | "no" | "0") => {}
-                "replication" => return Err(SqlError::unsupported("a replication connection")),
+                "replication" if value == "database" => result.is_replication = true,
+                "replication" => {
+                    return Err(
+                        SqlError::unsupported("physical replication").hint("Connect with replication=database.")
+                    );
+                }
                 _ if name.starts_with("_pq_.") => unknown_options.push(name),
                 _ => result.settings.push((name, value)),
             }

@@ -74,7 +74,7 @@ fn bad_packets_have_their_sqlstates() {
     assert_eq!(state(b"user\0u\0options\0-x\0\0"), "42601");
     assert_eq!(state(b"user\0u\0options\0-c\0\0"), "42601");
     assert_eq!(state(b"user\0u\0options\0-c novalue\0\0"), "42601");
-    assert_eq!(state(b"user\0u\0replication\0database\0\0"), "0A000");
+    assert_eq!(state(b"user\0u\0replication\0true\0\0"), "0A000");
     let version_2 = Packet::decode(2 << 16, Bytes::from_static(b"user\0u\0\0"));
     assert_eq!(version_2.unwrap_err().state().0, "0A000");
 }

@@ -74,6 +74,16 @@ fn clearing_what_is_unsettled_is_found() {
 }
 
 #[test]
+fn collecting_what_a_backup_needs_is_found() {
+    Bug::new(Planted::IgnoreHolds, "backups", &[Fault::KillGateway]).must_be_found();
+}
+
+#[test]
+fn compacting_deletions_away_is_found() {
+    Bug::new(Planted::CompactAwayDeletions, "backups", &[Fault::KillGateway]).must_be_found();
+}
+
+#[test]
 fn dropping_the_undo_of_a_savepoint_is_found() {
     Bug::new(Planted::DropSavepointUndo, "savepoints", &[Fault::Split]).must_be_found();
 }
@@ -152,6 +162,11 @@ fn trusting_ones_own_memory_is_found() {
 #[test]
 fn using_a_stale_configuration_is_found() {
     Bug::new(Planted::StaleConfiguration, "kv-append", &[Fault::MoveStorm, Fault::IsolatePeers]).must_be_found();
+}
+
+#[test]
+fn a_key_lost_at_the_border_of_a_merge_is_found() {
+    Bug::new(Planted::LoseKeyAtMerge, "kv-append", &[Fault::MergeStorm]).must_be_found();
 }
 
 #[test]

@@ -47,6 +47,7 @@ macro_rules! green {
 green! {
     advisory "advisory"
     ambiguous_commit "ambiguous-commit"
+    backups "backups"
     bank "bank"
     bulk "bulk"
     causal_reverse "causal-reverse"
@@ -81,4 +82,10 @@ fn replays_exactly(workload: &str) {
     let place = NAMES.iter().take_while(|name| **name != workload).count();
     let options = RunOptions::new(1000 + place as u64, workload);
     assert_eq!(run(&options).trace_hash, run(&options).trace_hash);
+}
+
+/// Two sessions took turns at one index build, and each began anew when the other had come to the end.
+#[test]
+fn a_job_that_two_sessions_work_on_ends() {
+    is_green(129, "ddl");
 }

@@ -141,7 +141,7 @@ impl Need {
         let by_column = |column: &ColumnId| column_held(snapshot, relation, *column, acting).contains(self.privilege);
         let allowed = Object::Column.all().contains(self.privilege)
             && if self.columns.is_empty() {
-                relation.column_acls.keys().any(by_column)
+                relation.columns().iter().any(|column| by_column(&column.id))
             } else {
                 self.columns.iter().all(by_column)
             };

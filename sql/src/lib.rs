@@ -17,6 +17,7 @@ mod access;
 pub mod backup;
 pub mod bind;
 pub mod catalog;
+mod changes;
 pub mod copy;
 mod ddl;
 pub mod encode;

@@ -1,12 +1,16 @@
 //! From text to syntax trees: `sqlparser` with the PostgreSQL dialect. What it cannot read but we can run is rewritten on
 //! the token level first ([`rescue`]); what it rejects is reported the way PostgreSQL does.
 
+pub mod absent;
 pub mod backup;
+mod calls;
 mod comment;
 mod conflict;
+mod copy;
 mod cursor;
 pub mod databases;
 pub(crate) mod depth;
+mod dialect;
 mod escapes;
 mod exclusion;
 mod grants;
@@ -16,8 +20,13 @@ mod locking;
 mod maintenance;
 mod materialized;
 mod missing;
+pub mod operation;
 mod own;
 mod place;
+pub mod publication;
+mod quantified;
+mod queries;
+pub mod replication;
 mod rescue;
 mod reserved;
 pub mod roles;
@@ -29,6 +38,7 @@ mod strings;
 mod subscripts;
 pub(crate) mod table;
 mod transaction;
+pub(crate) mod traversal;
 pub mod trigger;
 pub mod types;
 mod unreserved;
@@ -50,6 +60,7 @@ use crate::{
 
 pub use comment::{Comment, Commented};
 pub use conflict::ConflictTarget;
+pub(crate) use copy::copy_condition;
 pub use cursor::Motion;
 pub use exclusion::Exclusion;
 pub use identity::{AlterIdentity, IdentityChange, TableOperation};
@@ -59,10 +70,12 @@ pub use maintenance::Maintained;
 pub use materialized::{MaterializedAction, MaterializedStatement};
 pub use own::{AlterSequence, OwnStatement};
 pub(crate) use place::Source;
+pub(crate) use queries::using_list;
+pub(crate) use reserved::is_bare_label;
 pub use routine::{Mode as ParameterMode, RoutineStatement};
 pub(crate) use spellings::{
-    COLUMN_LIST, CURRENT_OF, DISTINCT_SETS, NULLS_NOT_DISTINCT, ON_DELETE_SET, ROWS_FROM, VARIADIC, both_orders,
-    executed, first_bound, respelled,
+    COLUMN_LIST, CURRENT_OF, DISTINCT_SETS, NULLS_NOT_DISTINCT, ON_DELETE_SET, ROWS_FROM, VALUES_ALIAS, VARIADIC,
+    both_orders, executed, first_bound, operator_class, respelled,
 };
 pub(crate) use subscripts::indirection;
 pub use table::TableChange;
@@ -91,10 +104,11 @@ pub enum Body {
     Sql(Box<ast::Statement>),
     /// A statement that the parser does not know.
     Own(Box<OwnStatement>),
-    /// `ALTER TABLE name SPLIT AT VALUES (…), …` (and `ALTER INDEX`): ours.
+    /// `ALTER TABLE name SPLIT AT VALUES (…), …` (and `ALTER INDEX`): ours. So is `UNSPLIT`, whose `ALL` has no rows.
     SplitAt {
         relation: ast::ObjectName,
         is_index: bool,
+        is_unsplit: bool,
         rows: Vec<Vec<ast::Expr>>,
     },
 }
@@ -210,12 +224,21 @@ pub fn parse(text: &str) -> Result<Vec<Parsed>> {
     Ok(statements)
 }
 
-/// Parses a text that must be one scalar expression (defaults and checks, kept as text in descriptors).
+/// Parses a text that must be one scalar expression, as it was printed for a descriptor: a default, a check, a key of an index.
 pub fn parse_expression(text: &str) -> Result<ast::Expr> {
+    expression_in(&dialect::KEPT, text)
+}
+
+/// Parses a text that must be one scalar expression, as a user has written it.
+pub fn parse_written_expression(text: &str) -> Result<ast::Expr> {
+    expression_in(&dialect::WRITTEN, text)
+}
+
+fn expression_in(dialect: &'static dialect::Postgres, text: &str) -> Result<ast::Expr> {
     let mut tokens = tokenize(text)?;
     truncate_identifiers(&mut tokens);
     depth::with_room(&tokens, || {
-        let mut parser = parser(rescue::rescue(tokens.clone()));
+        let mut parser = parser_in(dialect, rescue::rescue(tokens.clone()));
         let expression = parser.parse_expr().and_then(depth::checked);
         let expression = expression.map_err(|error| syntax_error(text, &tokens, error))?;
         match parser.peek_token() {
@@ -292,7 +315,11 @@ fn has_trailing_junk(number: &TokenWithSpan, next: Option<&TokenWithSpan>) -> bo
 }
 
 fn parser(tokens: Vec<TokenWithSpan>) -> Parser<'static> {
-    Parser::new(&PostgreSqlDialect {}).with_recursion_limit(depth::NESTING_MAX).with_tokens_with_locations(tokens)
+    parser_in(&dialect::WRITTEN, tokens)
+}
+
+fn parser_in(dialect: &'static dialect::Postgres, tokens: Vec<TokenWithSpan>) -> Parser<'static> {
+    Parser::new(dialect).with_recursion_limit(depth::NESTING_MAX).with_tokens_with_locations(tokens)
 }
 
 fn parse_one(text: &str, piece: &[TokenWithSpan], all: &[TokenWithSpan]) -> Result<(Body, Option<Box<ast::Expr>>)> {
@@ -314,6 +341,7 @@ fn parse_one(text: &str, piece: &[TokenWithSpan], all: &[TokenWithSpan]) -> Resu
     if let Some(token) = transaction::nested_as_of(&tokens) {
         return Err(near(text, token));
     }
+    let tokens = queries::recursive_view(&tokens).unwrap_or(tokens);
     let mut parser = parser(rescue::rescue(storage::rewrite(tokens)?));
     let body = match own::read(&mut parser, piece) {
         Some(read) => match read.map_err(fail)? {
@@ -361,17 +389,18 @@ fn parse_split(piece: &[TokenWithSpan], is_index: bool) -> std::result::Result<B
     parser.next_token();
     parser.next_token();
     let relation = parser.parse_object_name(false)?;
-    parser.next_token();
-    parser.next_token();
-    parser.expect_keyword(sqlparser::keywords::Keyword::VALUES)?;
-    let values = parser.parse_values(false, true)?;
+    let is_unsplit = rescue::starts(&[parser.next_token()], &["UNSPLIT"]);
+    let mut rows: Vec<Vec<ast::Expr>> = Vec::new();
+    if !(is_unsplit && parser.parse_keyword(sqlparser::keywords::Keyword::ALL)) {
+        parser.expect_keywords(&[sqlparser::keywords::Keyword::AT, sqlparser::keywords::Keyword::VALUES])?;
+        rows.extend(parser.parse_values(false, true)?.rows.into_iter().map(|row| row.content));
+    }
     match parser.peek_token() {
         TokenWithSpan { token: Token::EOF, .. } => {}
         token => return parser.expected("end of statement", token),
     }
-    let rows: Vec<Vec<ast::Expr>> = values.rows.into_iter().map(|row| row.content).collect();
     let rows = depth::checked(rows)?;
-    Ok(Body::SplitAt { relation, is_index, rows })
+    Ok(Body::SplitAt { relation, is_index, is_unsplit, rows })
 }
 
 /// The parser's message ends with the place of the token it did not expect; PostgreSQL names that token.

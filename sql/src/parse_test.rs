@@ -82,6 +82,10 @@ fn rescued_statements() {
         panic!()
     };
     assert_eq!((rows.len(), *is_index), (2, false));
+    for (text, count) in [("alter index i unsplit at values (1)", 1), ("alter table t unsplit all", 0)] {
+        let body = &parse(text).unwrap()[0].body;
+        assert!(matches!(body, Body::SplitAt { is_unsplit: true, rows, .. } if rows.len() == count), "{text}");
+    }
     let Body::Own(own) = &parse("alter range 7 transfer leader to 2").unwrap()[0].body else { panic!() };
     assert!(matches!(**own, OwnStatement::TransferLeader { range: 7, node: 2 }));
     for text in ["alter range 7 transfer leader", "alter range x transfer leader to 2", "alter range 7 transfer to 2"] {
@@ -156,4 +160,13 @@ fn times_of_the_past() {
 fn deep_nesting_is_refused() {
     let text = format!("select {}1{}", "(".repeat(5000), ")".repeat(5000));
     assert_eq!(parse(&text).unwrap_err().state(), SqlState::STATEMENT_TOO_COMPLEX);
+}
+
+#[test]
+fn a_prefix_operator_in_an_older_descriptor_keeps_its_operand() {
+    let is_infix = |expr: ast::Expr| matches!(expr, ast::Expr::BinaryOp { .. });
+    assert!(is_infix(parse_expression("@x + 1").unwrap()));
+    assert!(is_infix(parse_expression("-x ^ 2").unwrap()));
+    let written = parse_written_expression("@x + 1").unwrap();
+    assert_eq!(parse_expression(&written.to_string()).unwrap().to_string(), "@(x + 1)");
 }

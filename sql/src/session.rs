@@ -33,17 +33,21 @@ mod listing;
 mod modes;
 mod named;
 mod notices;
+mod operation;
 mod past;
 mod portal;
 mod prepare;
 mod program;
 mod recording;
 mod repeat;
+pub mod replication;
 mod resources;
 mod run;
 mod set;
+mod spans;
 mod state;
 mod statements;
+mod stopwatch;
 mod suspended;
 mod table_lock;
 mod temporary;
@@ -54,7 +58,7 @@ mod variables;
 
 use std::{pin::pin, sync::Arc, time::Duration};
 
-use base::Monotonic;
+use base::{Monotonic, trace::OpenSpan};
 use cursor::NamedCursor;
 use listen::Channels;
 use notices::Notices;
@@ -64,6 +68,7 @@ use repeat::Repetitions;
 use resources::Resources;
 use state::{Phase, State};
 use statements::Statements;
+use stopwatch::Stopwatch;
 use transcript::UNREPEATABLE_ERROR;
 use variables::Variables;
 
@@ -107,19 +112,23 @@ pub struct Session {
     job: job::Later,
     /// The beginning of the running statement, for `statement_timeout`.
     statement_start: Option<Monotonic>,
+    stopwatch: Stopwatch,
 }
 
 impl Session {
     pub fn new(database: Arc<Database>, startup: Startup) -> Result<Session> {
         let mut settings = Settings::new(&startup.user);
         if let Some(listener) = startup.client.listener {
-            settings.begin_with("port".to_owned(), listener.port.to_string());
+            settings.begin_with("port".to_owned(), listener.address.port().to_string());
             settings.begin_with("ssl".to_owned(), if listener.offers_tls { "on" } else { "off" }.to_owned());
         }
-        for (setting, value) in &startup.defaults {
+        let is_role = |(setting, _): &&(String, String)| setting.eq_ignore_ascii_case(identity::ROLE);
+        let [default_role, asked_role] =
+            [&startup.defaults, &startup.settings].map(|list| list.iter().rfind(is_role).map(|(_, name)| name.clone()));
+        for (setting, value) in startup.defaults.iter().filter(|setting| !is_role(setting)) {
             settings.set_startup(setting, value)?;
         }
-        for (setting, value) in &startup.settings {
+        for (setting, value) in startup.settings.iter().filter(|setting| !is_role(setting)) {
             settings::check_rights(setting, startup.client.superuser)?;
             settings.set_startup(setting, value)?;
         }
@@ -136,7 +145,7 @@ impl Session {
             locks: Mutex::default(),
         });
         database.register(Arc::clone(&activity));
-        let session = Session {
+        let mut session = Session {
             variables: Variables::new(Arc::clone(&database), Arc::clone(&activity), settings),
             statements: Statements::new(&database),
             state: State::Idle,
@@ -149,9 +158,19 @@ impl Session {
             indelible: 0,
             job: job::Later::default(),
             statement_start: None,
+            stopwatch: Stopwatch::default(),
             database,
             activity,
         };
+        match asked_role {
+            Some(name) => session.variables.begin_as(name)?,
+            // A default that no longer fits must not lock anybody out.
+            None => {
+                if let Some(Err(error)) = default_role.map(|name| session.variables.begin_as(name)) {
+                    session.notices.warn(error.state(), &error.fields().message);
+                }
+            }
+        }
         listing::report_idle(&session);
         Ok(session)
     }
@@ -169,18 +188,23 @@ impl Session {
         self.statements.parse(text, &self.database)
     }
 
+    /// Begins the span of a statement, if it is to be traced. The caller runs the statement within it.
+    pub fn begin_span(&self, statement: &Statement) -> Option<OpenSpan> {
+        spans::begin(self, statement)
+    }
+
     /// Binds a statement; `types` are the client's parameter types where it gave any (`DataType(0)`: not given). Outside a
     /// block this may begin the implicit transaction, which `execute` goes on with and `sync` ends.
     pub async fn prepare(&mut self, statement: &Statement, types: &[DataType]) -> Result<Arc<Prepared>> {
         self.activity.canceller.clear();
         self.repetitions.settle_conflict(false);
         self.notices.tell_truncated(&statement.parsed.truncated);
-        let mut attempts = repeat::begin_attempts(self);
-        loop {
+        let (mut attempts, start) = (repeat::begin_attempts(self), self.database.client.runtime.now());
+        let outcome = loop {
             let error = match prepare::prepare_guarded(self, statement, types).await {
                 Ok(prepared) => {
                     self.settle();
-                    return Ok(prepared);
+                    break Ok(prepared);
                 }
                 Err(error) => error,
             };
@@ -189,9 +213,11 @@ impl Session {
                 identity::audit_denied(self, &error);
                 self.refuse(&error);
                 self.undo().await;
-                return Err(error);
+                break Err(error);
             }
-        }
+        };
+        self.stopwatch.end_call(&self.database, start, false);
+        outcome
     }
 
     /// Makes a portal. The values must have the types of `Prepared::parameters`; those of types that users have made may still be
@@ -257,12 +283,15 @@ impl Session {
         if !matches!(outcome, Ok(Step::Rows(_) | Step::CopyIn { .. } | Step::CopyOut { .. } | Step::CopyData(_))) {
             self.finish_request().await;
         }
+        self.stopwatch.end_call(&self.database, now, matches!(outcome, Ok(Step::Complete(..) | Step::Suspended(_))));
         outcome
     }
 
     /// Takes some of the client's data during COPY FROM STDIN, cut anywhere.
     pub async fn copy_data(&mut self, portal: &mut Portal, data: bytes::Bytes) -> Result<()> {
+        let start = self.database.client.runtime.now();
         let outcome = copying::take_copy_data(self, portal, data).await.map_err(|error| conflict::explain(self, error));
+        self.stopwatch.end_call(&self.database, start, false);
         if outcome.is_err() {
             portal.run = Run::Done;
             self.undo().await;
@@ -272,12 +301,14 @@ impl Session {
 
     /// Ends COPY FROM STDIN; the tag (`COPY 5`).
     pub async fn copy_done(&mut self, portal: &mut Portal, ending: Ending) -> Result<String> {
+        let start = self.database.client.runtime.now();
         let outcome = copying::finish_copy(self, portal, ending).await.map_err(|error| conflict::explain(self, error));
         portal.run = Run::Done;
         if outcome.is_err() {
             self.undo().await;
         }
         self.finish_request().await;
+        self.stopwatch.end_call(&self.database, start, outcome.is_ok());
         outcome
     }
 
@@ -292,8 +323,10 @@ impl Session {
     pub async fn sync(&mut self) -> Result<()> {
         match &mut self.state {
             State::Implicit(_) => {
+                let start = self.database.client.runtime.now();
                 let committed = self.commit_implicit().await.map_err(|error| conflict::explain(self, error));
                 self.finish_request().await;
+                self.stopwatch.end_call(&self.database, start, committed.is_ok());
                 committed
             }
             State::Open(transaction) => {
@@ -308,6 +341,7 @@ impl Session {
     /// An error reached the client outside `execute` (bad message, bad parameter, a call that has panicked): aborts the implicit
     /// transaction, fails an explicit one. Errors of the session's own calls have done so already.
     pub async fn fail(&mut self) {
+        self.stopwatch.fail(&self.database);
         if let State::Open(transaction) = &mut self.state {
             transaction.transcript.give_up(UNREPEATABLE_ERROR);
         }
@@ -331,7 +365,10 @@ impl Session {
         self.end_silently().await;
         self.notices.return_to(0);
         // Cancelled meanwhile: the error is what the client gets.
+        let paused = self.database.client.runtime.now();
         let repeats = repeat::back_off(self, attempt).await.is_ok();
+        self.stopwatch.add_retries(u64::from(repeats));
+        self.stopwatch.end_call(&self.database, paused, false);
         self.repetitions.settle_conflict(repeats);
         repeats
     }
@@ -436,6 +473,7 @@ impl Session {
         self.resources.locks.end_transaction();
         self.resources.locks.settle(None).await;
         self.resources.locks.release_all().await;
+        self.resources.slots.close().await;
     }
 }
 

@@ -1,11 +1,13 @@
 //! Settings (`SET`, `SHOW`): what exists, what is valid, and the values of one session with PostgreSQL's transactional
 //! behaviour (a `SET` is undone with its transaction, a `SET LOCAL` ends with it).
 
+mod changes;
 mod definitions;
 mod identity;
 
 use std::{collections::BTreeMap, sync::Arc};
 
+use base::trace::Traceparent;
 use identity::Identities;
 
 use crate::{
@@ -15,6 +17,7 @@ use crate::{
     types::{format, timezone},
 };
 
+pub(crate) use changes::{PendingSetting, SettingChanges};
 pub use definitions::{DEFINITIONS, Definition, Kind, SERVER_VERSION, SERVER_VERSION_NUM};
 pub use identity::{Identity, Shown};
 
@@ -212,6 +215,11 @@ impl Settings {
         }
     }
 
+    /// What a setting has been set to without LOCAL.
+    pub fn lasting(&self, name: &str) -> Option<String> {
+        self.session.get(&name.to_ascii_lowercase()).cloned()
+    }
+
     /// What RESET returns to, unless that is the default.
     pub fn at_start(&self, name: &str) -> Option<&str> {
         self.startup.get(&name.to_ascii_lowercase()).map(String::as_str)
@@ -405,6 +413,8 @@ fn validated(name: &str, value: &str, date_style: &str) -> Result<(String, Strin
             _ => return Err(invalid().hint("Locus writes numbers, money and dates as C and en_US do.")),
         },
         Kind::Encoding => crate::types::Encoding::named(value).ok_or_else(invalid)?.name().to_owned(),
+        Kind::Traceparent if value.is_empty() || Traceparent::parse(value).is_some() => value.to_owned(),
+        Kind::Traceparent => return Err(invalid().hint("Give 00-TRACE-SPAN-FLAGS, as in W3C Trace Context.")),
         Kind::TimeZone => time_zone(value).ok_or_else(invalid)?,
         Kind::DateStyle => format::change_date_style(date_style, value).map_err(|detail| invalid().detail(detail))?,
     };

@@ -1,4 +1,4 @@
-//! HTTP for `object_store`, on the `hyper` and `rustls` that are here anyway: its own client would make the first build longer.
+//! HTTP for `object_store` and for traces, on the `hyper` and `rustls` that are here anyway: its own client would make the first build longer.
 //! Each request has a connection of its own, which costs little beside a file of some megabytes.
 
 use std::{

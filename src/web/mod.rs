@@ -9,6 +9,7 @@ mod origin;
 mod relay;
 mod tls;
 pub mod upstream;
+mod watch;
 
 use std::{
     convert::Infallible,
@@ -20,6 +21,7 @@ use std::{
 };
 
 use anyhow::{Context, Result};
+use base::trace::Tracer;
 use bytes::Bytes;
 use clap::Args;
 use gateway::{Lobby, Stranger};
@@ -45,10 +47,13 @@ use self::{
     origin::Origins,
     tls::Identity,
     upstream::{Stream, Upstream},
+    watch::Watch,
 };
 use crate::{
     config::{DEFAULT_SQL_ADDR, DEFAULT_WEB_ADDR, File},
+    metrics::{MetricsArgs, Sources},
     process::{FileUse, StopSignal, share_of_files},
+    traces::{Collector, Sampling},
 };
 
 /// Browsers connected at the same time to fetch files, or to ask for a session.
@@ -82,6 +87,12 @@ pub struct WebArgs {
     gateway: Option<String>,
     #[command(flatten)]
     settings: WebSettings,
+    #[command(flatten)]
+    metrics: MetricsArgs,
+    #[command(flatten)]
+    collector: Collector,
+    #[command(flatten)]
+    sampling: Sampling,
 }
 
 /// What can be set of the page wherever it runs.
@@ -129,7 +140,11 @@ pub async fn run(arguments: WebArgs, file: &File, stop: StopSignal) -> Result<()
     let gateway = arguments.gateway.or_else(|| file.web_gateway.clone()).unwrap_or_else(|| DEFAULT_SQL_ADDR.to_owned());
     let address = wanted.unwrap_or_else(|| DEFAULT_WEB_ADDR.parse().expect("a valid address"));
     let listener = TcpListener::bind(address).await.with_context(|| format!("cannot listen on {address}"))?;
-    Server::new(gateway, &arguments.settings.over(&file.web))?.announce(&listener)?.serve(listener, stop).await;
+    let (exporter, process) = (arguments.metrics.serve(file).await?, ("web", listener.local_addr()?.to_string()));
+    let traces = arguments.collector.export(Some(&arguments.sampling), file, process, &exporter.sources)?;
+    let server = Server::new(gateway, &arguments.settings.over(&file.web), &exporter.sources, traces.tracer.clone())?;
+    server.announce(&listener)?.serve(listener, stop).await;
+    traces.finish().await;
     Ok(())
 }
 
@@ -154,12 +169,21 @@ pub struct Server {
     allow_remote: bool,
     lobby: Arc<Lobby>,
     relays: Arc<Semaphore>,
+    watch: Arc<Watch>,
 }
 
 type Answer = Response<Full<Bytes>>;
 
 impl Server {
-    pub fn new(gateway: String, settings: &WebSettings) -> Result<Arc<Server>> {
+    pub fn new(
+        gateway: String,
+        settings: &WebSettings,
+        metrics: &Sources,
+        tracer: Option<Arc<Tracer>>,
+    ) -> Result<Arc<Server>> {
+        let watch = Arc::new(Watch::new(tracer));
+        let counted = watch.clone();
+        metrics.add(move || counted.metrics());
         Ok(Arc::new(Server {
             gateway: Arc::new(Upstream::new(gateway, settings.gateway_authority.as_deref())?),
             assets: Assets::open(settings.assets.as_deref())?,
@@ -168,6 +192,7 @@ impl Server {
             allow_remote: settings.allow_remote,
             lobby: Lobby::new(CONNECTIONS_MAX.min(share_of_files(FileUse::Browsers))),
             relays: Arc::new(Semaphore::new(RELAYS_MAX.min(share_of_files(FileUse::Relays)))),
+            watch,
         }))
     }
 
@@ -248,7 +273,9 @@ impl Server {
     }
 
     fn answer(self: Arc<Server>, request: Request<Incoming>, peer: SocketAddr, stop: StopSignal) -> Answer {
-        let mut answer = if request.uri().path() == "/pg" {
+        let is_for_session = request.uri().path() == "/pg";
+        let span = self.watch.begin_request(if is_for_session { "web.open_session" } else { "web.file" });
+        let mut answer = if is_for_session {
             if self.may_relay(peer.ip()) { self.relay(request, stop) } else { refuse_remote(peer) }
         } else if matches!(*request.method(), Method::GET | Method::HEAD) {
             self.assets.answer(&request)
@@ -258,6 +285,7 @@ impl Server {
         for (name, value) in HEADERS {
             answer.headers_mut().insert(name, HeaderValue::from_static(value));
         }
+        self.watch.end_request(span, answer.status());
         answer
     }
 
@@ -281,10 +309,10 @@ impl Server {
             return plain(StatusCode::SERVICE_UNAVAILABLE, "Too many sessions.\n");
         };
         let upgrade = hyper::upgrade::on(&mut request);
-        let gateway = self.gateway.clone();
+        let (gateway, watch) = (self.gateway.clone(), self.watch.clone());
         let task = async move {
             match upgrade.await {
-                Ok(upgraded) => relay::run(TokioIo::new(upgraded), &gateway, stop).await,
+                Ok(upgraded) => watch.session(relay::run(TokioIo::new(upgraded), &gateway, stop)).await,
                 Err(error) => tracing::debug!(%error, "no upgrade to a WebSocket"),
             }
             drop(permit);

@@ -4,7 +4,7 @@ use super::*;
 fn sessions_of_other_machines_are_refused_unless_asked_for() {
     let server = |allow_remote| {
         let settings = WebSettings { allow_remote, ..WebSettings::default() };
-        Server::new("127.0.0.1:1".to_owned(), &settings).unwrap()
+        Server::new("127.0.0.1:1".to_owned(), &settings, &Default::default(), None).unwrap()
     };
     let may = |server: &Server, peer: &str| server.may_relay(peer.parse().unwrap());
     let (closed, open) = (server(false), server(true));

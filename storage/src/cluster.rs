@@ -1,10 +1,19 @@
 //! The cluster as the layer above sees it: timestamps, routes, and commands sent to the leader of a range. Implemented by
 //! [`crate::router`] over any transport (function calls in one process, TCP, the simulated network).
 
-use base::{BoxFuture, Monotonic, NodeId, RangeId, Timestamp};
+use std::time::Duration;
+
+use base::{BoxFuture, Monotonic, NodeId, RangeId, Span, Timestamp};
 use bytes::Bytes;
 
-use crate::{error::Result, range::Descriptor};
+use crate::{
+    check::CheckReport,
+    error::{Error, Result},
+    members::{MemberChange, Members},
+    policy::Policies,
+    range::{Descriptor, load::Hot},
+    version::{NodeVersions, Version},
+};
 pub use crate::{
     range::heat::{BUCKET_MS, Heat},
     store::events::{EventKind, NodeEvent},
@@ -59,6 +68,10 @@ pub struct RangeStatus {
     pub followers: Vec<Follower>,
     /// How busy the leader was, the oldest bucket first; only buckets in which there was something.
     pub heat: Vec<Heat>,
+    /// Whether somebody has asked for the border at which it begins, so that it is not merged away.
+    pub is_pinned: bool,
+    /// Set while it has more requests than `Options::split_load`.
+    pub hot: Option<Hot>,
 }
 
 /// Another replica, as the leader sees it.
@@ -74,6 +87,8 @@ pub struct NodeStatus {
     pub address: String,
     pub locality: crate::Locality,
     pub live: bool,
+    /// `None` for a node that does not answer.
+    pub versions: Option<NodeVersions>,
     pub ranges: u64,
     pub leaders: u64,
     /// What has happened since the start, by name.
@@ -94,6 +109,7 @@ impl NodeStatus {
             address,
             locality: crate::Locality::default(),
             live: false,
+            versions: None,
             ranges: 0,
             leaders: 0,
             counters: Vec::new(),
@@ -107,7 +123,7 @@ impl NodeStatus {
     /// Returns the counters and gauges under their public names.
     pub fn metrics(&self) -> Vec<Metric> {
         /// The core reports these among its counters, though they go up and down.
-        const STATES: [&str; 3] = ["replicas_not_voting", "nodes_that_know_this_one", "ranges_asleep"];
+        const STATES: [&str; 4] = ["voting", "replicas_not_voting", "nodes_that_know_this_one", "ranges_asleep"];
         let metric = |name: &str, is_counter, value| Metric { name: format!("locus_node_{name}"), is_counter, value };
         let counters = self.counters.iter().map(|(name, value)| metric(name, !STATES.contains(&&**name), *value));
         let gauges = self.gauges.iter().map(|(name, value)| (&**name, *value));
@@ -184,14 +200,51 @@ pub trait Cluster: Send + Sync + 'static {
         self.evaluate(route, command, deadline)
     }
 
-    /// Splits the range that holds `key` so that `key` begins a new one; no-op when one begins there already.
+    /// Splits the range that holds `key` so that `key` begins a new one, unless one begins there already. Either way the border
+    /// stays until it is unsplit.
     fn split(&self, key: &[u8], deadline: Monotonic) -> BoxFuture<'_, Result<()>>;
+
+    /// Lets the borders in `span` be merged away, one range per call. Returns what is left of the span behind that range.
+    fn unsplit(&self, _span: Span, _deadline: Monotonic) -> BoxFuture<'_, Result<Option<Span>>> {
+        Box::pin(std::future::ready(Ok(None)))
+    }
 
     /// Asks the leader of a range to hand over to another node.
     fn transfer_leader(&self, range: RangeId, to: NodeId, deadline: Monotonic) -> BoxFuture<'_, Result<()>>;
+
+    /// What is wished for spans of keys. A cluster that has no nodes to choose from keeps no wishes.
+    fn policies(&self, _deadline: Monotonic) -> BoxFuture<'_, Result<Policies>> {
+        Box::pin(async { Ok(Policies::default()) })
+    }
+
+    /// Replaces the wishes, durably, unless the cluster has those of a later time. Placement follows them from then on.
+    fn set_policies(&self, _policies: Policies, _deadline: Monotonic) -> BoxFuture<'_, Result<()>> {
+        Box::pin(async { Ok(()) })
+    }
+
+    /// The version whose messages and formats may be used: the gate of [`crate::version`]. It may lag, and is never ahead.
+    fn version(&self) -> Version {
+        Version::FIRST
+    }
+
+    /// The members of the cluster, after a change if one is given. `Refused` says why that is not made.
+    fn members(&self, _change: Option<MemberChange>, _deadline: Monotonic) -> BoxFuture<'_, Result<Members>> {
+        Box::pin(async { Err(Error::Refused("this cluster has no list of members".into())) })
+    }
 
     /// All ranges in key order.
     fn ranges(&self, deadline: Monotonic) -> BoxFuture<'_, Result<Vec<RangeStatus>>>;
 
     fn nodes(&self, deadline: Monotonic) -> BoxFuture<'_, Result<Vec<NodeStatus>>>;
+
+    /// Compares the copies of a range. That takes as long as they need to be read; `patience` is for finding the leader. `Refused`:
+    /// there is no such range.
+    fn check(&self, _range: RangeId, _patience: Duration) -> BoxFuture<'_, Result<CheckReport>> {
+        Box::pin(async { Err(Error::Refused("this cluster has no copies to compare".into())) })
+    }
+
+    /// The last check of each range that a node remembers, by range id.
+    fn checks(&self, _deadline: Monotonic) -> BoxFuture<'_, Result<Vec<CheckReport>>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
 }

@@ -29,11 +29,21 @@ pub enum Error {
     /// Stored bytes are not what was written. The node must stop.
     #[error("damaged data: {0}")]
     Corrupt(String),
+    /// As `Corrupt`, and it is the engine that says so, by a checksum or a failed call: other nodes' copies are not in doubt.
+    #[error("damaged data: {0}")]
+    Damaged(String),
 }
 
 pub type Result<T> = std::result::Result<T, Error>;
 
+const DIRECTORY_IN_USE: &str =
+    "another process is using this directory. Two nodes cannot share one; is this node running already?";
+
 impl Error {
+    pub(crate) fn directory_in_use(dir: impl Display) -> Error {
+        Error::Environment(format!("{DIRECTORY_IN_USE} ({dir})"))
+    }
+
     /// A file could not be read or written: tells what the matter is, where the error does.
     pub fn of_disk(what: impl Display, error: impl Display) -> Error {
         let error = error.to_string();
@@ -44,7 +54,7 @@ impl Error {
             "this process may not write its files. What is stored is intact: look at their owner, their mode and the mount, and \
              start the node again"
         } else if error.contains("LOCK") && has(&["Resource temporarily unavailable", "lock hold by current process"]) {
-            "another process is using this directory. Two nodes cannot share one; is this node running already?"
+            DIRECTORY_IN_USE
         } else if has(&["Too many open files"]) {
             "this process may not open more files. What is stored is intact: raise its limit (ulimit -n) and start it again"
         } else {

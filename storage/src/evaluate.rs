@@ -8,7 +8,7 @@ use base::{Monotonic, Span, Timestamp};
 use bytes::Bytes;
 
 use crate::{
-    engine::{ColumnFamily, Reader, WriteBatch},
+    engine::{ColumnFamily, Entry, Reader, WriteBatch},
     error::Result,
     range::Descriptor,
 };
@@ -141,6 +141,18 @@ pub trait Evaluate: Send {
     /// The range was split at `at`: hands over the part of the state at and above it. Requests parked there are woken (they
     /// will be answered `RangeChanged`).
     fn split(&mut self, at: &[u8]) -> Box<dyn Evaluate>;
+
+    /// The range `left` is about to absorb its right neighbour, which has `meta` in the meta family: what must be written after the
+    /// neighbour's keys, for the whole to know what both did.
+    fn before_merge(&self, _left: &Descriptor, _meta: &[Entry], _reader: &dyn Reader) -> Result<WriteBatch> {
+        Ok(WriteBatch::default())
+    }
+
+    /// As [`Evaluate::export`], for the range that `left` and `right` have become. This is the evaluator of `left`; `exported` is from
+    /// the one of `right`, and empty if its state is lost.
+    fn export_merged(&self, _left: &Span, _right: &Span, _exported: &[u8]) -> Bytes {
+        Bytes::new()
+    }
 
     /// The greatest key not after `engine_key` (a raw key of this family, with this value) at which a range may be cut without
     /// tearing apart what belongs together, such as the versions of one row. Storage asks it before every split by size.

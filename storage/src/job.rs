@@ -9,6 +9,7 @@
 //! | reading a chunk of a snapshot | `range::snapshot` | [`Finished::ChunkRead`] |
 //! | staging a part of a snapshot | `range::staging` | [`Finished::Staged`] |
 //! | putting a snapshot into the engine | `range::snapshot` | [`Finished::Restored`] |
+//! | hashing a slice of a copy | `store::digests` | [`Finished::Hashed`] |
 //!
 //! The answer of a read may leave at any time, also when the lease is over. It asks for the state at a timestamp that was handed out
 //! before the request arrived, and no later leader writes at or below that: its low-water mark is fetched after its election, which
@@ -16,14 +17,15 @@
 
 use std::fmt;
 
-use base::RangeId;
+use base::{NodeId, RangeId};
 
 use crate::{
+    check::CheckId,
     error::Result,
     evaluate::{Computed, Token},
     message::{Reply, ResponseBody},
     peer::SnapshotChunk,
-    range::snapshot::Position,
+    range::{digest::Hashed, merge::Offer, snapshot::Position},
 };
 
 pub struct Job {
@@ -70,6 +72,22 @@ pub enum Finished {
     },
     Restored {
         range: RangeId,
+    },
+    /// Whether a range that is about to be frozen fits into an entry.
+    Measured {
+        range: RangeId,
+        term: u64,
+        token: Token,
+        fits: bool,
+    },
+    /// A frozen range has been read, for the node `to`.
+    Offered {
+        to: NodeId,
+        offer: Box<Offer>,
+    },
+    Hashed {
+        id: CheckId,
+        hashed: Hashed,
     },
 }
 

@@ -15,6 +15,7 @@
 //! **Invariant**: bytes below, meaning above. Nothing here knows what a transaction, a version or a row is. Everything but
 //! `shell` and `engine::rocks` is sans-I/O: no clock, socket, thread or randomness of its own.
 
+pub mod check;
 pub mod cluster;
 pub mod engine;
 pub mod error;
@@ -25,17 +26,20 @@ mod keys;
 mod liveness;
 mod locality;
 pub mod log;
-mod map;
+pub mod map;
 pub mod members;
+mod merging;
 pub mod message;
 mod oracle;
 pub mod peer;
 pub mod placement;
+pub mod policy;
 pub mod range;
 pub mod router;
 pub mod shell;
 mod slog_adapter;
 pub mod store;
+pub mod version;
 pub mod wal;
 
 pub use cluster::{
@@ -50,5 +54,7 @@ pub use error::{Error, Result};
 pub use evaluate::{Access, Computed, Evaluate, EvaluateContext, EvaluateFactory, Outcome, Token, Work};
 pub use locality::Locality;
 pub use members::{Member, MemberChange, MemberState, Members};
-pub use range::Descriptor;
+pub use policy::{Fulfilment, Policies, Policy};
+pub use range::{Descriptor, load::Hot};
 pub use store::{Faults, Options, Store};
+pub use version::{ClusterVersion, NodeVersions, Version, Versions};

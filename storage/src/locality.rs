@@ -10,17 +10,28 @@ pub const TIERS_MAX: usize = 8;
 const BYTES_MAX: usize = 255;
 
 /// Nodes without one, the default, count as standing in one place.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Locality(String);
 
 impl Locality {
-    /// Returns the number of leading tiers that both have in common; [`TIERS_MAX`] if they are equal.
-    pub fn tiers_shared_with(&self, other: &Locality) -> usize {
-        if self == other {
-            return TIERS_MAX;
-        }
-        self.0.split(',').zip(other.0.split(',')).take_while(|(ours, theirs)| ours == theirs).count()
+    /// The locality without tiers, in which every node lies.
+    pub const ANYWHERE: Locality = Locality(String::new());
+
+    /// The tiers, each as `NAME=VALUE`.
+    pub fn tiers(&self) -> impl Iterator<Item = &str> {
+        self.0.split_terminator(',')
+    }
+
+    /// Returns true if this has every tier of `area`: `region=eu,zone=a` lies in `region=eu`, and in `zone=a`.
+    pub fn lies_in(&self, area: &Locality) -> bool {
+        area.0.is_empty() || area.tiers().all(|wanted| self.tiers().any(|tier| tier == wanted))
+    }
+
+    /// Returns how much of these tiers `other` begins with, from 0 to 100.
+    pub fn percent_shared_with(&self, other: &Locality) -> u64 {
+        let shared = self.tiers().zip(other.tiers()).take_while(|(ours, theirs)| ours == theirs).count();
+        (shared * 100).checked_div(self.tiers().count()).unwrap_or(0) as u64
     }
 }
 
@@ -71,11 +82,11 @@ mod tests {
 
     #[test]
     fn a_zone_is_shared_only_within_its_region() {
-        let shared = |a: &str, b: &str| a.parse::<Locality>().unwrap().tiers_shared_with(&b.parse().unwrap());
-        assert_eq!(shared("region=eu,zone=a", "region=eu,zone=b"), 1);
+        let shared = |a: &str, b: &str| a.parse::<Locality>().unwrap().percent_shared_with(&b.parse().unwrap());
+        assert_eq!(shared("region=eu,zone=a", "region=eu,zone=b"), 50);
         assert_eq!(shared("region=eu,zone=a", "region=us,zone=a"), 0);
         assert_eq!(shared("region=eu", ""), 0);
-        assert_eq!(shared("", ""), TIERS_MAX);
+        assert_eq!(shared("region=eu", "region=eu,zone=a"), 100);
     }
 
     #[test]

@@ -4,11 +4,11 @@
 //! that, and whoever asked heals.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     ops::Bound::{Excluded, Included, Unbounded},
 };
 
-use base::{NodeId, Span};
+use base::{NodeId, RangeId, Span};
 use bytes::Bytes;
 
 use crate::{
@@ -22,6 +22,8 @@ use crate::{
 pub struct ClusterMap {
     /// By their first key, which never changes.
     ranges: BTreeMap<Bytes, (Descriptor, Option<NodeId>)>,
+    /// Ranges that were merged away. Any other that is not listed may be too new to be.
+    merged: BTreeSet<RangeId>,
 }
 
 impl ClusterMap {
@@ -34,21 +36,42 @@ impl ClusterMap {
         while cursor.key().is_some() {
             let (descriptor, leader): (Descriptor, NodeId) = postcard::from_bytes(cursor.value())
                 .map_err(|error| Error::Corrupt(format!("entry of the cluster's map: {error}")))?;
-            map.put(descriptor, Some(leader));
+            map.ranges.insert(descriptor.span.start.clone(), (descriptor, Some(leader)));
+            cursor.next()?;
+        }
+        let span = keys::merged_ranges();
+        let mut cursor = reader.cursor(ColumnFamily::Meta, &span.start, &span.end)?;
+        cursor.seek(&span.start)?;
+        while let Some(key) = cursor.key() {
+            let id = key.last_chunk().ok_or_else(|| Error::Corrupt("id of a merged range".into()))?;
+            map.merged.insert(RangeId(u64::from_be_bytes(*id)));
             cursor.next()?;
         }
         Ok(map)
     }
 
-    /// Notes a range, unless something newer is known of it.
-    pub fn put(&mut self, descriptor: Descriptor, leader: Option<NodeId>) {
-        match self.ranges.get_mut(&descriptor.span.start) {
-            Some((known, _)) if known.epoch > descriptor.epoch => {}
-            Some(entry) => *entry = (descriptor, leader.or(entry.1)),
-            None => {
-                self.ranges.insert(descriptor.span.start.clone(), (descriptor, leader));
-            }
+    /// Notes a range, unless something newer is known of it. Returns the ranges that it shows to be merged away.
+    pub fn put(&mut self, descriptor: Descriptor, leader: Option<NodeId>) -> Vec<RangeId> {
+        if self.is_superseded(&descriptor) {
+            return Vec::new();
         }
+        let start = descriptor.span.start.clone();
+        let end = if descriptor.span.end.is_empty() { Unbounded } else { Excluded(descriptor.span.end.clone()) };
+        let dead = self.ranges.extract_if((Included(start.clone()), end), |_, (known, _)| descriptor.supersedes(known));
+        let dead: Vec<RangeId> = dead.map(|(_, (known, _))| known.id).collect();
+        self.merged.extend(&dead);
+        let leader = leader.or_else(|| self.ranges.get(&start)?.1);
+        self.ranges.insert(start, (descriptor, leader));
+        dead
+    }
+
+    pub fn is_merged(&self, range: RangeId) -> bool {
+        self.merged.contains(&range)
+    }
+
+    /// The last range that begins before `key`.
+    pub fn before(&self, key: &Bytes) -> Option<&Descriptor> {
+        self.ranges.range::<Bytes, _>(..key).next_back().map(|(_, (descriptor, _))| descriptor)
     }
 
     /// Whether the map already says this, or something newer.
@@ -58,9 +81,10 @@ impl ClusterMap {
         })
     }
 
-    /// Whether the map has a later epoch of the range.
+    /// Whether the map has a later epoch of the range, or of its first key.
     pub fn is_superseded(&self, descriptor: &Descriptor) -> bool {
-        self.ranges.get(&descriptor.span.start).is_some_and(|(known, _)| known.epoch > descriptor.epoch)
+        let first = Span::point(descriptor.span.start.clone());
+        self.is_merged(descriptor.id) || self.overlapping(&first).any(|(known, _)| known.epoch > descriptor.epoch)
     }
 
     /// All ranges, in key order.
@@ -100,8 +124,6 @@ pub fn around<'m, V>(by_start: &'m BTreeMap<Bytes, V>, span: &Span) -> impl Iter
 
 #[cfg(test)]
 mod tests {
-    use base::RangeId;
-
     use super::*;
 
     fn range(id: u64, epoch: u64, start: &'static str, end: &'static str) -> Descriptor {
@@ -125,5 +147,17 @@ mod tests {
         assert!(!map.is_complete());
         map.put(range(1, 1, "", "a"), None);
         assert!(map.is_complete());
+    }
+
+    #[test]
+    fn a_range_that_was_merged_away_does_not_come_back() {
+        let mut map = ClusterMap::default();
+        for known in [range(2, 3, "a", "f"), range(3, 3, "f", "m"), range(4, 9, "m", "")] {
+            map.put(known, None);
+        }
+        assert_eq!(map.put(range(2, 4, "a", "t"), None), [RangeId(3)], "r4 was split off later");
+        map.put(range(2, 5, "a", "c"), None);
+        map.put(range(3, 3, "f", "m"), None);
+        assert_eq!(map.descriptors().map(|known| known.id.0).collect::<Vec<_>>(), [2, 4]);
     }
 }

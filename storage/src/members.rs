@@ -11,6 +11,8 @@ use std::collections::BTreeMap;
 use base::NodeId;
 use serde::{Deserialize, Serialize};
 
+use crate::version::{ClusterVersion, or_default};
+
 /// Copies of a range, where there are so many nodes.
 pub const COPIES: usize = 3;
 
@@ -22,6 +24,9 @@ pub struct Members {
     pub founders: Vec<NodeId>,
     /// Decommissioned nodes stay here, so that their ids are never used again.
     pub nodes: BTreeMap<NodeId, Member>,
+    /// Kept here, so that its changes are ordered with joins, and reach every node's disk and every gateway.
+    #[serde(deserialize_with = "or_default")]
+    pub cluster_version: ClusterVersion,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,6 +58,8 @@ pub enum MemberChange {
     Decommission(NodeId),
     /// Ends draining or decommissioning.
     Recommission(NodeId),
+    /// Keeps the version of the cluster as it is (`true`), or lets it be raised again.
+    HoldVersion(bool),
 }
 
 impl Members {
@@ -63,7 +70,12 @@ impl Members {
             nonce: None,
         };
         let nodes: BTreeMap<NodeId, Member> = nodes.iter().map(|node| (*node, member(node))).collect();
-        Members { version: 0, founders: nodes.keys().copied().collect(), nodes }
+        Members {
+            version: 0,
+            founders: nodes.keys().copied().collect(),
+            nodes,
+            cluster_version: ClusterVersion::default(),
+        }
     }
 
     pub fn state(&self, node: NodeId) -> Option<MemberState> {
@@ -105,6 +117,7 @@ impl Members {
     pub fn changed(&self, change: &MemberChange) -> Result<Members, String> {
         let (node, state) = match change {
             MemberChange::Join { node, address, nonce } => return self.joined(*node, address, *nonce),
+            MemberChange::HoldVersion(is_held) => return self.held(*is_held),
             MemberChange::Drain(node) => (*node, MemberState::Draining),
             MemberChange::Decommission(node) => (*node, MemberState::Decommissioning),
             MemberChange::Recommission(node) => (*node, MemberState::Active),
@@ -126,6 +139,20 @@ impl Members {
         let mut next = Members { version: self.version + 1, ..self.clone() };
         next.nodes.entry(node).and_modify(|member| member.state = state);
         next
+    }
+
+    pub(crate) fn with_cluster_version(&self, cluster_version: ClusterVersion) -> Members {
+        Members { version: self.version + 1, cluster_version, ..self.clone() }
+    }
+
+    fn held(&self, is_held: bool) -> Result<Members, String> {
+        match self.cluster_version {
+            current if current.is_held == is_held => Ok(self.clone()),
+            current if current.is_being_raised() => {
+                Err(format!("it is too late: the cluster is being raised to version {}", current.required))
+            }
+            current => Ok(self.with_cluster_version(ClusterVersion { is_held, ..current })),
+        }
     }
 
     fn joined(&self, node: NodeId, address: &str, nonce: u64) -> Result<Members, String> {
@@ -170,4 +197,16 @@ pub fn decommissioned(node: NodeId) -> String {
     format!(
         "{node} was decommissioned: its id and its data are never used again. Join with a new id and an empty directory"
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_list_from_before_versions_reads_as_it_is() {
+        let members = Members::founding(&[NodeId(1)], &BTreeMap::new()).with_state(NodeId(1), MemberState::Draining);
+        let old = postcard::to_stdvec(&(members.version, &members.founders, &members.nodes)).unwrap();
+        assert_eq!(postcard::from_bytes::<Members>(&old).unwrap(), members);
+    }
 }

@@ -2,17 +2,21 @@
 //!
 //! Everything here is encoded with `postcard`; variants are only ever appended.
 
-use base::{Monotonic, NodeId, RangeId};
+use base::{Monotonic, NodeId, RangeId, Span};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    check::CheckReport,
     cluster::{FenceOp, NodeStatus, RangeStatus, Stamp},
     job::{Finished, Job},
+    locality::Locality,
     log::LogRecord,
     members::{MemberChange, Members},
     placement::Move,
+    policy::Policies,
     range::Descriptor,
+    version::Version,
 };
 
 /// A request of a gateway (or of another node) to a node.
@@ -68,6 +72,26 @@ pub enum RequestBody {
     },
     /// Begins a move, as placement would. `Done` says that it has begun.
     Move(Move),
+    /// Lets the range be merged away, if it begins in `span`.
+    Unsplit {
+        range: RangeId,
+        epoch: u64,
+        span: Span,
+    },
+    /// The policies as the leader of the system range has them.
+    Policies,
+    /// Replaces them, unless they are of a later time. Answered with a timestamp once that is applied.
+    SetPolicies(Policies),
+    /// The requests of this connection come from there. Leaders go where their work comes from.
+    Origin(Locality),
+    /// Has the leader of a range begin to compare its copies. The answer is the report of the running check.
+    Check {
+        range: RangeId,
+    },
+    /// The reports of the checks that this node has led or leads, of one range or of all.
+    Checks {
+        range: Option<RangeId>,
+    },
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -104,6 +128,8 @@ pub enum ResponseBody {
     /// The request or its answer does not fit where it must go.
     TooLarge(String),
     Members(Members),
+    Policies(Policies),
+    Checks(Vec<CheckReport>),
 }
 
 /// Where an answer goes: a connection (or an in-process caller) of the shell.
@@ -118,6 +144,11 @@ pub enum Event {
     Request {
         client: ClientId,
         request: Request,
+    },
+    /// A client has connected that does not speak the newest version of this node. It holds up the cluster's until it is gone.
+    OldClient {
+        client: ClientId,
+        newest: Version,
     },
     /// The connection is gone: drop its parked requests.
     ClientGone {
@@ -135,6 +166,11 @@ pub enum Event {
     /// The flush asked for by `Effects::flush` with this sequence number has ended.
     Flushed {
         sequence: u64,
+    },
+    /// The size of the file system that holds the data, and the room in it; sent every few seconds.
+    DiskSpace {
+        total_bytes: u64,
+        available_bytes: u64,
     },
     /// One of `Effects::jobs` has ended.
     Finished(Box<Finished>),
@@ -164,6 +200,8 @@ pub struct Effects {
     pub said: Vec<(Level, String)>,
     /// Stored state is damaged: the shell logs it and stops the process.
     pub fatal: Option<String>,
+    /// The engine has found this node's disk damaged. Without `fatal` only a check has met the damage, and the node can go on.
+    pub damage: Option<String>,
 }
 
 /// How loud a line of the log is.
@@ -171,6 +209,7 @@ pub struct Effects {
 pub enum Level {
     Info,
     Warn,
+    Error,
 }
 
 #[derive(Debug)]
@@ -189,6 +228,7 @@ impl RequestBody {
             RequestBody::Evaluate { range, .. }
             | RequestBody::ReadClosed { range, .. }
             | RequestBody::Split { range, .. }
+            | RequestBody::Unsplit { range, .. }
             | RequestBody::TransferLeader { range, .. } => Some(*range),
             RequestBody::Move(order) => Some(order.range),
             _ => None,

@@ -25,6 +25,7 @@ use crate::{
     keys,
     map::ClusterMap,
     members::Members,
+    policy::Policies,
     range::{Descriptor, FIRST_USER_RANGE, apply::Applied},
     store::output::Target,
 };
@@ -48,6 +49,9 @@ pub struct SystemState {
     /// Under a key of its own; of version 0 and empty until the first change.
     #[serde(skip)]
     pub members: Members,
+    /// Under a key of their own.
+    #[serde(skip)]
+    pub policies: Policies,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -67,6 +71,8 @@ pub enum SystemCommand {
     },
     /// The next version of the list of members; without effect if another has come first.
     Members(Members),
+    /// Without effect if later ones have come first.
+    Policies(Policies),
 }
 
 impl Default for SystemState {
@@ -78,6 +84,7 @@ impl Default for SystemState {
             last_range: FIRST_USER_RANGE,
             map: ClusterMap::default(),
             members: Members::default(),
+            policies: Policies::default(),
         }
     }
 }
@@ -91,6 +98,7 @@ impl SystemState {
             None => SystemState::default(),
         };
         state.map = ClusterMap::load(reader)?;
+        state.policies = Policies::load(reader)?;
         if let Some(bytes) = reader.get(ColumnFamily::Meta, &keys::members())? {
             state.members =
                 postcard::from_bytes(&bytes).map_err(|error| Error::Corrupt(format!("members: {error}")))?;
@@ -109,6 +117,13 @@ impl SystemState {
                 self.last_range.0 += 1;
                 applied = Applied::RangeId(self.last_range);
             }
+            SystemCommand::Policies(policies) => {
+                if policies.as_of > self.policies.as_of {
+                    batch.put(ColumnFamily::Meta, keys::policies(), postcard::to_stdvec(&policies).map_err(corrupt)?);
+                    self.policies = policies;
+                }
+                return Ok(applied);
+            }
             SystemCommand::Members(members) => {
                 let is_next = members.version == self.members.version + 1;
                 if is_next {
@@ -122,7 +137,10 @@ impl SystemState {
                 let key = keys::map_entry(descriptor.id);
                 let value = postcard::to_stdvec(&(&descriptor, leader)).map_err(corrupt)?;
                 batch.put(ColumnFamily::Meta, key, value);
-                self.map.put(descriptor, Some(leader));
+                for merged in self.map.put(descriptor, Some(leader)) {
+                    batch.delete(ColumnFamily::Meta, keys::map_entry(merged));
+                    batch.put(ColumnFamily::Meta, keys::merged_range(merged), Vec::new());
+                }
                 return Ok(applied);
             }
         }

@@ -8,13 +8,16 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    check::{CheckId, CheckMessage},
     cluster::Stamp,
     engine::Entry,
     incarnation::{Introduction, Mark, Recognition},
     locality::Locality,
     members::Members,
-    placement::Move,
-    range::Descriptor,
+    placement::{Move, Sample},
+    range::{Descriptor, border::Borders},
+    store::MergeMessage,
+    version::Version,
 };
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -80,6 +83,8 @@ pub enum PeerMessage {
     },
     /// For a node whose heartbeat shows an older list.
     Members(Members),
+    /// For the leader of the system range: see `store::upgrades`.
+    Readiness(Readiness),
     /// This and the next three: see `store::mover`.
     Move(Move),
     WhatDoYouHold,
@@ -89,6 +94,41 @@ pub enum PeerMessage {
         range: RangeId,
         epoch: u64,
     },
+    Merge(MergeMessage),
+    /// The sender cannot take the entries that it is sent: see `store::replicas::overlap`.
+    SnapshotWanted {
+        range: RangeId,
+    },
+    /// This and the next: orders of placement besides [`PeerMessage::Move`].
+    Split {
+        range: RangeId,
+        key: Bytes,
+    },
+    Lead {
+        range: RangeId,
+        heir: NodeId,
+    },
+    /// For placement: see `store::demand`.
+    Samples(Vec<Sample>),
+    /// The leader of `term` has stepped down: its lease is over. See `store::failover`.
+    Resigned {
+        range: RangeId,
+        term: u64,
+        /// It is a candidate in the election. Not if it would not hear the votes.
+        stands_again: bool,
+    },
+    /// The sender's process lives, though its core is late with heartbeats.
+    Busy,
+    Check(CheckId, CheckMessage),
+}
+
+/// How far a node could follow if the version of the cluster were raised.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Readiness {
+    /// The newest version that the node and all of its clients speak.
+    pub ready_for: Version,
+    /// The node's disk refuses binaries that do not speak this one.
+    pub required: Version,
 }
 
 /// One Raft message with what leases need.
@@ -106,6 +146,8 @@ pub struct Envelope {
     /// With a leader's message, once an entry of its own term is committed: up to where its log is. Everything that was
     /// committed before lies below.
     pub committed: Option<u64>,
+    /// The ranges that entries of the message absorb, with their indexes.
+    pub absorbs: Vec<(u64, Descriptor)>,
 }
 
 /// A leader's promise: all that is ever written at or below `timestamp` in this range lies in the log at or before `index`.
@@ -129,11 +171,16 @@ pub struct Heartbeat {
     pub echo: Option<(u64, u64)>,
     /// The version of the sender's list of members.
     pub members_version: u64,
-    /// The term in which the sender leads the system range, if it does.
+    /// The term in which the sender serves the system range, if it does.
     pub oracle_term: Option<u64>,
     pub locality: Locality,
     /// The sender is about to stop, and wants no leaderships.
     pub is_stopping: bool,
+    /// This and the next: see `store::health`.
+    pub is_sick: bool,
+    pub disk_lag: u64,
+    /// The receiver has been silent for long, as the sender hears it.
+    pub misses_receiver: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -169,6 +216,7 @@ pub struct SnapshotHeader {
     /// What the snapshot covers: all entries up to this one, which is of `term`.
     pub index: u64,
     pub term: u64,
+    pub borders: Borders,
 }
 
 /// A piece of a snapshot. Pieces of one snapshot are numbered from 0 and put together in order.

@@ -8,14 +8,20 @@
 
 mod asks;
 pub mod audit;
+mod checks;
+mod demand;
+mod digests;
 pub mod events;
+mod failover;
 mod floors;
 mod flushes;
 mod graveyard;
+mod health;
 mod host;
 mod housekeeping;
 mod introductions;
 mod leaders;
+mod merger;
 mod mover;
 pub mod options;
 mod oracle_service;
@@ -27,6 +33,7 @@ mod replicas;
 mod requests;
 mod schedule;
 mod snapshots;
+mod upgrades;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -35,12 +42,13 @@ use std::{
 
 use base::{Monotonic, NodeId, RangeId, Rng};
 
+pub use merger::MergeMessage;
 pub use options::{Faults, Joined, Options};
 pub(crate) use recall::has_joined;
 
 use crate::{
     engine::{ColumnFamily, Engine, WriteBatch},
-    error::Result,
+    error::{Error, Result},
     evaluate::EvaluateFactory,
     job::Finished,
     keys,
@@ -48,15 +56,20 @@ use crate::{
     members::Members,
     message::{Effects, Event, ResponseBody},
     peer::{self, Envelope, Heartbeat, PeerMessage},
-    range::{Change, SYSTEM_RANGE, admin, apply::ReplicaState, inbound, replica::Replica},
+    placement::Survey,
+    range::{Change, SYSTEM_RANGE, admin, apply::ReplicaState, inbound, replica::Replica, shed::ShedSpans},
     store::{
         asks::Asks,
+        checks::{Checker, Checks},
+        demand::Demand,
         events::EventKind,
         flushes::Flushes,
         graveyard::Graveyard,
+        health::Health,
         host::Host,
         introductions::Introductions,
         leaders::Leaders,
+        merger::{Merger, Merges},
         mover::Mover,
         oracle_service::OracleService,
         output::{Target, Upcall},
@@ -65,6 +78,7 @@ use crate::{
         replicas::Replicas,
         schedule::Schedule,
         snapshots::Snapshots,
+        upgrades::Upgrades,
     },
 };
 
@@ -75,16 +89,21 @@ pub struct Store {
     host: Host,
     replicas: Replicas,
     peers: Peers,
+    health: Health,
     introductions: Introductions,
+    upgrades: Upgrades,
     oracle: OracleService,
     asks: Asks,
     snapshots: Snapshots,
     flushes: Flushes,
     leaders: Leaders,
-    /// Whether placement found anything to do when it last ran here.
-    are_ranges_moving: bool,
+    merges: Merges,
+    checks: Checks,
+    /// Empty unless the system range is led here.
+    survey: Survey,
+    demand: Demand,
     schedule: Schedule,
-    failed: Option<String>,
+    failed: Option<Error>,
 }
 
 /// The core from outside, for tests and logs.
@@ -101,6 +120,7 @@ pub struct ReplicaStatus {
     pub log_last: u64,
     pub requests: usize,
     pub is_asleep: bool,
+    pub is_frozen: bool,
 }
 
 impl Store {
@@ -116,21 +136,28 @@ impl Store {
         options.validate()?;
         let mut states = load_states(&*engine)?;
         let graveyard = Graveyard::load(&*engine)?;
+        // As a last resort a bad copy is better than none.
+        let shed = if options.accept_lost_writes { ShedSpans::default() } else { ShedSpans::load(&*engine)? };
         let introductions = Introductions::open(&options, &mut loaded, &states, rng.next_u64())?;
         let members = introductions.members(&options);
         if states.is_empty() && graveyard.is_empty() && !introductions.remembers_members() {
             states = bootstrap(&options, &*engine)?;
         }
         let mut store = Store {
-            replicas: Replicas::new(factory, graveyard),
+            replicas: Replicas::new(factory, graveyard, shed),
             peers: Peers::default(),
+            health: Health::default(),
             introductions,
+            upgrades: Upgrades::default(),
             oracle: OracleService::default(),
             asks: Asks::new(rng.next_u64()),
             snapshots: Snapshots::new(rng.next_u64()),
             flushes: Flushes::new(now),
             leaders: Leaders::default(),
-            are_ranges_moving: false,
+            merges: Merges::default(),
+            checks: Checks::default(),
+            survey: Survey::default(),
+            demand: Demand::new(now),
             schedule: Schedule::new(now),
             host: Host::new(options, members, engine, rng, now),
             failed: None,
@@ -161,11 +188,12 @@ impl Store {
         if self.failed.is_none() {
             let result = events.into_iter().try_for_each(|event| self.handle(event)).and_then(|()| self.settle());
             if let Err(error) = result {
-                self.failed = Some(error.to_string());
+                self.failed = Some(error);
             }
         }
-        if self.failed.is_some() {
-            return Effects { fatal: self.failed.clone(), ..Effects::default() };
+        if let Some(error) = &self.failed {
+            let damage = matches!(error, Error::Damaged(_)).then(|| error.to_string());
+            return Effects { fatal: Some(error.to_string()), damage, ..Effects::default() };
         }
         self.effects()
     }
@@ -201,7 +229,13 @@ impl Store {
                 .replicas
                 .admit(client, request, &mut self.host)
                 .map_or(Ok(()), |request| self.request(client, request)),
+            Event::OldClient { client, newest } => {
+                self.upgrades.old_client(client, newest);
+                Ok(())
+            }
             Event::ClientGone { client } => {
+                self.demand.forget(client);
+                self.upgrades.client_gone(client);
                 let ranges = self.replicas.awake_ids();
                 ranges.into_iter().try_for_each(|range| {
                     self.replicas.with(range, &mut self.host, |replica, cx| replica.client_gone(client, cx))
@@ -209,12 +243,19 @@ impl Store {
             }
             Event::Peer { from, message } => self.peer(from, &message),
             Event::Persisted { sequence } => {
+                self.health.persisted(sequence);
                 self.introductions.persisted(sequence, &mut self.replicas, &mut self.host);
                 self.replicas.persisted(sequence, &mut self.host);
                 self.replicas.flushed(self.flushes.completed(), &mut self.host)
             }
             Event::Flushed { sequence } => {
-                self.flushes.flushed(sequence, &self.snapshots, &self.peers, &mut self.replicas, &mut self.host)
+                self.flushes.flushed(sequence, &self.snapshots, &self.peers, &mut self.replicas, &mut self.host)?;
+                self.merger().flushed();
+                Ok(())
+            }
+            Event::DiskSpace { total_bytes, available_bytes } => {
+                self.health.note_space(total_bytes, available_bytes);
+                Ok(())
             }
             Event::Finished(finished) => self.finished(*finished),
             Event::Stopping => {
@@ -237,6 +278,15 @@ impl Store {
             }
             Finished::Staged { range, arrival } => {
                 self.snapshots.staged(range, arrival, &mut self.replicas, &mut self.host)
+            }
+            Finished::Measured { range, term, token, fits } => self.merger().measured(range, (term, token), fits),
+            Finished::Offered { to, offer } => {
+                self.merger().send(to, MergeMessage::Offer(offer));
+                Ok(())
+            }
+            Finished::Hashed { id, hashed } => {
+                self.checker().hashed(id, hashed);
+                Ok(())
             }
             Finished::Restored { range } => self.replicas.with(range, &mut self.host, |replica, cx| {
                 replica.restore_written(cx);
@@ -294,8 +344,21 @@ impl Store {
             }
             PeerMessage::Sleep { range, term, index } => replicas.leader_sleeps(from, range, (term, index), host),
             PeerMessage::Wake { range } => replicas.wake(range, host),
+            PeerMessage::Resigned { range, term, stands_again } => {
+                failover::resigned(from, (range, term), stands_again, &self.peers, replicas, host)
+            }
+            PeerMessage::Busy => {}
             PeerMessage::Members(members) => introductions.adopt(members, replicas, host)?,
+            PeerMessage::Readiness(readiness) => self.upgrades.heard(from, readiness, host.now),
             PeerMessage::Move(order) => _ = self.mover().begin(order),
+            PeerMessage::Split { range, key } => self.split_as_ordered(range, key)?,
+            PeerMessage::Lead { range, heir } => {
+                self.leaders.hand_to(range, heir, introductions, &self.peers, replicas, host)?;
+            }
+            PeerMessage::Samples(samples) if oracle.is_leading() => {
+                samples.into_iter().for_each(|sample| self.survey.sampled(sample, host.now));
+            }
+            PeerMessage::Samples(_) => {}
             PeerMessage::WhatDoYouHold => {
                 // A new learner may be ahead of the map.
                 let held = replicas.iter().map(Replica::id).filter(|range| !snapshots.is_arriving(*range));
@@ -303,6 +366,9 @@ impl Store {
             }
             PeerMessage::Holding(held) => self.mover().judge_holding(from, &held),
             PeerMessage::Removed { range, epoch } => self.mover().removed(range, epoch)?,
+            PeerMessage::Merge(message) => self.merger().receive(from, message)?,
+            PeerMessage::SnapshotWanted { range } => snapshots.wanted(range, from, replicas, host),
+            PeerMessage::Check(id, message) => self.checker().receive(from, id, message)?,
         }
         Ok(())
     }
@@ -310,8 +376,8 @@ impl Store {
     fn heartbeat(&mut self, from: NodeId, heartbeat: &Heartbeat) {
         self.introductions.heard_mark(from, heartbeat.mark, heartbeat.votes, &mut self.host);
         self.peers.heartbeat(from, heartbeat, self.host.now);
-        if let Some(term) = heartbeat.oracle_term {
-            self.replicas.heard_oracle(term, from);
+        if heartbeat.oracle_term.is_some_and(|term| self.replicas.heard_oracle(term, from)) {
+            self.asks.repeat(&mut self.oracle, &mut self.replicas, &mut self.host);
         }
         if heartbeat.members_version < self.host.members.version {
             self.host.out.messages.push((from, PeerMessage::Members(self.host.members.clone())));
@@ -319,8 +385,18 @@ impl Store {
     }
 
     fn mover(&mut self) -> Mover<'_> {
-        let Store { replicas, peers, introductions, host, .. } = self;
-        Mover { replicas, peers, introductions, host }
+        let Store { replicas, peers, introductions, survey, host, .. } = self;
+        Mover { replicas, peers, introductions, survey, host }
+    }
+
+    fn merger(&mut self) -> Merger<'_> {
+        let Store { merges, replicas, oracle, peers, flushes, checks, host, .. } = self;
+        Merger { merges, replicas, oracle, peers, flushes, checks, host }
+    }
+
+    fn checker(&mut self) -> Checker<'_> {
+        let Store { checks, replicas, peers, introductions, host, .. } = self;
+        Checker { checks, replicas, peers, introductions, host }
     }
 
     fn raft_messages(&mut self, from: NodeId, incarnations: (u64, u64), envelopes: Vec<Envelope>) -> Result<()> {
@@ -338,6 +414,11 @@ impl Store {
                 return Ok(());
             }
             self.replicas.create_late(range, None, self.introductions.amnesia(range), &mut self.host)?;
+        }
+        if self.replicas.is_overtaken(&envelope) {
+            self.host.out.count("merges_overtaken");
+            self.host.out.messages.push((from, PeerMessage::SnapshotWanted { range }));
+            return Ok(());
         }
         // An echo answers one of the leader's last heartbeats, and is no news.
         if envelope.echo.is_none() && self.replicas.is_asleep(range) {
@@ -358,6 +439,7 @@ impl Store {
             while let Some(upcall) = self.host.out.upcalls.pop_front() {
                 self.upcall(upcall)?;
             }
+            self.replicas.make_room(&mut self.host)?;
             self.serve_stamps();
             let system = self.replicas.system().map(|system| &system.members);
             if let Some(members) = system.filter(|members| members.version > self.host.members.version).cloned() {
@@ -380,19 +462,29 @@ impl Store {
             Upcall::Serving(range) => {
                 self.host.out.count("leaderships_serving");
                 self.host.note(EventKind::LeaderGained, Some(range), None);
+                if range == SYSTEM_RANGE {
+                    // Other new leaders wait for a timestamp, here and elsewhere.
+                    self.peers.send_heartbeats(&self.introductions, &self.replicas, &mut self.host);
+                    self.asks.repeat(&mut self.oracle, &mut self.replicas, &mut self.host);
+                }
             }
             Upcall::Unled(range) => {
                 self.host.note(EventKind::LeaderLost, Some(range), None);
                 if range == SYSTEM_RANGE {
                     self.oracle.unlead(&self.replicas, &mut self.host);
+                    self.survey = Survey::default();
                 }
             }
             Upcall::Split(split) => {
-                let amnesia = self.introductions.amnesia(split.child.id);
+                let amnesia = self.introductions.amnesia(split.child.descriptor.id);
                 self.replicas.split_applied(*split, amnesia, &mut self.host)?;
             }
+            Upcall::BorderChanged(range) => self.merger().advance(range)?,
+            Upcall::Absorbed { range, right } => self.merger().absorbed(range, &right),
             Upcall::SystemApplied { target, range_id } => self.system_applied(target, range_id)?,
             Upcall::SnapshotWanted { range, to } => self.snapshots.wanted(range, to, &self.replicas, &mut self.host),
+            Upcall::CheckWanted(range) => self.checker().request(Target::Nobody, range),
+            Upcall::Captured(capture) => self.checker().captured(capture),
             Upcall::Changed { range, change, epoch } => self.changed(range, change, epoch),
             Upcall::MembersApplied { target, is_next } => {
                 // A change that came second is asked for again, and then judged by the list that came first.
@@ -421,6 +513,7 @@ impl Store {
 
     fn effects(&mut self) -> Effects {
         self.answer_range_changed();
+        failover::withhold_hints(&self.peers, &mut self.host);
         let flush = self.flushes.begin(&mut self.replicas, &mut self.host);
         let mut effects =
             Effects { flush, may_stop: std::mem::take(&mut self.host.out.may_stop), ..Effects::default() };
@@ -443,6 +536,7 @@ impl Store {
         effects.members = std::mem::take(&mut self.host.out.members_changed).then(|| self.host.members.clone());
         effects.replies = std::mem::take(&mut self.host.out.replies);
         effects.jobs = std::mem::take(&mut self.host.out.jobs);
+        effects.damage = self.host.out.damage.take();
         effects.said = std::mem::take(&mut self.host.out.said);
         effects
     }
@@ -500,5 +594,6 @@ fn replica_status(replica: &Replica, is_asleep: bool) -> ReplicaStatus {
         log_last: replica.log().last(),
         requests: replica.requests_len(),
         is_asleep,
+        is_frozen: replica.is_frozen(),
     }
 }

@@ -413,3 +413,34 @@ async fn a_directory_belongs_to_one_node() {
     assert!(matches!(start(1, "b", dir.path()), Err(Error::Refused(_))));
     start(1, "a", dir.path()).expect("start").shutdown().expect("shutdown");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_founder_does_not_start_without_the_others() {
+    let mut nodes = Nodes::start(3);
+    nodes.client.append("k", 1).await;
+    let leader = nodes.client.leader(RangeId(2)).await;
+    nodes.kill(leader);
+    let mut options = nodes.options(leader);
+    (options.listen, options.store.nodes) = ("127.0.0.1:0".parse().expect("address"), vec![leader]);
+    let refusal = Node::start(options, factory()).err().expect("it is refused");
+    assert!(refusal.to_string().contains("--peers"), "{refusal}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_directory_is_opened_only_by_a_binary_that_speaks_its_version() {
+    let dir = TempDir::new().expect("temporary directory");
+    let start = |versions: &str| {
+        let mut options = NodeOptions::new(NodeId(1), "127.0.0.1:0".parse().expect("address"), BTreeMap::new());
+        options.data_dir = Some(dir.path().to_path_buf());
+        options.store.versions = versions.parse().expect("versions");
+        Node::start(options, factory()).and_then(Node::shutdown).map_err(|error| error.to_string())
+    };
+    // As the builds before version 6 have left it.
+    let (identity, unversioned) = (dir.path().join("IDENTITY"), "cluster \"locus\"\nnode 1\n");
+    std::fs::write(&identity, unversioned).expect("write");
+    assert!(start("7-8").is_err_and(|said| said.starts_with("this binary is too new")));
+    assert_eq!(start("6"), Ok(()));
+    assert_eq!(std::fs::read_to_string(&identity).expect("read"), format!("{unversioned}version 6\n"));
+    std::fs::write(&identity, format!("{unversioned}version 7\n")).expect("write");
+    assert!(start("6").is_err_and(|said| said.starts_with("this binary is too old")));
+}

@@ -10,6 +10,12 @@
 //! - `crash nN`, `start nN`, `wipe nN`, `pause nN MS`, `isolate nN`, `cut nA nB`, `heal`: faults; `stopping nN`: announces a stop
 //! - `join nN`, `drain nN`, `decommission nN`, `recommission nN`: changes of the members, which start a node that has joined;
 //!   `replicas`: the members, and who holds and leads each range
+//! - `unsplit KEY`: a request; `until frozen`: lets time pass until a range is; `load key|sequence|spread MS`: 80 writes a second
+//! - `ranges`: what their leaders say of them; `compare`: whether all copies are equal, and no node has other keys
+//! - `check rN`: a request; `checks`: the last check of each range, and the ERROR lines since; `corrupt nN KEY`: a fault;
+//!   `stored KEY`: what each node's engine holds
+//! - `install nN VERSION`: restarts a node with a binary that speaks up to that version; `hold`, `unhold`: requests about the version
+//!   of the cluster; `versions`: what each node knows of it, and who was refused
 //! - `status`: ranges, who leads them, and what each replica has applied
 
 use std::{collections::BTreeMap, error::Error, fmt::Write, path::Path, time::Duration};
@@ -18,14 +24,16 @@ use base::{NodeId, RangeId, Span, Timestamp};
 use bytes::Bytes;
 use goldenscript::{Command, Context, Runner};
 use storage::{
-    Descriptor, FenceOp, MemberChange, Members,
+    Descriptor, FenceOp, MemberChange, Members, Version,
+    check::CheckReport,
     message::{ClientId, RequestBody, ResponseBody},
+    store::audit,
 };
 use test_each_file::test_each_path;
 
 use crate::world::{
-    World,
-    toy::{Toy, decode_list},
+    Node, World,
+    toy::{self, Toy, decode_list},
 };
 
 test_each_path! { in "./storage/tests/scripts/range" as scripts => run }
@@ -46,14 +54,17 @@ struct Script {
 impl Script {
     /// Without `close_after` nothing happens while nobody asks for anything.
     fn new(nodes: u64, close_after: Option<Duration>) -> Script {
-        let world = World::new(1, nodes, |options| {
+        let mut world = World::new(1, nodes, |options| {
             options.close_after = close_after;
             options.spread_leaders = false;
             options.log_bytes_max = 4 << 10;
             options.split_bytes = 64 << 10;
+            options.split_load = Some(50);
+            options.merge_after = Some(Duration::from_secs(30));
             options.snapshot_chunk_bytes = 256;
             options.snapshot_buffer_bytes = 512;
         });
+        world.alarms = Some(Vec::new());
         Script { world, next_request: 0, ranges: BTreeMap::new(), stamps: Vec::new() }
     }
 
@@ -93,6 +104,10 @@ impl Script {
                 RequestBody::Fence { op }
             }
             "split" => RequestBody::Split { range: self.range_of(&key()?).0, key: key()? },
+            "unsplit" => {
+                let (range, epoch) = self.range_of(&key()?);
+                RequestBody::Unsplit { range, epoch, span: Span::point(key()?) }
+            }
             "transfer" => {
                 let range = RangeId(args.first().ok_or("which range?")?.trim_start_matches('r').parse()?);
                 RequestBody::TransferLeader { range, to: NodeId(node(args.get(1))?) }
@@ -109,6 +124,10 @@ impl Script {
                 };
                 RequestBody::Members { change: Some(change) }
             }
+            "check" => RequestBody::Check {
+                range: RangeId(args.first().ok_or("which range?")?.trim_start_matches('r').parse()?),
+            },
+            "hold" | "unhold" => RequestBody::Members { change: Some(MemberChange::HoldVersion(name == "hold")) },
             "lookup" => RequestBody::Lookup { key: key()?, limit: 10 },
             _ => return Ok(None),
         }))
@@ -122,6 +141,9 @@ impl Script {
             "crash" => self.world.crash(node(args.first())?),
             "stopping" => self.world.announce_stop(node(args.first())?),
             "start" => self.world.start(node(args.first())?),
+            "install" => {
+                self.world.install(node(args.first())?, Version(args.get(1).ok_or("which version?")?.parse()?))
+            }
             "wipe" => self.world.wipe(node(args.first())?),
             "copy" => self.world.copy(node(args.first())?),
             "old" => self.world.put_back(node(args.first())?),
@@ -132,10 +154,60 @@ impl Script {
                 let (a, b) = (node(args.first())?, node(args.get(1))?);
                 self.world.cut.extend([(a, b), (b, a)]);
             }
+            "corrupt" => self.world.corrupt(node(args.first())?, args.get(1).ok_or("which key?")?.as_bytes()),
             "heal" => self.world.heal(),
+            "load" => self.load(args.first().ok_or("which?")?, args.get(1).ok_or("how long?")?.parse()?),
+            "until" => {
+                let is_frozen = |world: &World| {
+                    world.holders().values().flat_map(|holder| &holder.replicas).any(|replica| replica.is_frozen)
+                };
+                self.world.run_until(Duration::from_secs(10), is_frozen).then_some(()).ok_or("nothing has frozen")?;
+            }
             name => return Err(format!("unknown command {name}").into()),
         }
         Ok(())
+    }
+
+    fn load(&mut self, pattern: &str, millis: u64) {
+        for round in 0..millis * 80 / 1000 {
+            let key = Bytes::from(match pattern {
+                "key" => "k50".to_owned(),
+                "sequence" => format!("s{round:04}"),
+                _ => format!("k{:02}", self.world.rng.below(100)),
+            });
+            let holders = self.world.holders();
+            let leader = holders.iter().find_map(|(node, holder)| {
+                let mut led = holder.replicas.iter().filter(|replica| replica.is_leader);
+                led.find_map(|replica| replica.descriptor.clone().filter(|range| range.span.contains(&key)))
+                    .zip(Some(*node))
+            });
+            if let Some((range, node)) = leader {
+                let command = Toy::Fill { key, bytes: 1 }.encode();
+                let body = RequestBody::Evaluate { range: range.id, epoch: range.epoch, command };
+                self.world.request(node.0, ClientId(0), 0, 1000, body);
+            }
+            self.world.run(Duration::from_micros(12_500));
+        }
+        self.world.run(Duration::from_millis(50));
+        self.world.replies.clear();
+    }
+
+    fn ranges(&mut self) -> String {
+        for node in 1..=self.world.nodes.len() as u64 {
+            self.world.request(node, ClientId(0), 0, 1000, RequestBody::LocalRanges);
+        }
+        self.world.run(Duration::from_millis(2));
+        let mut rows = BTreeMap::new();
+        for (.., body) in self.world.replies.extract_if(.., |reply| reply.1 == ClientId(0)) {
+            let ResponseBody::Ranges(ranges) = body else { continue };
+            for range in ranges {
+                let border = if range.is_pinned { "pinned" } else { "loose" };
+                let hot = range.hot.map(|hot| format!(", hot: {hot:?}")).unwrap_or_default();
+                let row = format!("{}, {border}{hot}\n", show_descriptor(&range.descriptor));
+                rows.insert(range.descriptor.span.start, row);
+            }
+        }
+        rows.into_values().collect()
     }
 
     fn answers(&mut self, awaited: u64) -> String {
@@ -184,8 +256,32 @@ impl Script {
                 self.world.welcome(&members);
                 show_members(&members)
             }
+            ResponseBody::Checks(reports) => list(reports.iter().map(show_check)),
             other => format!("{other:?}"),
         }
+    }
+
+    fn checks(&mut self) -> String {
+        let client = ClientId(u64::MAX);
+        for node in 1..=self.world.nodes.len() as u64 {
+            self.world.request(node, client, 0, 100, RequestBody::Checks { range: None });
+        }
+        self.world.run(Duration::from_millis(2));
+        let mut reports = Vec::new();
+        for (.., body) in self.world.replies.extract_if(.., |reply| reply.1 == client) {
+            let ResponseBody::Checks(of_node) = body else { panic!("{body:?}") };
+            reports.extend(of_node);
+        }
+        reports.sort_by_key(|report| report.id);
+        let latest: BTreeMap<RangeId, String> = reports.iter().map(|it| (it.id.range, show_check(it))).collect();
+        let alarms = self.world.alarms.replace(Vec::new()).into_iter().flatten().map(|alarm| format!("ERROR {alarm}"));
+        alarms.chain(latest.into_values()).map(|line| line + "\n").collect()
+    }
+
+    fn stored(&self, key: &str) -> String {
+        let stored =
+            |(id, node): (&u64, &Node)| format!("n{id} {:?}", toy::read(&*node.engine, key.as_bytes()).unwrap());
+        list(self.world.nodes.iter().map(stored))
     }
 
     fn replicas(&self) -> String {
@@ -198,6 +294,17 @@ impl Script {
         }
         let rows = rows.into_iter().map(|(range, nodes)| format!("{range}: {}\n", nodes.join(", ")));
         format!("{}\n{}", show_members(&self.world.members), rows.collect::<String>())
+    }
+
+    fn versions(&mut self) -> String {
+        let mut lines = std::mem::take(&mut self.world.outdated);
+        for (id, node) in &self.world.nodes {
+            let Some(cluster) = node.store.as_ref().map(|store| store.members().cluster_version) else { continue };
+            let (binary, held) = (node.versions, if cluster.is_held { ", held" } else { "" });
+            lines
+                .push(format!("n{id} speaks {binary}: active {}, required {}{held}", cluster.active, cluster.required));
+        }
+        lines.join("\n")
     }
 
     fn status(&self) -> String {
@@ -249,7 +356,12 @@ impl Runner for Script {
         args.reject_next()?;
         match command.name.as_str() {
             "status" => return Ok(self.status()),
+            "versions" => return Ok(self.versions()),
             "replicas" => return Ok(self.replicas()),
+            "ranges" => return Ok(self.ranges()),
+            "compare" => return Ok(audit::divergence(&self.world.holders())?.unwrap_or("all copies are equal".into())),
+            "checks" => return Ok(self.checks()),
+            "stored" => return Ok(self.stored(words.first().ok_or("which key?")?)),
             _ => {}
         }
         let Some(body) = self.request(&command.name, &words)? else {
@@ -284,6 +396,12 @@ fn node(name: Option<&String>) -> Result<u64, Box<dyn Error>> {
 
 fn show_descriptor(descriptor: &Descriptor) -> String {
     format!("{} epoch {} {:?}", descriptor.id, descriptor.epoch, descriptor.span)
+}
+
+fn show_check(report: &CheckReport) -> String {
+    format!("{} at index {} {}: {}", report.id.range, report.id.index, report.outcome.name(), report.detail())
+        .trim_end_matches(": ")
+        .to_owned()
 }
 
 fn show_members(members: &Members) -> String {

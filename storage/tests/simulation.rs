@@ -1,8 +1,13 @@
 //! Random faults against three stores with the toy evaluator, and a check of what clients saw: every list only grows,
 //! acknowledged items survive, reads are never stale, all replicas end up equal. In [`moves`] members and replicas come and go.
 
+mod checks;
+mod failover;
+mod merges;
 mod moves;
+mod policies;
 mod splits;
+mod upgrades;
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -38,7 +43,7 @@ fn the_same_seed_takes_the_same_way() {
     }
 }
 
-/// Leaders end up where they belong, one node leads no more than its share, and they stay there.
+/// Each node ends up leading its share, and the leaders stay.
 #[test]
 fn leaders_are_spread_and_stay() {
     let mut world = World::new(7, 3, |_| {});
@@ -60,8 +65,7 @@ fn leaders_are_spread_and_stay() {
         leaders
     };
     let spread = leaders(&world);
-    let expected: Vec<_> = (1..=6).map(|id| (RangeId(id), id % 3 + 1)).collect();
-    assert_eq!(spread, expected);
+    assert_eq!([1, 2, 3].map(|node| spread.iter().filter(|(_, leader)| *leader == node).count()), [2; 3]);
     let transfers = |world: &World| -> u64 {
         (1..=3).filter_map(|node| world.store(node)?.counters().get("leader_transfers").copied()).sum()
     };
@@ -94,6 +98,11 @@ fn finds_serving_after_the_lease() {
 }
 
 #[test]
+fn finds_a_promise_that_is_shorter_than_the_lease() {
+    finds(Faults { short_promise: true, ..Faults::default() });
+}
+
+#[test]
 fn finds_reused_timestamps() {
     finds(Faults { reuse_timestamps_after_failover: true, ..Faults::default() });
 }
@@ -123,6 +132,14 @@ struct Outcome {
     problems: Vec<String>,
     acknowledged: u64,
     trace: u64,
+    /// Of the nodes that run at the end.
+    counters: Vec<BTreeMap<&'static str, u64>>,
+}
+
+impl Outcome {
+    fn counted(&self, name: &str) -> u64 {
+        self.counters.iter().filter_map(|counters| counters.get(name)).sum()
+    }
 }
 
 fn simulate(seed: u64, faults: Faults) -> Outcome {
@@ -144,7 +161,8 @@ fn play(mut run: Run, nemesis: fn(&mut Run), repair: fn(&mut Run)) -> Outcome {
     }
     repair(&mut run);
     run.finish();
-    Outcome { problems: run.problems, acknowledged: run.acknowledged, trace: run.world.trace }
+    let counters = run.world.nodes.values().filter_map(|node| Some(node.store.as_ref()?.counters().clone())).collect();
+    Outcome { problems: run.problems, acknowledged: run.acknowledged, trace: run.world.trace, counters }
 }
 
 /// Isolation, healing, pauses, weather, transfers, splits, and all nodes without power: see [`Run::nemesis`].

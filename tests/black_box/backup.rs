@@ -10,7 +10,7 @@ use std::{
 use futures::future::{join, join_all};
 use tokio_postgres::Client;
 
-use crate::common::{LOCUS, Server, column, connect, eventually, one, rows, state};
+use crate::common::{Demo, LOCUS, Server, column, connect, eventually, one, rows, signal, state};
 
 const BANK: &str = "
     CREATE ROLE teller;
@@ -114,6 +114,67 @@ async fn every_moment_of_a_bank_comes_back_in_another_cluster() {
         assert_eq!(one(&restored, WRONG).await, "0");
         assert_eq!(one(&restored, "SELECT nextval('transfers_id_seq') > max(id) FROM transfers").await, "t");
     }
+}
+
+/// Returns true if a file in the directory, at any depth, has this text.
+fn holds(directory: &Path, text: &str) -> bool {
+    Command::new("grep").args(["-rqsaF", text]).arg(directory).status().expect("grep runs").success()
+}
+
+#[tokio::test]
+async fn a_continuous_backup_outlives_its_gateway() {
+    let (demo, directory) =
+        (Demo::start(&["--nodes", "1", "--gateways", "2", "--empty"]), tempfile::tempdir().unwrap());
+    let urls = [0, 1].map(|number| demo.report["sql_urls"][number].as_str().unwrap().to_owned());
+    let (location, key) = (format!("file://{}/live", directory.path().display()), directory.path().join("key"));
+    let first = connect(&urls[0]).await;
+    first.batch_execute(BANK).await.unwrap();
+    let start = format!("BACKUP DATABASE locus TO '{location}' WITH (continuous, every '500ms', passphrase 'sesame')");
+    first.batch_execute(&start).await.unwrap();
+    let working = async || {
+        let gateway = column(&first, "SELECT gateway FROM locus.backups WHERE gateway IS NOT NULL").await.pop()?;
+        urls.iter().position(|url| url.contains(&format!("@{gateway}/")))
+    };
+    let doomed = eventually("a gateway is at the backup", working).await;
+    let (url, client) = (&urls[1 - doomed], connect(&urls[1 - doomed]).await);
+
+    let has_begun = "SELECT clock_timestamp() > restorable_from FROM locus.backups";
+    eventually("the clock is past the full backup", async || (one(&client, has_begun).await == "t").then_some(()))
+        .await;
+
+    let changes = [
+        "UPDATE accounts SET balance = 0 WHERE id < 10; INSERT INTO transfers (source, target) VALUES (1, 2)",
+        "DELETE FROM accounts WHERE id > 50; ALTER TABLE transfers ADD COLUMN amount int DEFAULT 3",
+        "TRUNCATE transfers; INSERT INTO transfers (source, target) VALUES (3, 4)",
+    ];
+    let mut moments = Vec::new();
+    for change in changes {
+        client.batch_execute(change).await.unwrap();
+        let moment = one(&client, "SELECT clock_timestamp()").await;
+        let is_covered = format!("SELECT restorable_until >= '{moment}' FROM locus.backups");
+        let is_over = format!("SELECT 1 AS OF SYSTEM TIME '{moment}'");
+        eventually("the moment is over", async || client.batch_execute(&is_over).await.ok()).await;
+        // The gateway is killed after the first change, and the others are made before its lease is over.
+        if moments.len() != 1 {
+            eventually("it is covered", async || (one(&client, &is_covered).await == "t").then_some(())).await;
+        }
+        if moments.is_empty() {
+            signal(demo.pid("gateway", doomed as u64 + 1), "KILL");
+        }
+        moments.push(moment);
+    }
+
+    for (number, moment) in moments.iter().enumerate() {
+        let from = format!("'{location}' AS OF SYSTEM TIME '{moment}' WITH (passphrase 'sesame')");
+        client.batch_execute(&format!("RESTORE DATABASE at{number} FROM {from}")).await.unwrap();
+        let restored = connect(&of_database(url, &format!("at{number}"))).await;
+        assert_eq!(one(&restored, STATE).await, state_at(&client, moment).await, "{moment}");
+    }
+    fs::write(&key, "sesame\n").unwrap();
+    assert!(verify(&location, &key).status.success());
+    assert!(holds(&demo.directory, &location) && !holds(&demo.directory, "sesame"));
+    client.batch_execute(&format!("BACKUP STOP '{location}'")).await.unwrap();
+    assert_eq!(one(&client, "SELECT count(*) FROM locus.backups").await, "0");
 }
 
 #[tokio::test]

@@ -35,7 +35,12 @@ pub struct Process(Child, pub SocketAddr);
 impl Process {
     pub fn start(arguments: &[&str], says: &str) -> Process {
         let mut command = Command::new(LOCUS);
-        command.args(arguments).arg("--stop-with-stdin").env_remove("LOCUS_LOG");
+        command.args(arguments);
+        Process::spawn(command, says)
+    }
+
+    pub fn spawn(mut command: Command, says: &str) -> Process {
+        command.arg("--stop-with-stdin").env_remove("LOCUS_LOG");
         let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("locus runs");
         let lines = BufReader::new(child.stdout.take().expect("a pipe")).lines().map_while(Result::ok);
         let line = lines.into_iter().find(|line| line.starts_with(says)).expect("it says where it listens");

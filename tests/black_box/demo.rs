@@ -196,12 +196,8 @@ async fn the_past_is_read_from_followers() {
 async fn a_node_that_does_not_start_is_told() {
     let demo = Demo::start(&["--nodes", "3", "--empty"]);
     signal(demo.pid("node", 1), "KILL");
-    let log = demo.directory.join("node-1/log");
-    let segment = fs::read_dir(log)
-        .unwrap()
-        .map(|entry| entry.unwrap().path())
-        .find(|path| path.ends_with("0000000000000001.log"));
-    fs::write(segment.unwrap(), "nothing that was ever written").unwrap();
+    // Of a damaged log or engine it would cure itself.
+    fs::write(demo.directory.join("node-1/IDENTITY"), "nothing that was ever written").unwrap();
     let output = demo.try_up(&[]);
     let said = String::from_utf8_lossy(&output.stderr);
     assert!(!output.status.success() && said.contains("node 1 did not start"), "{said}");

@@ -5,24 +5,31 @@ use std::{
     io::{Read, Write},
     net::{SocketAddr, TcpListener, TcpStream},
     process::{Command, Output, Stdio},
+    sync::Arc,
 };
 
+use base::Runtime;
 use serde_json::Value;
+use storage::{
+    Cluster, Policies,
+    router::{Router, RouterOptions},
+    shell::{TcpClient, TokioRuntime, Transport},
+};
 
 use crate::{
     between::{CLUSTER, Process},
-    common::{LOCUS, column, connect, eventually, one},
+    common::{LOCUS, PATIENCE, column, connect, eventually, one},
 };
 
 /// Where nodes keep their data and listen; node N has `addresses[N]`.
-struct Site {
+pub struct Site {
     directory: tempfile::TempDir,
     addresses: Vec<SocketAddr>,
     security: Vec<String>,
 }
 
 impl Site {
-    fn new(is_secure: bool) -> Site {
+    pub fn new(is_secure: bool) -> Site {
         let directory = tempfile::tempdir().expect("a directory");
         let listeners: Vec<TcpListener> =
             (0..7).map(|_| storage::shell::listen_on_lasting_port([127, 0, 0, 1].into()).expect("a port")).collect();
@@ -31,20 +38,24 @@ impl Site {
         Site { directory, addresses, security: if is_secure { vec![secrets] } else { Vec::new() } }
     }
 
-    fn list(&self, ids: &[usize]) -> String {
+    pub fn list(&self, ids: &[usize]) -> String {
         ids.iter().map(|id| format!("{id}={}", self.addresses[*id])).collect::<Vec<_>>().join(",")
+    }
+
+    pub fn data(&self, place: usize) -> std::path::PathBuf {
+        self.directory.path().join(format!("node-{place}"))
     }
 
     /// The command line of node `id` in the place of node `place`.
     fn command(&self, id: usize, place: usize, cluster: &str, more: &[&str]) -> Vec<String> {
-        let data = self.directory.path().join(format!("node-{place}"));
+        let data = self.data(place);
         let line =
             format!("node --id {id} --listen {} --data {} --cluster {cluster}", self.addresses[place], data.display());
         let security = self.security.first().map_or("--insecure", String::as_str);
         line.split(' ').chain([security]).chain(more.iter().copied()).map(str::to_owned).collect()
     }
 
-    fn start(&self, id: usize, more: &[&str]) -> Process {
+    pub fn start(&self, id: usize, more: &[&str]) -> Process {
         Process::start(&self.command(id, id, CLUSTER, more).iter().map(String::as_str).collect::<Vec<_>>(), "node ")
     }
 
@@ -82,7 +93,7 @@ impl Site {
     }
 }
 
-async fn locus(arguments: Vec<String>) -> Output {
+pub async fn locus(arguments: Vec<String>) -> Output {
     let run = move || Command::new(LOCUS).args(arguments).stdin(Stdio::null()).output().expect("locus runs");
     tokio::task::spawn_blocking(run).await.expect("no panic")
 }
@@ -112,6 +123,12 @@ async fn three_nodes_become_five_and_three_under_writes() {
         nodes.extend([site.join(4, 1), site.join(5, 4)]);
         site.await_replicas(5, |counts| counts.len() == 5 && counts.iter().all(|count| count.abs_diff(counts[0]) <= 1))
             .await;
+        // SQL gives the same orders as the tool.
+        let admin = connect(&gateway.url()).await;
+        for (order, state) in [("DRAIN", "draining"), ("RECOMMISSION", "active")] {
+            admin.batch_execute(&format!("ALTER NODE 3 {order}")).await.expect("an order");
+            assert_eq!(one(&admin, "SELECT state FROM locus.members WHERE node_id = 3").await, state);
+        }
         assert_eq!(site.order(4, "drain 1").await["leaders"], 0);
         assert_eq!(site.order(4, "decommission 1").await["state"], "decommissioned");
         eventually("node 1 ends", async || nodes[0].has_ended().then_some(())).await;
@@ -123,6 +140,8 @@ async fn three_nodes_become_five_and_three_under_writes() {
     tokio::join!(writer, operator);
     assert_eq!(column(&client, "SELECT node_id FROM locus.nodes WHERE is_live ORDER BY 1").await, ["3", "4", "5"]);
     assert_eq!(column(&client, "SELECT DISTINCT replicas::text FROM locus.ranges").await, ["{3,4,5}"]);
+    let gone = "SELECT node_id FROM locus.members WHERE state = 'decommissioned' AND replicas = 0 AND NOT is_live";
+    assert_eq!(column(&client, gone).await, ["1", "2"]);
     let too_few = String::from_utf8_lossy(&site.tool(3, "decommission 3").await.stderr).into_owned();
     assert!(too_few.contains("too few nodes would be left"), "{too_few}");
     for (id, place, cluster, expected) in [
@@ -167,6 +186,57 @@ async fn copies_move_to_zones_that_have_none() {
         (column(&client, zones).await == ["zone=a zone=b zone=c"]).then_some(())
     })
     .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn tables_lie_where_they_wish_and_leaders_follow_their_gateway() {
+    let site = Site::new(false);
+    let (founders, contact) = (site.list(&[1, 2, 3]), site.addresses[1].to_string());
+    let places = ["region=us", "region=us", "region=eu,zone=a", "region=eu,zone=b", "region=eu,zone=c"];
+    let way_in = |id| if id <= 3 { ["--peers", &founders] } else { ["--join", &contact] };
+    let start = |(id, place)| site.start(id, &[&way_in(id)[..], &["--locality", place]].concat());
+    let _nodes: Vec<Process> = (1..).zip(places).map(start).collect();
+    let gateway = Process::gateway(&founders, &["--insecure", "--locality", "region=eu,zone=b"]);
+    let client = connect(&gateway.url()).await;
+    let run = async |statement: &str| client.batch_execute(statement).await.expect(statement);
+    let comes_to = async |query: &str, wanted: &[&str]| {
+        eventually(query, async || (column(&client, query).await == wanted).then_some(())).await;
+    };
+    let states = "SELECT state FROM locus.placements";
+    let of_index = "SELECT replicas::text FROM locus.ranges WHERE index_name = 'i'";
+    run("CREATE TABLE t (k int PRIMARY KEY, v int) WITH (locality = 'region=eu'); INSERT INTO t VALUES (1, 1)").await;
+    run("CREATE INDEX i ON t (v) WITH (copies = 5, locality = '')").await;
+    run("TRUNCATE t").await;
+    comes_to(states, &["placed", "placed"]).await;
+    comes_to(of_index, &["{1,2,3,4,5}"]).await;
+
+    // Storage has not heard of the wishes, as if their gateway had died right after the commit.
+    let (tokio, nodes) = (tokio::runtime::Handle::current(), [(base::NodeId(1), contact.clone())].into());
+    let runtime = Arc::new(TokioRuntime::new(tokio.clone()));
+    let connections = Arc::new(TcpClient::new(CLUSTER, &nodes, &Transport::Plain, &tokio));
+    let router = Router::new(connections, runtime.clone(), RouterOptions::new(nodes));
+    let known = async || router.policies(runtime.now() + PATIENCE).await.expect("policies");
+    let (wished, mut none) = (known().await, Policies::default());
+    none.as_of = wished.as_of.next();
+    router.set_policies(none, runtime.now() + PATIENCE).await.expect("policies");
+    run("BEGIN; ALTER TABLE t SET (copies = 7); ROLLBACK").await;
+    let is_back = |known: Policies| known.as_of > wished.as_of.next() && known.agrees_with(&wished);
+    eventually("storage is told again", async || is_back(known().await).then_some(())).await;
+
+    run("ALTER INDEX i RESET (copies, locality)").await;
+    comes_to(states, &["placed"]).await;
+    comes_to(of_index, &["{3,4,5}"]).await;
+    let busy = "SELECT count(*) FROM locus.ranges r JOIN locus.range_heat USING (range_id) \
+                WHERE r.table_name = 'public.t' AND leader = 4 AND reads >= 20";
+    eventually("the leader is next to the gateway", async || {
+        for _ in 0..20 {
+            run("SELECT * FROM t WHERE k = 1").await;
+        }
+        (one(&client, busy).await != "0").then_some(())
+    })
+    .await;
+    run("DROP TABLE t").await;
+    eventually("no wish is left", async || known().await.spans().next().is_none().then_some(())).await;
 }
 
 /// A node that is killed leaves its ranges without a leader for a second at least; one that is stopped has passed them on before.

@@ -91,11 +91,11 @@ impl Siege {
         let (cluster, filter) = (&self.cluster, self.cluster.new_owner());
         let rules = match cut {
             Cut::WithItsGateway => {
-                let (nodes, gateways) = (cluster.nodes(), cluster.gateways());
+                let (nodes, gateways) = (&cluster.nodes(), cluster.gateways());
                 let others: Vec<Member> = nodes.iter().copied().filter(|node| *node != keeper).collect();
                 between(&[keeper, gateways[0]], &[&others[..], &gateways[1..]].concat())
             }
-            Cut::Alone => isolate(keeper, cluster.nodes(), cluster.gateways(), true).0,
+            Cut::Alone => isolate(keeper, &cluster.nodes(), cluster.gateways(), true).0,
         };
         let attempts = join_all((0..ATTEMPTS).map(|number| self.doors[number % 2].enter(user, PASSWORD, options)));
         let weather = async {

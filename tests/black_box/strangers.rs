@@ -18,7 +18,8 @@ const NAME: &str = "xyzzyname";
 /// The system views in which each text can be seen.
 async fn seen(client: &Client, texts: [&str; 2]) -> [BTreeSet<String>; 2] {
     let views = "SELECT n.nspname || '.' || c.relname FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace \
-        WHERE n.nspname IN ('pg_catalog', 'information_schema', 'locus') ORDER BY 1";
+        WHERE n.nspname IN ('pg_catalog', 'information_schema') \
+        UNION SELECT 'locus.' || view_name FROM locus.view_columns ORDER BY 1";
     let mut found = [BTreeSet::new(), BTreeSet::new()];
     let views = column(client, views).await;
     assert!(views.len() > 100, "{views:?}");
@@ -170,6 +171,7 @@ async fn silent_sockets_do_not_use_up_the_files() {
     let doors = [server.addr, server.page_addr()];
     let silent: Vec<Raw> = (0..300).flat_map(|_| doors.map(Raw::connect)).collect();
     // Newcomers have the address of the flood, and do not wait until it has timed out.
+    #[allow(clippy::disallowed_methods)]
     let start = std::time::Instant::now();
     assert_eq!(one(&crate::common::connect(&server.url).await, "SELECT 1").await, "1");
     let mut browser = Raw::connect(server.page_addr());

@@ -14,8 +14,8 @@ mod common;
 use common::{Demo, signal};
 use driver::{Browser, Look};
 use steps::{
-    cancel_a_statement, check_consistency, errors_are_marked, goes_on_after_a_reload, plan_is_drawn, run_sql, sign_in,
-    state_says, survives_a_reload, visit_all, visit_narrow,
+    cancel_a_statement, charts_share_a_cursor, check_consistency, errors_are_marked, goes_on_after_a_reload, operate,
+    plan_is_drawn, run_sql, sign_in, state_says, survives_a_reload, visit_all, visit_narrow,
 };
 
 /// The password in a URL.
@@ -40,6 +40,8 @@ async fn a_walk_through_the_page() {
     cancel_a_statement(&browser).await;
     survives_a_reload(&browser).await;
     check_consistency(&browser).await;
+    charts_share_a_cursor(&browser).await;
+    operate(&browser).await;
     visit_all(&browser, &url).await;
 
     let Some(small) = Browser::start(&url, Look::Small).await else { return };

@@ -4,8 +4,19 @@ use fantoccini::Locator;
 
 use crate::{common::eventually, driver::Browser};
 
-const PLACES: [&str; 10] =
-    ["overview", "nodes", "ranges", "statements", "sessions", "locks", "schema", "sql", "security", "consistency"];
+const PLACES: [&str; 11] = [
+    "overview",
+    "nodes",
+    "ranges",
+    "operations",
+    "statements",
+    "sessions",
+    "locks",
+    "schema",
+    "sql",
+    "security",
+    "consistency",
+];
 
 /// What the place Security consists of besides its first part.
 const PARTS: [&str; 6] = ["codes", "keys", "tickets", "rules", "certificates", "audit"];
@@ -110,6 +121,46 @@ pub async fn check_consistency(browser: &Browser) {
     choose(browser, "#isolation", "serializable").await;
     browser.find("#run-check").await.click().await.expect("the button is there");
     browser.reads("#verdict", "bank: Nothing in").await;
+}
+
+/// The history is there at once, and a pointer on one chart moves the cursors of all.
+pub async fn charts_share_a_cursor(browser: &Browser) {
+    go(browser, "overview").await;
+    choose(browser, "#span", "15m").await;
+    browser.find(".plot[viewBox='0 0 90 100']").await;
+    browser.reads_any(".chart .readings", &[" µs", " ms", " s"]).await;
+    let script = "const plot = document.querySelector('.plot'), area = plot.getBoundingClientRect();
+        plot.dispatchEvent(new MouseEvent('mousemove', { bubbles: true, clientX: area.left + area.width * 30.5 / 90 }));
+        return document.querySelectorAll('.chart .cursor[d^=\"M30.5 \"]').length";
+    let have_moved = async || browser.client.execute(script, Vec::new()).await.ok().filter(|count| count == 3);
+    eventually("three cursors move", have_moved).await;
+    browser.fill("#moment", "7").await;
+    browser.find(".chart:last-child .cursor[d^='M7.5 ']").await;
+}
+
+/// Orders for a node, of which the server refuses one; and a backup.
+pub async fn operate(browser: &Browser) {
+    let second = "section[aria-label=Members] tbody tr:nth-child(2)";
+    go(browser, "operations").await;
+    for state in ["draining", "active"] {
+        browser.click_until(&format!("{second} button"), "dialog").await;
+        browser.click("dialog button[type=submit]").await;
+        browser.gone("dialog").await;
+        browser.reads(second, state).await;
+    }
+    browser.click_until(&format!("{second} button:last-of-type"), "dialog button[type=submit][disabled]").await;
+    browser.fill("dialog input", "node 2").await;
+    browser.click("dialog button[type=submit]:not([disabled])").await;
+    browser.reads("dialog", "too few nodes would be left").await;
+    browser.screenshot("operations-refused").await;
+    browser.click("dialog button[type=button]").await;
+
+    let location = tempfile::tempdir().expect("a directory");
+    browser.fill("#backup-location", &format!("file://{}", location.path().display())).await;
+    browser.click_until("#start-backup", "dialog").await;
+    browser.click("dialog button[type=submit]").await;
+    browser.gone("dialog").await;
+    assert!(location.path().read_dir().expect("a directory").count() > 0, "nothing was backed up");
 }
 
 /// Takes another entry of a list of choices, and finds it in the address.

@@ -9,3 +9,10 @@ SELECT words, options, ts_headline('english', body, to_tsquery('english', words)
 SELECT ts_headline('english', '{"ferry": ["two ferries", 1.50, null], "b": {"c": "a gull"}}'::jsonb, to_tsquery('english', 'ferry')),
        ts_headline('{"ferry": ["two ferries", 1.50, null]}'::json, to_tsquery('ferry'), 'StartSel=[, StopSel=]'),
        ts_headline('a ferry', to_tsquery('ferry'));
+
+-- Values of options stand in either kind of quotes, as Django sends them.
+SELECT ts_headline('english', 'big cats', 'cat', options) FROM unnest(ARRAY[
+    $$StartSel='<b>', StopSel='</b>', MaxWords='10', MinWords="2"$$, $$StartSel="<span class=""a"">",StopSel = 'it''s, '$$,
+    $$"StartSel"=E'\\' StopSel=''$$]) options;
+SELECT ts_headline('english', 'big cats', 'cat', $$StartSel='<b>$$);
+SELECT ts_headline('english', 'big cats', 'cat', 'StartSel=');

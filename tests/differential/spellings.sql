@@ -64,3 +64,7 @@ RESET ROLE;
 CREATE TABLE bracketed (code varchar(10) DEFAULT lower('X'), id int GENERATED ALWAYS AS IDENTITY);
 CREATE UNIQUE INDEX ON bracketed ((id % 1));
 INSERT INTO bracketed VALUES (DEFAULT), (DEFAULT);
+
+-- A literal behind a type with its schema, and a whole row before a cast.
+SELECT pg_catalog.interval '1 day' * 2 AS span, pg_catalog.date '2020-01-02', pg_catalog.int4 '7' + 1 AS sum;
+SELECT v.*::text AS whole FROM (VALUES (1, 'a')) v;

@@ -41,3 +41,8 @@ SELECT count(*) FROM upper('hem') q LEFT JOIN word ON spelled = q;
 
 -- A sign right behind an operator.
 SELECT 1>-1, 1<>-1, 1>=+1, 1>-+1, 2-+1, 8>>+1, '[1,2]'::jsonb->-1, '[1,2]'::jsonb->>-2;
+
+-- SHA-224, around the lengths at which the padding takes another block.
+SELECT n, sha224(repeat('x', n)::bytea) FROM unnest(ARRAY[0, 3, 55, 56, 64, 200]) n;
+-- DISTINCT brings the items of an aggregate in order.
+SELECT string_agg(DISTINCT word, ','), string_agg(DISTINCT word::bytea, ',') FROM unnest(ARRAY['pear', 'apple', 'pear', 'fig']) word;

@@ -1,6 +1,8 @@
 //! `locus jepsen` as everybody can run it: the matrix on real processes, planted faults, and PostgreSQL as a known quantity.
 //! At most two at a time (`.config/nextest.toml`).
 
+#[path = "../shared/live_postgres.rs"]
+mod live_postgres;
 mod matrix;
 mod planted;
 mod postgres;

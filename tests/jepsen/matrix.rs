@@ -1,5 +1,7 @@
 //! Workloads × nemeses on real processes: no anomaly at the level promised, no acknowledged write lost, and a recovery.
 
+use std::fs;
+
 use jepsen::real::matrix::QUICK;
 use serde_json::Value;
 
@@ -13,11 +15,26 @@ fn pair(text: &str) {
     let Some((outcome, code)) = run(&name, &arguments) else { return };
     report(text, &outcome);
     let wrong = [list(&outcome, "anomalies"), list(&outcome, "problems")].concat();
-    assert!(wrong.is_empty(), "{text}, files in {}:\n{}", outcome["out"], wrong.join("\n"));
+    assert!(wrong.is_empty(), "{text}, seed {}:\n{}\n{}", outcome["seed"], wrong.join("\n"), evidence(&outcome));
     assert_eq!((outcome["judgement"].as_str(), code), (Some("valid"), 0), "{text}");
     let committed = outcome["verdict"]["committed"].as_u64().unwrap_or(0);
     assert!(committed >= 100, "{text}: {committed} transactions are too few to find anything in");
     assert!(!outcome["faults"].as_array().expect("faults").is_empty(), "{text}: nothing went wrong");
+}
+
+/// The last faults and the end of each log: of a run on the build server, nothing is kept but what is printed.
+fn evidence(outcome: &Value) -> String {
+    const FAULTS: usize = 4;
+    const LINES: usize = 12;
+    let faults = outcome["faults"].as_array().into_iter().flatten().map(Value::to_string);
+    let mut lines: Vec<String> = faults.rev().take(FAULTS).collect();
+    let files = fs::read_dir(outcome["out"].as_str().unwrap_or_default()).into_iter().flatten().flatten();
+    for log in files.map(|file| file.path()).filter(|path| path.extension().is_some_and(|ending| ending == "log")) {
+        let text = fs::read_to_string(&log).unwrap_or_default();
+        lines.push(format!("{}:", log.display()));
+        lines.extend(text.lines().skip(text.lines().count().saturating_sub(LINES)).map(str::to_owned));
+    }
+    lines.join("\n")
 }
 
 fn report(text: &str, outcome: &Value) {
@@ -62,11 +79,14 @@ pairs! {
     append_transfers_and_splits: "list-append:transfer-leader+split",
     append_clock_strobe: "list-append:clock-strobe",
     append_reorder: "list-append:reorder",
+    append_moves_and_upgrades: "list-append:move-storm+rolling-upgrade",
     bank_kill_majority: "bank:kill-majority",
     bank_ring: "bank:ring",
+    bank_merge_storm: "bank:merge-storm",
     bank_flapping: "bank:flapping",
     bank_slow_disk: "bank:slow-disk",
     bank_rolling_restart: "bank:rolling-restart",
+    bank_join_remove_replace: "bank:join+remove+replace",
     register_isolate_leader: "register:isolate-leader",
     register_pause_and_transfers: "register:pause+transfer-leader",
     register_delay: "register:delay",

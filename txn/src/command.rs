@@ -19,6 +19,7 @@
 
 mod bulk;
 mod history;
+mod name;
 mod pushdown;
 mod span;
 

@@ -83,9 +83,10 @@ impl From<storage::Error> for Error {
             storage::Error::Unavailable { reason, .. } => Error::Unavailable(reason),
             storage::Error::RangeChanged(_) => Error::Unavailable("ranges keep changing".into()),
             storage::Error::TooLarge(what) => Error::TooLarge(what),
-            storage::Error::Refused(reason) | storage::Error::Corrupt(reason) | storage::Error::Environment(reason) => {
-                Error::Internal(reason)
-            }
+            storage::Error::Refused(reason)
+            | storage::Error::Corrupt(reason)
+            | storage::Error::Damaged(reason)
+            | storage::Error::Environment(reason) => Error::Internal(reason),
         }
     }
 }

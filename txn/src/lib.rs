@@ -34,6 +34,8 @@ pub use command::{
 pub use error::{Error, Result, RetryReason};
 /// What the layer above sees of the cluster besides transactions: fences, and the views of ranges and nodes.
 pub use storage::{
-    BUCKET_MS, Cluster, Duplicate, EventKind, FenceOp, Heat, Metric, NodeEvent, NodeStatus, PeerView, RangeStatus,
-    ReplicaView, Stamp,
+    BUCKET_MS, Cluster, Duplicate, EventKind, FenceOp, Heat, Hot, Locality, Metric, NodeEvent, NodeStatus, PeerView,
+    Policies, Policy, RangeStatus, ReplicaView, Stamp, Version, check::Finding,
 };
+/// And what it needs to show and change who holds the ranges.
+pub use storage::{MemberChange, range::Learner};

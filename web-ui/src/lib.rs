@@ -6,7 +6,7 @@
 //!    `tokio-postgres` over a WebSocket (`browser::socket`) that the web tier relays to a gateway.
 //! 2. `pages` says which statements a place consists of; `parts::feed::Feed` runs each over the session, again and again.
 //! 3. The answer is [`rows::Rows`], texts by the names of their columns. Modules that know no browser make sense of it:
-//!    [`health`], [`check`], [`plan`], [`waits`], [`diagram`], [`ddl`]; they are tested without one.
+//!    [`health`], [`check`], [`plan`], [`waits`], [`timeline`], [`diagram`], [`ddl`]; they are tested without one.
 //! 4. `parts` draws it: panels with their states, tables, charts.
 //!
 //! **Invariant**: it depends on no tier of ours (of our crates it knows `consistency`, which knows none either), and everything
@@ -25,6 +25,7 @@ pub mod qr;
 pub mod route;
 pub mod rows;
 pub mod statement;
+pub mod timeline;
 pub mod waits;
 
 #[cfg(target_arch = "wasm32")]

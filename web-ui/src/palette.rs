@@ -13,10 +13,12 @@ use crate::{
 
 const ENTRIES_MAX: usize = 12;
 
-const TABLES: &str = "SELECT n.nspname AS schema, c.relname AS name
-FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
-WHERE c.relkind IN ('r', 'v', 'm') AND n.nspname <> 'information_schema'
-ORDER BY n.nspname = 'pg_catalog', 1, 2";
+const TABLES: &str = "SELECT * FROM (
+  SELECT n.nspname AS schema, c.relname AS name
+  FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+  WHERE c.relkind IN ('r', 'v', 'm') AND n.nspname <> 'information_schema'
+  UNION SELECT 'locus', view_name FROM locus.view_columns) tables
+ORDER BY schema = 'pg_catalog', 1, 2";
 
 #[derive(Clone, PartialEq)]
 struct Entry {

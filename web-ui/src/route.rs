@@ -8,6 +8,7 @@ pub enum Page {
     Overview,
     Nodes,
     Ranges,
+    Operations,
     Statements,
     Sessions,
     Locks,
@@ -19,10 +20,11 @@ pub enum Page {
 
 impl Page {
     /// In the order of the menu.
-    pub const ALL: [Page; 10] = [
+    pub const ALL: [Page; 11] = [
         Page::Overview,
         Page::Nodes,
         Page::Ranges,
+        Page::Operations,
         Page::Statements,
         Page::Sessions,
         Page::Locks,
@@ -37,6 +39,7 @@ impl Page {
             Page::Overview => "Overview",
             Page::Nodes => "Nodes",
             Page::Ranges => "Ranges",
+            Page::Operations => "Operations",
             Page::Statements => "Statements",
             Page::Sessions => "Sessions",
             Page::Locks => "Locks",

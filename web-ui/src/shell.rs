@@ -205,6 +205,7 @@ fn menu_entry(app: App, current: Memo<Page>, page: Page) -> AnyView {
         Page::Overview => "overview",
         Page::Nodes => "nodes",
         Page::Ranges => "ranges",
+        Page::Operations => "operations",
         Page::Statements => "statements",
         Page::Sessions => "sessions",
         Page::Locks => "locks",

@@ -46,8 +46,10 @@ enum Chore {
     Hostile(hostile::Arguments),
     /// Run SQL scripts on PostgreSQL and on Locus, and compare the answers
     Differ(differ::Arguments),
-    /// Kill nodes under pgbench, then check that nothing acknowledged is lost
+    /// Kill or pause leaders under pgbench, time the next success, then check that nothing acknowledged is lost
     Failover(bench::failover::Arguments),
+    /// Flip bits in the files of a stopped node and cut them: it must never answer wrong
+    Damage(bench::damage::Arguments),
     /// Update one row from few and from many sessions: the rate may hardly differ
     HotRow(bench::hot_row::Arguments),
     /// Measure work of great size: many rows, tables, ranges, cores
@@ -71,6 +73,7 @@ fn main() -> Result<()> {
         Chore::Hostile(arguments) => hostile::run(&arguments),
         Chore::Differ(arguments) => differ::run(&arguments),
         Chore::Failover(arguments) => bench::failover::run(&arguments),
+        Chore::Damage(arguments) => bench::damage::run(&arguments),
         Chore::HotRow(arguments) => bench::hot_row::run(&arguments),
         Chore::Scale(arguments) => bench::scale::run(&arguments),
     }
@@ -85,6 +88,14 @@ pub fn root() -> Result<std::path::PathBuf> {
 pub fn cargo(arguments: &[&str]) -> Result<Command> {
     let mut command = Command::new(std::env::var("CARGO").unwrap_or_else(|_| "cargo".into()));
     command.current_dir(root()?).args(arguments);
+    // `cargo xtask` has set these for this program. The build script of `ring` watches them, so `ring` and all that depends on it
+    // would be compiled again whenever a build from here follows one from a shell, and the other way round.
+    let is_own = |name: &str| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_");
+    for (name, _) in std::env::vars_os() {
+        if name.to_str().is_some_and(is_own) {
+            command.env_remove(name);
+        }
+    }
     Ok(command)
 }
 

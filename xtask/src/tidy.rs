@@ -1,6 +1,7 @@
 //! Rules that the compiler does not check.
 
 mod floors;
+mod formats;
 mod spread;
 
 use std::{
@@ -42,11 +43,13 @@ pub fn run() -> Result<()> {
     let mut files = Vec::new();
     rust_files(&root, &mut files)?;
     let mut spread = spread::Spread::default();
+    let mut formats = formats::Formats::default();
     for file in &files {
         let text = fs::read_to_string(file).with_context(|| format!("{}", file.display()))?;
         let name = file.strip_prefix(&root).unwrap_or(file);
         complaints.extend(floors::check(name, &text));
         spread.add(name, &text);
+        formats.add(name, &text);
         let lines = text.lines().count();
         if lines > LINES_MAX {
             complaints.push(format!("{}: {lines} lines; above {LINES_MAX} it holds two ideas", name.display()));
@@ -59,6 +62,7 @@ pub fn run() -> Result<()> {
         }
     }
     complaints.extend(spread.complaints());
+    complaints.extend(formats.compare(&root)?);
     if complaints.is_empty() {
         println!("tidy: {} files, {} crates, nothing to complain about", files.len(), ARROWS.len());
         return Ok(());

@@ -12,6 +12,9 @@ use super::{
 };
 use crate::history::Outcome;
 
+/// How long [`Client::query_until_answered`] goes on asking.
+const LAST_PATIENCE: Duration = Duration::from_secs(45);
+
 /// A transaction that failed, and what that says about its effects.
 #[derive(Clone, Debug)]
 pub struct Failed {
@@ -83,15 +86,16 @@ impl Client {
 
     /// Asks until there is an answer, within reason: at the end of a run, when everything has healed.
     pub async fn query_until_answered(&mut self, sql: &str) -> std::result::Result<Answer, String> {
-        let mut last = String::new();
-        for _ in 0..100 {
+        let deadline = self.now() + LAST_PATIENCE.as_nanos() as u64;
+        loop {
             match self.query(sql).await {
                 Ok(answer) => return Ok(answer),
-                Err(failed) => last = failed.to_string(),
+                Err(failed) if self.now() >= deadline => {
+                    return Err(format!("the cluster did not recover: `{sql}` was never answered ({failed})"));
+                }
+                Err(_) => self.world.sleep(Duration::from_millis(200)).await,
             }
-            self.world.sleep(Duration::from_millis(200)).await;
         }
-        Err(format!("the cluster did not recover: `{sql}` was never answered ({last})"))
     }
 
     /// Runs the statements of a set-up; each must succeed.
@@ -130,6 +134,7 @@ impl Client {
         match connected {
             Ok(connection) => self.connection = Some(connection),
             Err(failure) => {
+                tracing::debug!(client = self.number, %failure, "connecting failed");
                 self.world.sleep(Duration::from_millis(50)).await;
                 return Err(Failed { outcome: Outcome::Aborted, failure });
             }

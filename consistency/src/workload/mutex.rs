@@ -107,7 +107,7 @@ impl Scenario for Mutex {
     }
 
     fn bears(&self, fault: Fault) -> bool {
-        matches!(fault, Fault::Split | Fault::TransferLeader | Fault::SlowDisk | Fault::ClockJump)
+        matches!(fault, Fault::Split | Fault::MergeStorm | Fault::TransferLeader | Fault::SlowDisk | Fault::ClockJump)
             || self.is_advisory && matches!(fault, Fault::Crash | Fault::CrashAll)
     }
 }

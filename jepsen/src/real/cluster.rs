@@ -23,6 +23,7 @@ use super::{
     firewall::Firewall,
     inside::Inside,
     namespaces,
+    operator::Operator,
     places::{Member, Places},
     process::Process,
     relay::Relays,
@@ -35,6 +36,9 @@ pub const READY_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// How long one administrative question may take while faults are about.
 const QUESTION_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Machines for nodes that join, where a nemesis needs them. Each is used once, as an id is.
+const SPARE_NODES: u8 = 16;
 
 /// Temporary directories: `locus-jepsen-PID-SERIAL`.
 const DIRECTORY_PREFIX: &str = "locus-jepsen-";
@@ -59,6 +63,9 @@ pub struct ClusterOptions {
 /// What is dropped is dropped in this order: the processes end before what they live on.
 pub struct Cluster {
     processes: Vec<(Member, Mutex<Process>)>,
+    /// The nodes that have joined and were not told to leave.
+    roster: parking_lot::Mutex<Vec<Member>>,
+    operator: Option<Operator>,
     pub relays: Option<Relays>,
     pub places: Places,
     pub equipment: Equipment,
@@ -79,21 +86,24 @@ impl Cluster {
         let directory = Directory::create()?;
         fs::create_dir_all(&options.logs).with_context(|| options.logs.display().to_string())?;
         let needs = options.needs;
+        let nodes = options.nodes + if needs.operator { SPARE_NODES } else { 0 };
         let places = match needs.network || needs.relays {
-            true => Places::in_namespaces(options.nodes, options.gateways, needs.relays).await?,
-            false => Places::on_loopback(options.nodes, options.gateways)?,
+            true => Places::in_namespaces(nodes, options.gateways, needs.relays).await?,
+            false => Places::on_loopback(nodes, options.gateways)?,
         };
         let relays = match needs.relays {
             true => Some(Relays::start(&places, options.seed).await?),
             false => None,
         };
         let mut equipment = Equipment::prepare(needs, &directory.0).await?;
+        let (founders, spares) = places.nodes.split_at(options.nodes.into());
         let mut processes = Vec::new();
         for member in places.members() {
             let (flags, environment) = equipment.equip(member).await?;
             let command = command_of(options, &places, &equipment, member, &directory.name(), flags);
             let log = options.logs.join(format!("{}.log", member.short()));
-            let process = Process::new(member.to_string(), command, environment, log);
+            let mut process = Process::new(member.to_string(), command, environment, log);
+            process.is_shelved = spares.contains(&member);
             processes.push((member, Mutex::new(process)));
         }
         let mut targets = Vec::new();
@@ -105,7 +115,11 @@ impl Cluster {
             let target = Target::gateway(places.listens_at(*gateway), inside, options.secrets.as_deref());
             targets.push((*gateway, target));
         }
+        let operator =
+            needs.operator.then(|| Operator::new(&places, founders, spares, &directory.name())).transpose()?;
         let cluster = Arc::new(Cluster {
+            roster: parking_lot::Mutex::new(founders.to_vec()),
+            operator,
             places,
             equipment,
             relays,
@@ -122,8 +136,25 @@ impl Cluster {
         Ok(cluster)
     }
 
-    pub fn nodes(&self) -> &[Member] {
-        &self.places.nodes
+    /// The nodes that belong to the cluster now.
+    pub fn nodes(&self) -> Vec<Member> {
+        self.roster.lock().clone()
+    }
+
+    /// Those nodes, then the gateways.
+    pub fn members(&self) -> Vec<Member> {
+        [&self.nodes(), self.gateways()].concat()
+    }
+
+    /// Notes whether a node belongs to the cluster, for the nemeses that choose among those that do.
+    pub(super) fn enrol(&self, node: Member, belongs: bool) {
+        let mut roster = self.roster.lock();
+        roster.retain(|known| *known != node);
+        roster.extend(belongs.then_some(node));
+    }
+
+    pub(super) fn operator(&self) -> Result<&Operator> {
+        self.operator.as_ref().context("the cluster was started without an operator")
     }
 
     pub fn gateways(&self) -> &[Member] {
@@ -143,7 +174,7 @@ impl Cluster {
         self.firewall.lock().await.set(&self.places, owner, rules).await
     }
 
-    fn process(&self, member: Member) -> Result<&Mutex<Process>> {
+    pub(super) fn process(&self, member: Member) -> Result<&Mutex<Process>> {
         let found = self.processes.iter().find(|(of, _)| *of == member);
         found.map(|(_, process)| process).with_context(|| format!("there is no {member}"))
     }
@@ -174,7 +205,7 @@ impl Cluster {
     /// Starts every process that does not run.
     pub async fn start_dead(&self) -> Result<()> {
         for (_, process) in &self.processes {
-            process.lock().await.start()?;
+            process.lock().await.revive().await?;
         }
         Ok(())
     }
@@ -285,17 +316,18 @@ impl Cluster {
         let tables = leaders.iter().skip(1).filter_map(|(_, leader)| *leader);
         let tables: Vec<Member> = tables.collect();
         let led = |node: &Member| tables.iter().filter(|leader| *leader == node).count();
-        let busiest = self.nodes().iter().copied().max_by_key(led).filter(|node| led(node) > 0);
+        let busiest = self.nodes().into_iter().max_by_key(led).filter(|node| led(node) > 0);
         busiest.unwrap_or_else(|| self.some_node(rng))
     }
 
     pub fn some_node(&self, rng: &mut Rng) -> Member {
-        self.nodes()[rng.below(self.nodes().len() as u64) as usize]
+        let nodes = self.nodes();
+        nodes[rng.below(nodes.len() as u64) as usize]
     }
 
     /// Stops everything in order, so that the processes can say their last words.
     pub async fn stop(&self) -> Result<()> {
-        for members in [self.gateways(), self.nodes()] {
+        for members in [self.gateways(), &self.places.nodes] {
             let stopped = members.iter().map(|member| async move { self.process(*member)?.lock().await.stop().await });
             try_join_all(stopped).await?;
         }
@@ -333,14 +365,16 @@ fn command_of(
     }
     words.push(options.program.display().to_string());
     let listen = places.listens_at(member).to_string();
-    let nodes = places.node_list(member);
     match member {
         Member::Node(id) => {
             let (id, data) = (id.to_string(), equipment.data(member).display().to_string());
-            let own = ["node", "--id", &id, "--listen", &listen, "--peers", &nodes, "--data", &data];
+            let founders = places.node_list(member, &places.nodes[..options.nodes.into()]);
+            let own = ["node", "--id", &id, "--listen", &listen, "--peers", &founders, "--data", &data];
             words.extend(own.map(str::to_owned));
         }
         Member::Gateway(_) => {
+            // With the spare machines: by its next start all founders may have left.
+            let nodes = places.node_list(member, &places.nodes);
             words.extend(["gateway", "--sql-addr", &listen, "--nodes", &nodes].map(str::to_owned));
         }
     }

@@ -23,6 +23,8 @@ pub struct Needs {
     pub slow_disks: bool,
     /// Data on file systems of their own, which are small.
     pub small_disks: bool,
+    /// A way to the nodes beside SQL, and machines for nodes that join.
+    pub operator: bool,
 }
 
 impl Needs {
@@ -33,6 +35,7 @@ impl Needs {
             clocks: self.clocks || other.clocks,
             slow_disks: self.slow_disks || other.slow_disks,
             small_disks: self.small_disks || other.small_disks,
+            operator: self.operator || other.operator,
         }
     }
 }

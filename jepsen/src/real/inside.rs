@@ -44,6 +44,11 @@ impl Inside {
         Inside { handle: Handle::current(), _thread: None }
     }
 
+    /// For code that starts tasks of its own.
+    pub fn handle(&self) -> &Handle {
+        &self.handle
+    }
+
     /// Runs a task there.
     pub fn spawn<T: Send + 'static>(&self, work: impl Future<Output = T> + Send + 'static) -> JoinHandle<T> {
         self.handle.spawn(work)

@@ -48,7 +48,7 @@ impl FromStr for Pair {
 }
 
 /// The pairs with the most teeth: those that `./test` runs.
-pub const QUICK: [&str; 20] = [
+pub const QUICK: [&str; 23] = [
     "list-append:kill-leader",
     "list-append:kill-oracle",
     "list-append:kill-all+slow-disk",
@@ -58,11 +58,14 @@ pub const QUICK: [&str; 20] = [
     "list-append:transfer-leader+split",
     "list-append:clock-strobe",
     "list-append:reorder",
+    "list-append:move-storm+rolling-upgrade",
     "bank:kill-majority",
     "bank:ring",
+    "bank:merge-storm",
     "bank:flapping",
     "bank:slow-disk",
     "bank:rolling-restart",
+    "bank:join+remove+replace",
     "register:isolate-leader",
     "register:pause+transfer-leader",
     "register:delay",

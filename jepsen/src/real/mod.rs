@@ -20,6 +20,7 @@ pub mod matrix;
 pub mod meter;
 pub mod namespaces;
 pub mod nemesis;
+mod operator;
 pub mod pages;
 pub mod partition;
 pub mod places;

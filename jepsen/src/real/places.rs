@@ -6,6 +6,7 @@ use std::{
 };
 
 use anyhow::{Context, Result};
+use base::NodeId;
 use storage::shell::listen_on_lasting_port;
 
 use super::namespaces::{GATEWAY_PORT, NODE_PORT, Namespaces};
@@ -26,6 +27,11 @@ impl Member {
             Member::Node(id) => format!("n{id}"),
             Member::Gateway(id) => format!("g{id}"),
         }
+    }
+
+    /// The id of a node; `None` for a gateway.
+    pub fn node_id(self) -> Option<NodeId> {
+        matches!(self, Member::Node(_)).then(|| NodeId(self.number().into()))
     }
 
     /// In its namespace.
@@ -57,6 +63,7 @@ impl fmt::Display for Member {
 
 /// The members and where each listens.
 pub struct Places {
+    /// The founders, then the spare machines.
     pub nodes: Vec<Member>,
     pub gateways: Vec<Member>,
     /// `None` on one loopback interface for all.
@@ -147,9 +154,9 @@ impl Places {
         sources
     }
 
-    /// The list of nodes as `from` is to be told it: `1=HOST:PORT,…`.
-    pub fn node_list(&self, from: Member) -> String {
-        let entries = self.nodes.iter().map(|node| {
+    /// A list of nodes as `from` is to be told it: `1=HOST:PORT,…`.
+    pub fn node_list(&self, from: Member, nodes: &[Member]) -> String {
+        let entries = nodes.iter().map(|node| {
             let id = node.number();
             format!("{id}={}", self.seen_from(from, *node))
         });

@@ -27,17 +27,33 @@ pub struct Process {
     child: Option<Child>,
     /// It was asked to stop: its end surprises nobody.
     leaving: bool,
+    /// A spare machine, or a node that has left for good: [`Process::start`] does nothing.
+    pub is_shelved: bool,
+    /// It may end by itself, as a node does that fails to join or is decommissioned.
+    pub may_end: bool,
+    /// It runs with another environment than its next start would give it.
+    is_stale: bool,
 }
 
 impl Process {
     pub fn new(name: String, command: Vec<String>, environment: Vec<(String, String)>, log: PathBuf) -> Process {
-        Process { name, command, environment, log, child: None, leaving: false }
+        Process {
+            name,
+            command,
+            environment,
+            log,
+            child: None,
+            leaving: false,
+            is_shelved: false,
+            may_end: false,
+            is_stale: false,
+        }
     }
 
     /// Starts it if it does not run. Its standard input is a pipe from this process: however the harness ends, the process
     /// ends with it.
     pub fn start(&mut self) -> Result<()> {
-        if self.child.is_some() {
+        if self.child.is_some() || self.is_shelved {
             return Ok(());
         }
         let log = fs::OpenOptions::new().create(true).append(true).open(&self.log);
@@ -46,9 +62,29 @@ impl Process {
         let mut command = Command::new(program);
         command.args(arguments).envs(self.environment.iter().map(|(name, value)| (name, value)));
         command.stdin(Stdio::piped()).stdout(log.try_clone()?).stderr(log).process_group(0).kill_on_drop(true);
-        self.leaving = false;
+        (self.leaving, self.is_stale) = (false, false);
         self.child = Some(command.spawn().with_context(|| format!("cannot start {}", self.name))?);
         Ok(())
+    }
+
+    /// Sets a variable of its environment from the next start on.
+    pub fn set_variable(&mut self, name: &str, value: &str) {
+        self.environment.retain(|(known, _)| known != name);
+        self.environment.push((name.to_owned(), value.to_owned()));
+        self.is_stale = true;
+    }
+
+    /// Returns true if a variable was set since its last start.
+    pub fn is_stale(&self) -> bool {
+        self.is_stale
+    }
+
+    /// Starts it if it does not run. One that was asked to stop by somebody who did not wait for the end is waited for first.
+    pub async fn revive(&mut self) -> Result<()> {
+        if self.leaving {
+            self.stop().await?;
+        }
+        self.start()
     }
 
     pub fn is_up(&self) -> bool {
@@ -59,11 +95,14 @@ impl Process {
         self.child.as_ref()?.id()
     }
 
-    /// SIGKILL, and waits for the end.
+    /// SIGKILL, and waits for the end. A process holds its port and its directory until then, which on a busy machine is a while: so
+    /// it stays known if the wait is cancelled, and [`Process::revive`] takes the wait up.
     pub async fn kill(&mut self) -> Result<()> {
-        let Some(mut child) = self.child.take() else { return Ok(()) };
+        self.leaving = true;
+        let Some(child) = &mut self.child else { return Ok(()) };
         let pid = child.id();
         child.kill().await.with_context(|| format!("cannot kill {}", self.name))?;
+        self.child = None;
         pid.into_iter().for_each(forget_clock);
         Ok(())
     }
@@ -112,7 +151,7 @@ impl Process {
         let status = child.try_wait().ok()??;
         self.child = None;
         pid.into_iter().for_each(forget_clock);
-        if self.leaving {
+        if self.leaving || self.may_end {
             return None;
         }
         let how = match (status.code(), status.signal()) {
@@ -135,5 +174,27 @@ fn forget_clock(pid: u32) {
     for name in [format!("faketime_shm_{pid}"), format!("sem.faketime_sem_{pid}")] {
         // Mostly it is not there.
         let _ = fs::remove_file(Path::new("/dev/shm").join(name));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt;
+
+    use super::*;
+
+    /// The end of a run cancels a nemesis wherever it is.
+    #[tokio::test]
+    async fn no_process_is_started_beside_one_that_is_still_dying() {
+        let command = vec!["sleep".to_owned(), "600".to_owned()];
+        let mut process = Process::new("sleeper".to_owned(), command, Vec::new(), PathBuf::from("/dev/null"));
+        for _ in 0..20 {
+            process.revive().await.unwrap();
+            let old = process.pid().unwrap();
+            let _ = process.kill().now_or_never();
+            process.revive().await.unwrap();
+            assert_ne!(process.pid().unwrap(), old);
+            assert!(!Path::new(&format!("/proc/{old}")).exists(), "{old} is still there");
+        }
     }
 }

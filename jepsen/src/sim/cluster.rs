@@ -11,6 +11,8 @@ use storage::{
 use txn::TxnClient;
 
 use super::{
+    archive::ObjectStore,
+    backups,
     executor::{Owner, SimRuntime, WORLD},
     gateways::{Gateway, Gateways, Slot},
     network::{Endpoint, Network},
@@ -43,6 +45,8 @@ pub struct ClusterOptions {
     pub planted: Option<Planted>,
     /// `None`: nothing is collected.
     pub retention: Option<Duration>,
+    /// Gateways have an object store for backups.
+    pub has_backups: bool,
     pub keep_trace: bool,
 }
 
@@ -61,6 +65,7 @@ pub struct Cluster {
     owners: Vec<Owner>,
     /// The operator's way to the nodes, over the links of the first gateway.
     pub operator: Router,
+    pub(super) object_store: Option<ObjectStore>,
 }
 
 impl Cluster {
@@ -81,6 +86,7 @@ impl Cluster {
             Router::new(Arc::new(world.client(0, clock.clone())), clock.clone(), RouterOptions::new(addresses()));
         let mut cluster = Cluster {
             operator,
+            object_store: options.has_backups.then(|| ObjectStore::new(clock.clone())),
             world,
             slots: (0..GATEWAYS).map(|_| Slot::default()).collect(),
             clock,
@@ -104,7 +110,8 @@ impl Cluster {
         for (id, _) in members.current() {
             if !self.world.nodes.contains_key(&id) {
                 let joined = Some(Joined { members: members.clone(), is_new: true });
-                let options = store::Options { joined, ..store::Options::new(id, Vec::new()) };
+                let mut options = store::Options { joined, ..store::Options::new(id, Vec::new()) };
+                options.versions.newest = members.cluster_version.required;
                 self.world.nodes.insert(id, node(options, self.planted, self.close_after, &mut self.rng));
                 self.world.start_node(id);
             }
@@ -145,6 +152,9 @@ impl Cluster {
         };
         if let Some(retention) = self.retention {
             (options.retention, options.garbage_interval) = (retention, Some(GARBAGE_INTERVAL));
+        }
+        if let Some(store) = &self.object_store {
+            backups::equip(&mut options, store);
         }
         let database = Database::new(client.clone(), options);
         database.start_background();
@@ -203,6 +213,7 @@ fn node(mut options: store::Options, planted: Option<Planted>, close_after: Dura
     options.close_after = Some(close_after);
     // Small limits, so that splits, truncation and snapshots happen within a run.
     options.split_bytes = 256 << 10;
+    options.merge_after = Some(Duration::from_secs(2));
     options.log_bytes_max = 32 << 10;
     options.snapshot_chunk_bytes = 1 << 10;
     options.snapshot_buffer_bytes = 2 << 10;
@@ -211,6 +222,10 @@ fn node(mut options: store::Options, planted: Option<Planted>, close_after: Dura
     options.sleep_after = Some(Duration::from_millis([50, 400, 2000][rng.clone().below(3) as usize]));
     options.locality = format!("zone={}", rng.clone().below(1 << 16) % 4).parse().expect("a locality");
     options.mark_interval = Duration::from_millis(500);
+    // In two nodes of three, checks fall between everything else. Any that finds something fails the run.
+    let check_interval = rng.clone().below(1 << 24) % 6000;
+    options.check_interval = (check_interval < 4000).then(|| Duration::from_millis(check_interval * 4));
+    options.check_slice_bytes = 8 << 10;
     options.faults = Planted::in_storage(planted);
     let pushdown: Arc<dyn txn::Pushdown> = Arc::new(sql::pushdown::Compiler);
     let faults = Planted::on_leaders(planted);

@@ -134,7 +134,7 @@ async fn serve(mut session: Session, mut statements: mpsc::UnboundedReceiver<Ask
     session.close().await;
 }
 
-async fn run(session: &mut Session, sql: &str) -> Result<Answer, SqlError> {
+pub(super) async fn run(session: &mut Session, sql: &str) -> Result<Answer, SqlError> {
     let mut answer = Answer::default();
     for statement in session.parse(sql)? {
         let prepared = session.prepare(&statement, &[]).await?;

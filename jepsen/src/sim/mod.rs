@@ -1,10 +1,13 @@
 //! The simulated world: a whole cluster, SQL included, in one thread on simulated time, from one seed.
 
+mod archive;
+mod backups;
 pub mod cluster;
 pub mod executor;
 pub mod gateways;
 pub mod kv_append;
 mod membership;
+mod merges;
 pub mod nemesis;
 pub mod network;
 pub mod node;

@@ -3,10 +3,11 @@
 use std::{sync::Arc, time::Duration};
 
 use base::{Monotonic, NodeId, Rng, Runtime};
+use storage::Version;
 
 use super::{
     cluster::{Cluster, GATEWAYS},
-    membership,
+    membership, merges,
     network::{Endpoint, Weather},
     node::Harm,
     world::{PAUSE, World},
@@ -27,6 +28,8 @@ enum Repair {
     Restart(NodeId),
     RestartGateway(u32),
     Resume(NodeId),
+    /// A restart with the release that speaks up to this version.
+    Install(NodeId, Version),
     FastDisk(NodeId),
     /// Links and weather.
     Network,
@@ -82,6 +85,7 @@ impl Nemesis {
                 }
                 Repair::Restart(node) => cluster.world.start_node(node),
                 Repair::RestartGateway(gateway) => cluster.start_gateway(gateway),
+                Repair::Install(node, newest) => cluster.world.install(node, newest),
                 Repair::Resume(node) => cluster.world.resume_node(node),
                 Repair::FastDisk(node) => {
                     if let Some(node) = cluster.world.nodes.get_mut(&node) {
@@ -157,6 +161,7 @@ impl Nemesis {
                 cluster.world.network.weather = self.bad_weather();
                 self.repair_after(now, 500, 5000, Repair::Network);
             }
+            Fault::Upgrade => self.upgrade(cluster, node),
             Fault::ClockJump => self.jump_clock(cluster, node),
             Fault::KillGateway => {
                 if cluster.slots[gateway as usize].lock().is_some() {
@@ -165,6 +170,7 @@ impl Nemesis {
                 }
             }
             Fault::Split | Fault::TransferLeader => self.move_ranges(cluster, fault, node),
+            Fault::MergeStorm => merges::storm(cluster, self.rng.split()),
             Fault::OldCopy => self.forget(cluster, Harm::OldCopy, node),
             Fault::LostLogEnd => self.forget(cluster, Harm::LostLogEnd, node),
             Fault::LostDisk => self.forget(cluster, Harm::LostDisk, node),
@@ -177,6 +183,19 @@ impl Nemesis {
     fn crash(&mut self, cluster: &mut Cluster, node: NodeId) {
         cluster.world.crash_node(node);
         self.repair_after(cluster.world.now(), 100, 4000, Repair::Restart(node));
+    }
+
+    /// Other faults meet the restarts. The way back is taken at about the time at which it closes.
+    fn upgrade(&mut self, cluster: &Cluster, wavering: NodeId) {
+        let (now, previous) = (cluster.world.now(), cluster.world.members.cluster_version.required);
+        let next = Version(previous.0 + 1);
+        for (node, _) in cluster.world.members.current() {
+            self.repair_after(now, 0, 1500, Repair::Install(node, next));
+        }
+        if self.rng.chance(1, 2) {
+            self.repair_after(now, 5000, 8000, Repair::Install(wavering, previous));
+            self.repair_after(now, 8000, 9000, Repair::Install(wavering, next));
+        }
     }
 
     /// One node has acknowledged what only another has as well, and forgets it while that one is away. Everything else waits

@@ -5,7 +5,7 @@ use std::{collections::VecDeque, sync::Arc, time::Duration};
 use base::{Monotonic, NodeId, Rng};
 use parking_lot::Mutex;
 use storage::{
-    EvaluateFactory, Members, Reader,
+    EvaluateFactory, Members, Reader, Version, Versions,
     engine::memory::MemoryEngine,
     log::LogStore,
     message::{Effects, Event},
@@ -128,6 +128,17 @@ impl SimNode {
         }
         self.disk = Arc::new(Mutex::new(disk));
         self.log = MemoryLog::new(self.disk.clone());
+    }
+
+    /// What the binary speaks with which the node runs, or starts next.
+    pub fn versions(&self) -> Versions {
+        self.options.versions
+    }
+
+    /// Gives a node that is down the release that speaks up to `newest`.
+    pub fn install(&mut self, newest: Version) {
+        assert!(self.store.is_none(), "it is running");
+        self.options.versions.newest = newest;
     }
 
     /// Whether the others know this node, and it votes.

@@ -11,6 +11,8 @@ pub enum Planted {
     ApplyTwice,
     /// Transactions: dropped key spaces are cleared without looking for who is undecided.
     ClearUnsettled,
+    /// Backups: a compaction leaves out deletions.
+    CompactAwayDeletions,
     /// Transactions: one that has written early commits below reads that were told it would not.
     DecideBelowReads,
     /// SQL: ROLLBACK TO keeps what was written since the savepoint.
@@ -19,10 +21,14 @@ pub enum Planted {
     ForgetErrors,
     /// Transactions: a commit does not look for newer versions than it has seen.
     IgnoreConflicts,
+    /// Backups: garbage is collected whoever still needs it.
+    IgnoreHolds,
     /// Transactions: a write is put below a read that did not see it.
     IgnoreTimestampCache,
     /// Transactions: readers take whoever has written early for undecided, without asking.
     LookPastUnasked,
+    /// Storage: a range that is merged away leaves the key at the border behind.
+    LoseKeyAtMerge,
     /// Transactions: row locks are forgotten.
     LoseLocks,
     /// Transactions: a leader that hands over keeps the row locks to itself.
@@ -56,17 +62,20 @@ pub enum Planted {
 }
 
 impl Planted {
-    pub const ALL: [Planted; 25] = [
+    pub const ALL: [Planted; 28] = [
         Planted::AckBeforeFsync,
         Planted::AckBeforeQuorum,
         Planted::ApplyTwice,
         Planted::ClearUnsettled,
+        Planted::CompactAwayDeletions,
         Planted::DecideBelowReads,
         Planted::DropSavepointUndo,
         Planted::ForgetErrors,
         Planted::IgnoreConflicts,
+        Planted::IgnoreHolds,
         Planted::IgnoreTimestampCache,
         Planted::LookPastUnasked,
+        Planted::LoseKeyAtMerge,
         Planted::LoseLocks,
         Planted::LoseLocksOnTransfer,
         Planted::OvertakeReleases,
@@ -91,12 +100,15 @@ impl Planted {
             Planted::AckBeforeQuorum => "ack-before-quorum",
             Planted::ApplyTwice => "apply-twice",
             Planted::ClearUnsettled => "clear-unsettled",
+            Planted::CompactAwayDeletions => "compact-away-deletions",
             Planted::DecideBelowReads => "decide-below-reads",
             Planted::DropSavepointUndo => "drop-savepoint-undo",
             Planted::ForgetErrors => "forget-errors",
             Planted::IgnoreConflicts => "ignore-conflicts",
+            Planted::IgnoreHolds => "ignore-holds",
             Planted::IgnoreTimestampCache => "ignore-timestamp-cache",
             Planted::LookPastUnasked => "look-past-unasked",
+            Planted::LoseKeyAtMerge => "lose-key-at-merge",
             Planted::LoseLocks => "lose-locks",
             Planted::LoseLocksOnTransfer => "lose-locks-on-transfer",
             Planted::OvertakeReleases => "overtake-releases",
@@ -121,13 +133,19 @@ impl Planted {
             ack_before_fsync: is(Planted::AckBeforeFsync),
             ack_before_quorum: is(Planted::AckBeforeQuorum),
             serve_after_lease: is(Planted::ServeAfterLease),
+            // Found by storage's own simulation.
+            short_promise: false,
             reuse_timestamps_after_failover: is(Planted::ReuseTimestamps),
             apply_twice: is(Planted::ApplyTwice),
             stale_follower: is(Planted::StaleFollower),
+            lose_key_at_merge: is(Planted::LoseKeyAtMerge),
             removed_votes: is(Planted::RemovedVotes),
             short_snapshot: is(Planted::ShortSnapshot),
+            // Found below transactions: `storage/tests/simulation/upgrades.rs`.
+            raise_at_once: false,
             stale_configuration: is(Planted::StaleConfiguration),
             trust_own_memory: is(Planted::TrustOwnMemory),
+            check_replays: false,
         }
     }
 
@@ -164,6 +182,8 @@ impl Planted {
             forget_errors: is(Planted::ForgetErrors),
             skip_comparison: is(Planted::SkipComparison),
             drop_savepoint_undo: is(Planted::DropSavepointUndo),
+            ignore_holds: is(Planted::IgnoreHolds),
+            compact_away_deletions: is(Planted::CompactAwayDeletions),
             panic_while_running: false,
         }
     }

@@ -14,6 +14,7 @@ use parking_lot::Mutex;
 use storage::store::audit;
 
 use super::{
+    backups::Backups,
     cluster::{Cluster, ClusterOptions},
     gateways::Gateway,
     kv_append::KvAppend,
@@ -98,10 +99,10 @@ const THINK: Duration = Duration::from_millis(20);
 /// How long versions and dropped key spaces are kept for the workload that is about them; for the others, as always.
 const SHORT_RETENTION: Duration = Duration::from_millis(1200);
 
-/// The workloads of the simulator: those of [`workload::NAMES`], one below SQL, `mutex`, which does not bear all faults, and
-/// `collected`, for which garbage is collected all the time.
-pub const NAMES: [&str; workload::NAMES.len() + 5] = {
-    let mut names = ["kv-append"; workload::NAMES.len() + 5];
+/// The workloads of the simulator: those of [`workload::NAMES`], one below SQL, `mutex`, which does not bear all faults,
+/// `collected`, for which garbage is collected all the time, and `backups`, for which it is with odd seeds.
+pub const NAMES: [&str; workload::NAMES.len() + 6] = {
+    let mut names = ["kv-append"; workload::NAMES.len() + 6];
     names[1] = "mutex";
     names[2] = "collected";
     names[3] = "advisory";
@@ -111,6 +112,7 @@ pub const NAMES: [&str; workload::NAMES.len() + 5] = {
         names[at + 5] = workload::NAMES[at];
         at += 1;
     }
+    names[at + 5] = "backups";
     names
 };
 
@@ -133,6 +135,10 @@ fn draw_parameters(options: &RunOptions, rng: &mut Rng) -> Parameters {
 fn make_workload(name: &str, parameters: &Parameters, cluster: &Cluster) -> Arc<dyn Workload> {
     match name {
         "kv-append" => Arc::new(KvAppend::new(cluster.gateways())),
+        "backups" => {
+            let store = cluster.object_store.clone().expect("a cluster with backups");
+            Arc::new(Backups::new(cluster.gateways(), store, parameters))
+        }
         _ => workload::by_name(name, parameters).expect("a known workload"),
     }
 }
@@ -140,8 +146,11 @@ fn make_workload(name: &str, parameters: &Parameters, cluster: &Cluster) -> Arc<
 pub fn run(options: &RunOptions) -> Report {
     let mut rng = Rng::new(options.seed);
     let parameters = draw_parameters(options, &mut rng);
-    let retention = (options.workload == "collected").then_some(SHORT_RETENTION);
-    let cluster_options = ClusterOptions { planted: options.planted, retention, keep_trace: options.keep_trace };
+    let has_backups = options.workload == "backups";
+    let retention =
+        (options.workload == "collected" || has_backups && options.seed % 2 == 1).then_some(SHORT_RETENTION);
+    let cluster_options =
+        ClusterOptions { planted: options.planted, retention, has_backups, keep_trace: options.keep_trace };
     let mut cluster = Cluster::start(&cluster_options, &mut rng);
     let workload = make_workload(&options.workload, &parameters, &cluster);
     let mut failures = Vec::new();
@@ -268,6 +277,7 @@ fn divergence(cluster: &Cluster) -> Option<Anomaly> {
     let differing = || audit::divergence(&holders).unwrap_or_else(|error| Some(error.to_string()));
     audit::unhealed(&cluster.world.members, &holders)
         .or_else(differing)
+        .or_else(|| cluster.world.overdue_upgrade())
         .map(|text| Anomaly::new(Kind::Divergence, text))
 }
 

@@ -7,11 +7,12 @@ use bytes::Bytes;
 use futures::channel::oneshot;
 use parking_lot::Mutex;
 use storage::{
-    Members,
+    Members, Version,
     job::{Done, Job},
     message::{ClientId, Effects, Event, Reply, Request, RequestBody, Response, ResponseBody},
     router::{CallError, NodeClient},
-    store::audit::{Elections, Holder},
+    store::audit::{self, Elections, Holder},
+    version::is_outdated,
 };
 
 use super::{
@@ -176,8 +177,10 @@ impl World {
         let may_start = |node: &&mut SimNode| !node.is_up() && !node.is_gone && self.members.contains(id);
         let Some(node) = self.nodes.get_mut(&id).filter(may_start) else { return };
         if let Err(error) = node.start(now) {
-            self.fatal.push(format!("{id} does not start: {error}"));
-            return;
+            return match is_outdated(&error.to_string()) {
+                true => self.install(id, self.members.cluster_version.required),
+                false => self.fatal.push(format!("{id} does not start: {error}")),
+            };
         }
         let life = node.life;
         self.trace.line(now, format_args!("{id} starts"));
@@ -190,6 +193,22 @@ impl World {
             node.crash();
             self.trace.line(now, format_args!("{id} crashes"));
         }
+    }
+
+    /// Restarts a node with the release that speaks up to `newest`. One that is refused for its age gets the release that the
+    /// cluster requires, as from an operator.
+    pub fn install(&mut self, id: NodeId, newest: Version) {
+        self.crash_node(id);
+        self.nodes.entry(id).and_modify(|node| node.install(newest));
+        self.trace.line(self.now(), format_args!("{id} gets version {newest}"));
+        self.start_node(id);
+    }
+
+    /// Returns what is amiss if all members speak a newer version than the one in use.
+    pub fn overdue_upgrade(&self) -> Option<String> {
+        let spoken = self.members.current().map(|(id, _)| Some(self.nodes.get(&id)?.versions().newest)).min()??;
+        let cluster = self.members.cluster_version;
+        (cluster.active < spoken).then(|| format!("all speak version {spoken}, and the cluster stays at {cluster:?}"))
     }
 
     /// Tells a node that it is about to stop.
@@ -319,6 +338,7 @@ impl World {
     fn audit(&mut self, id: NodeId) {
         let node = &self.nodes[&id];
         self.fatal.extend(node.status().iter().filter_map(|replica| self.elections.observe(id, replica)));
+        self.fatal.extend(audit::outrun(&self.members, id, node.versions()));
         let Some(members) = node.members().filter(|members| members.version > 0) else { return };
         let told = &mut self.calls.lock().members;
         for gateway in
@@ -367,8 +387,13 @@ impl World {
         let Some(node) = self.nodes.get_mut(&id) else { return };
         let life = node.life;
         if let Some(reason) = effects.fatal {
+            if is_outdated(&reason) {
+                return self.install(id, self.members.cluster_version.required);
+            }
             self.fatal.push(format!("{id}: {reason}"));
         }
+        let alarms = effects.said.iter().filter(|(level, _)| *level == storage::message::Level::Error);
+        self.fatal.extend(alarms.map(|(_, what)| format!("{id}: {what}")));
         if let Some(members) = effects.members.filter(|members| members.version > self.members.version) {
             self.members = members;
         }

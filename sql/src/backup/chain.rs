@@ -8,6 +8,7 @@ use bytes::Bytes;
 use super::{
     Archive, Image, Merge,
     format::{Checksum, Cipher, DataFile, Envelope, Kind, Manifest, damaged, misplaced},
+    read::Changes,
 };
 use crate::{
     error::{Result, SqlError, SqlState},
@@ -21,7 +22,7 @@ pub(super) const CHECKPOINT: &str = "checkpoint";
 /// Five million files.
 const MANIFEST_BYTES_MAX: u64 = 256 << 20;
 
-const UNDEFINED_FILE: SqlState = SqlState("58P01");
+pub(super) const UNDEFINED_FILE: SqlState = SqlState("58P01");
 
 /// All whole backups of a location, each known to follow the one before.
 pub(crate) struct Chain {
@@ -43,20 +44,22 @@ impl Chain {
         security: &Security,
         with_checkpoint: bool,
     ) -> Result<Chain> {
-        let names = archive.list(MANIFESTS).await.map_err(|error| failed("list", MANIFESTS, &error))?;
-        // Up to the highest, so that a gap is noticed.
-        let last = names.iter().filter_map(|name| name.parse::<u32>().ok()).max();
         let mut chain = Chain { archive, cipher: None, backups: Vec::new(), head: None, checkpoint: None };
-        for number in last.into_iter().flat_map(|last| 0..=last) {
-            let name = manifest_name(number as usize);
+        // Backwards from the highest: so a gap is noticed, and what was compacted is passed over.
+        let mut next = chain.manifest_numbers().await?.into_iter().max();
+        while let Some(number) = next {
+            let name = manifest_name(number);
             let envelope = chain.fetch(&name, Kind::Manifest, MANIFEST_BYTES_MAX).await?;
             let manifest = chain.unlock(&envelope, passphrase, security).await?;
-            if manifest.previous != chain.head {
+            next = number.checked_sub(manifest.numbers());
+            let is_named = chain.backups.last().is_none_or(|later| later.previous == Some(envelope.checksum));
+            if !is_named || manifest.previous.is_some() != next.is_some() || manifest.replaces > number {
                 return Err(misplaced(&name));
             }
+            chain.head.get_or_insert(envelope.checksum);
             chain.backups.push(manifest);
-            chain.head = Some(envelope.checksum);
         }
+        chain.backups.reverse();
         if with_checkpoint {
             match chain.fetch(CHECKPOINT, Kind::Checkpoint, MANIFEST_BYTES_MAX).await {
                 Err(error) if error.state() == UNDEFINED_FILE => {}
@@ -70,7 +73,7 @@ impl Chain {
         Ok(chain)
     }
 
-    /// Reads a manifest. The first one tells whether the chain is encrypted, and with which salt.
+    /// Reads a manifest. The first one that is read tells whether the chain is encrypted, and with which salt.
     async fn unlock(&mut self, envelope: &Envelope, passphrase: Option<&str>, security: &Security) -> Result<Manifest> {
         let refused = |message| Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message));
         match (envelope.salt, passphrase) {
@@ -90,6 +93,62 @@ impl Chain {
             _ => failed("read", name, &error),
         })?;
         interrupt::call(true, || Envelope::check(name, &file, kind))
+    }
+
+    async fn manifest_numbers(&self) -> Result<Vec<u32>> {
+        let names = self.archive.list(MANIFESTS).await.map_err(|error| failed("list", MANIFESTS, &error))?;
+        Ok(names.iter().filter_map(|name| name.parse().ok()).collect())
+    }
+
+    /// Returns the number of the next manifest.
+    pub(super) fn next_number(&self) -> u32 {
+        self.backups.iter().map(Manifest::numbers).fold(0, u32::saturating_add)
+    }
+
+    pub(super) fn last(&self) -> Result<&Manifest> {
+        self.backups.last().ok_or_else(no_backup)
+    }
+
+    /// Takes in a manifest that was written, in the place of those that it replaces.
+    pub(super) fn push(&mut self, manifest: Manifest, checksum: Checksum) {
+        if let Some(first) = self.backups.iter().position(|backup| backup.previous == manifest.previous) {
+            self.backups.truncate(first);
+        }
+        self.backups.push(manifest);
+        (self.head, self.checkpoint) = (Some(checksum), None);
+    }
+
+    /// Fails unless the last manifest is still there: nothing must be added to a location that was emptied meanwhile.
+    pub(super) async fn check_head(&self) -> Result<()> {
+        let name = manifest_name(self.next_number().saturating_sub(1));
+        let found = self.fetch(&name, Kind::Manifest, MANIFEST_BYTES_MAX).await?.checksum;
+        if self.head == Some(found) { Ok(()) } else { Err(misplaced(&name)) }
+    }
+
+    /// Fails unless all files that the checkpoint names are there.
+    pub(super) async fn check_checkpoint(&self) -> Result<()> {
+        let Some(checkpoint) = &self.checkpoint else { return Ok(()) };
+        let present = self.data_files().await?;
+        match checkpoint.files.iter().map(DataFile::name).find(|name| !present.contains(name)) {
+            Some(name) => Err(missing(&name).hint("Leave out the option \"resume\" to begin anew.")),
+            None => Ok(()),
+        }
+    }
+
+    /// Fails with 0A000 where a file is replaced though it is asked not to be, as by servers that pass over `If-None-Match`.
+    pub(super) async fn check_exclusive_writes(&self, random: u64) -> Result<()> {
+        let (name, content) = (format!("probe-{random:016x}"), Bytes::from_static(b"probe"));
+        self.archive.put(&name, content.clone(), true).await.map_err(|error| failed("write", &name, &error))?;
+        let again = self.archive.put(&name, content, false).await;
+        if let Err(error) = self.archive.delete(&name).await {
+            tracing::debug!(%error, "a probe stays, and means nothing");
+        }
+        match again {
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
+            Err(error) => Err(failed("write", &name, &error)),
+            Ok(()) => Err(SqlError::unsupported("a continuous backup to a server without conditional writes")
+                .detail("A gateway that has stood still could overwrite what its successor has written.")),
+        }
     }
 
     /// Returns the content of a data file.
@@ -115,11 +174,10 @@ impl Chain {
         let at = wanted.unwrap_or(last.until);
         if at < first.until || at > last.until {
             let message = format!("the backup does not cover {}", shown(at));
-            return Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message).detail(format!(
-                "It covers {} to {}.",
-                shown(first.until),
-                shown(last.until)
-            )));
+            let error = SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message);
+            let error = error.detail(format!("It covers {} to {}.", shown(first.until), shown(last.until)));
+            let hint = "It ends within that millisecond: leave out AS OF SYSTEM TIME.";
+            return Err(if at.millis() == last.until.millis() { error.hint(hint) } else { error });
         }
         Ok(at)
     }
@@ -131,18 +189,17 @@ impl Chain {
     }
 
     /// Returns the bytes of all files that are needed for a moment, and the most that a [`Merge`] holds of them at once.
-    pub fn bytes_for(&self, at: Timestamp) -> (u64, u64) {
-        self.up_to(at).iter().fold((0, 0), |(all, held), backup| {
-            let sizes = backup.files.iter().map(|file| file.size_bytes);
-            (sizes.clone().fold(all, u64::saturating_add), held.saturating_add(sizes.max().unwrap_or(0)))
-        })
+    pub fn bytes_for(&self, at: Timestamp) -> (u64, usize) {
+        let backups = self.up_to(at);
+        let sizes = backups.iter().flat_map(|backup| &backup.files).map(|file| file.size_bytes);
+        (sizes.fold(0, u64::saturating_add), Changes::bytes_held(backups))
     }
 }
 
 /// One backup, for people.
 #[derive(Clone, Debug)]
 pub struct Summary {
-    /// `full` or `incremental`.
+    /// `full`, `incremental`, or `compacted` for one in the place of several incremental ones.
     pub kind: &'static str,
     pub database: String,
     /// Its last moment, as `AS OF SYSTEM TIME` takes it.
@@ -156,7 +213,11 @@ pub struct Summary {
 impl Summary {
     pub(super) fn of(manifest: &Manifest) -> Summary {
         Summary {
-            kind: if manifest.previous.is_none() { "full" } else { "incremental" },
+            kind: match (manifest.previous, manifest.replaces) {
+                (None, _) => "full",
+                (Some(_), 0) => "incremental",
+                (Some(_), 1..) => "compacted",
+            },
             database: manifest.name.clone(),
             as_of: shown(manifest.until),
             files: manifest.files.len(),
@@ -182,14 +243,18 @@ pub async fn verify(archive: Arc<dyn Archive>, passphrase: Option<&str>, runtime
     Image::read(&mut merge).await?;
     while merge.next().await?.is_some() {}
     let mut strays = chain.data_files().await?;
-    for file in chain.backups.iter().flat_map(|backup| &backup.files) {
-        strays.remove(&file.name());
+    // Also those that were compacted, or written meanwhile.
+    for name in chain.manifest_numbers().await?.into_iter().map(manifest_name) {
+        let envelope = chain.fetch(&name, Kind::Manifest, MANIFEST_BYTES_MAX).await?;
+        for file in envelope.manifest(chain.cipher.as_ref())?.files {
+            strays.remove(&file.name());
+        }
     }
     let backups = chain.backups.iter().map(Summary::of).collect();
     Ok(Verified { backups, is_encrypted: chain.cipher.is_some(), strays })
 }
 
-pub(super) fn manifest_name(number: usize) -> String {
+pub(super) fn manifest_name(number: u32) -> String {
     format!("{MANIFESTS}/{number:06}")
 }
 

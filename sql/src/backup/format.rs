@@ -62,6 +62,16 @@ pub(super) struct Manifest {
     pub last: Option<(Bytes, Timestamp)>,
     /// From `until` to the end of the backup.
     pub reach: Reach,
+    /// So many manifests right before this one are passed over by `previous`: it has all their versions (`compact`).
+    #[serde(deserialize_with = "crate::types::user::or_default")]
+    pub replaces: u32,
+}
+
+impl Manifest {
+    /// Returns how many numbers of a location's manifests it stands for.
+    pub fn numbers(&self) -> u32 {
+        self.replaces.saturating_add(1)
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

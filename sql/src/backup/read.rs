@@ -13,7 +13,7 @@ use txn::Change;
 use super::{
     Chain,
     chain::{manifest_name, no_backup},
-    format::{DataFile, damaged, malformed, take_change},
+    format::{DataFile, Manifest, damaged, malformed, take_change},
     reach::Reach,
 };
 use crate::{
@@ -22,29 +22,69 @@ use crate::{
         store::{self, CATALOG_TABLE, Counter, SequenceState},
     },
     encode::locate,
-    error::Result,
+    error::{Result, SqlError},
     shared::archive::Progress,
 };
 
 /// Changes that are looked at before others have a turn.
 const TURN_CHANGES: u64 = 2048;
 
-/// The keys that have a value at a moment, in order. It holds one file of each backup.
+/// The keys that have a value at a moment, in order.
 pub(crate) struct Merge<'a> {
-    chain: &'a Chain,
-    runtime: &'a dyn Runtime,
-    progress: Arc<Progress>,
+    changes: Changes<'a>,
     at: Timestamp,
-    cursors: Vec<Cursor<'a>>,
-    /// The key of each cursor that has one; of equal keys, that of the later backup comes first.
-    heap: BinaryHeap<(Reverse<Bytes>, usize)>,
     /// The last key whose version at the moment was found.
     decided: Option<Bytes>,
     /// A row that was put back.
     ahead: Option<(Bytes, Bytes)>,
-    seen: u64,
     /// From the moment to the end of the last backup, once the catalog's keys are passed.
     reach: Reach,
+}
+
+impl<'a> Merge<'a> {
+    pub async fn open(
+        chain: &'a Chain,
+        at: Timestamp,
+        runtime: &'a dyn Runtime,
+        progress: Arc<Progress>,
+    ) -> Result<Merge<'a>> {
+        let backups = chain.up_to(at);
+        let reach = backups.last().ok_or_else(no_backup)?.reach.clone();
+        let changes = Changes::open(chain, backups, runtime, progress).await?;
+        Ok(Merge { changes, at, decided: None, ahead: None, reach })
+    }
+
+    /// Returns the next key and its value, which is not empty.
+    pub async fn next(&mut self) -> Result<Option<(Bytes, Bytes)>> {
+        if let Some(row) = self.ahead.take() {
+            return Ok(Some(row));
+        }
+        while let Some(change) = self.changes.next().await? {
+            if change.ts > self.at {
+                self.reach.note(&change).map_err(|_| wrong())?;
+                continue;
+            }
+            if self.decided.as_ref() == Some(&change.key) {
+                continue;
+            }
+            self.decided = Some(change.key.clone());
+            if let Some(value) = change.value {
+                return Ok(Some((change.key, value)));
+            }
+        }
+        Ok(None)
+    }
+}
+
+/// All changes of some backups that follow each other: by key, and those of the later backup first. It holds one file of each.
+pub(super) struct Changes<'a> {
+    chain: &'a Chain,
+    runtime: &'a dyn Runtime,
+    progress: Arc<Progress>,
+    cursors: Vec<Cursor<'a>>,
+    /// The key of each cursor that has one.
+    heap: BinaryHeap<(Reverse<Bytes>, usize)>,
+    seen: u64,
 }
 
 /// Walks one backup.
@@ -57,50 +97,36 @@ struct Cursor<'a> {
     change: Option<Change>,
 }
 
-impl<'a> Merge<'a> {
+impl<'a> Changes<'a> {
     pub async fn open(
         chain: &'a Chain,
-        at: Timestamp,
+        backups: &'a [Manifest],
         runtime: &'a dyn Runtime,
         progress: Arc<Progress>,
-    ) -> Result<Merge<'a>> {
-        let backups = chain.up_to(at).iter();
-        let reach = backups.clone().last().ok_or_else(no_backup)?.reach.clone();
-        let cursors =
-            backups.map(|backup| Cursor { files: &backup.files, opened: 0, content: Bytes::new(), change: None });
-        let (cursors, heap) = (cursors.collect(), BinaryHeap::new());
-        let mut merge =
-            Merge { chain, runtime, progress, at, cursors, heap, decided: None, ahead: None, seen: 0, reach };
-        for backup in 0..merge.cursors.len() {
-            merge.advance(backup).await?;
+    ) -> Result<Changes<'a>> {
+        let cursor =
+            |backup: &'a Manifest| Cursor { files: &backup.files, opened: 0, content: Bytes::new(), change: None };
+        let cursors = backups.iter().map(cursor).collect();
+        let mut changes = Changes { chain, runtime, progress, cursors, heap: BinaryHeap::new(), seen: 0 };
+        for backup in 0..backups.len() {
+            changes.advance(backup).await?;
         }
-        Ok(merge)
+        Ok(changes)
     }
 
-    /// Returns the next key and its value, which is not empty.
-    pub async fn next(&mut self) -> Result<Option<(Bytes, Bytes)>> {
-        if let Some(row) = self.ahead.take() {
-            return Ok(Some(row));
+    /// Returns the most that it holds of these backups at once.
+    pub fn bytes_held(backups: &[Manifest]) -> usize {
+        let largest = backups.iter().filter_map(|backup| backup.files.iter().map(|file| file.size_bytes).max());
+        usize::try_from(largest.fold(0, u64::saturating_add)).unwrap_or(usize::MAX)
+    }
+
+    pub async fn next(&mut self) -> Result<Option<Change>> {
+        let Some((_, backup)) = self.heap.pop() else { return Ok(None) };
+        self.seen += 1;
+        if self.seen.is_multiple_of(TURN_CHANGES) {
+            self.runtime.yield_now().await;
         }
-        while let Some((_, backup)) = self.heap.pop() {
-            self.seen += 1;
-            if self.seen.is_multiple_of(TURN_CHANGES) {
-                self.runtime.yield_now().await;
-            }
-            let Some(change) = self.advance(backup).await? else { continue };
-            if change.ts > self.at {
-                self.reach.note(&change).map_err(|_| malformed(&manifest_name(backup)))?;
-                continue;
-            }
-            if self.decided.as_ref() == Some(&change.key) {
-                continue;
-            }
-            self.decided = Some(change.key.clone());
-            if let Some(value) = change.value {
-                return Ok(Some((change.key, value)));
-            }
-        }
-        Ok(None)
+        self.advance(backup).await
     }
 
     /// Moves a cursor on; returns the change at which it stood.
@@ -132,8 +158,7 @@ pub(crate) struct Image {
 impl Image {
     /// Takes the catalog's keys, which come first.
     pub async fn read(merge: &mut Merge<'_>) -> Result<Image> {
-        let database = merge.chain.backups.first().ok_or_else(no_backup)?.database;
-        let wrong = || damaged(&manifest_name(0), "The catalog that it leads to is malformed.");
+        let database = merge.changes.chain.backups.first().ok_or_else(no_backup)?.database;
         let (mut catalog, mut sequences, mut next_row_id) = (Snapshot::default(), BTreeMap::new(), 0);
         while let Some((key, value)) = merge.next().await? {
             if locate(&key).is_none_or(|(table, _)| table != CATALOG_TABLE) {
@@ -163,4 +188,8 @@ impl Image {
         }
         Ok(Image { catalog, sequences, next_row_id: merge.reach.next_row_id.max(next_row_id) })
     }
+}
+
+fn wrong() -> SqlError {
+    damaged(&manifest_name(0), "The catalog that it leads to is malformed.")
 }

@@ -27,6 +27,8 @@ pub(super) struct Period {
     /// The end of the backup before it; `None`: it is a full one.
     pub since: Option<Timestamp>,
     pub until: Timestamp,
+    /// The next period will soon be asked for: leaders then note the keys that change, and need not scan for them.
+    pub follows: bool,
 }
 
 /// What a database has had at any moment of a period.
@@ -40,7 +42,7 @@ pub(super) struct Inventory {
 impl Inventory {
     pub async fn take(client: &TxnClient, database: u32, period: Period) -> Result<Inventory> {
         let mut inventory = Inventory::default();
-        let first = Period { since: None, until: period.since.unwrap_or(period.until) };
+        let first = Period { since: None, until: period.since.unwrap_or(period.until), ..period };
         for (part, is_old) in [(first, true)].into_iter().chain(period.since.map(|_| (period, false))) {
             let mut source = Source::new(client, store::descriptors_span(), part, true);
             while let Some(changes) = source.next().await? {
@@ -79,9 +81,9 @@ impl Inventory {
         catalog.chain(self.spaces.iter().map(|((table, index), is_old)| (index_span(*table, *index), *is_old)))
     }
 
-    /// Returns how far the database's sequences have come from a moment to now.
-    pub async fn reach(&self, client: &TxnClient, since: Timestamp) -> Result<Reach> {
-        let period = Period { since: Some(since), until: client.begin().stamp().await?.timestamp };
+    /// Returns how far the database's sequences have come from the end of a period to now.
+    pub async fn reach(&self, client: &TxnClient, before: Period) -> Result<Reach> {
+        let period = Period { since: Some(before.until), until: client.begin().stamp().await?.timestamp, ..before };
         let mut reach = Reach::default();
         for span in counter_spans() {
             let mut source = Source::new(client, span, period, true);
@@ -119,7 +121,8 @@ impl Source {
         match period.since {
             None => Source::Rows { txn: client.begin_at(period.until), rest: Some(span) },
             Some(since) => {
-                let scan = HistoryScan { with_older: !is_old, ..HistoryScan::new(span, since) };
+                let follows = period.follows && is_old;
+                let scan = HistoryScan { with_older: !is_old, follows, ..HistoryScan::new(span, since) };
                 Source::Changes(History::new(client, scan, period.until))
             }
         }

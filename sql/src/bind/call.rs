@@ -1,13 +1,16 @@
 //! Function calls: ordinary ones, aggregates, window functions, set-returning and sequence functions.
 
+use std::borrow::Cow;
+
 use sqlparser::ast::{self, Spanned};
 
 use super::{
+    Binder,
     build::{check_copies, marked, settle, unify},
     citext,
     collect::Marker,
     expr::{Clause, ExprBinder},
-    named,
+    named, outer,
     scope::{missing_table, qualified},
 };
 use crate::{
@@ -38,7 +41,7 @@ pub(super) fn is_bare_function(name: &str) -> bool {
 impl ExprBinder<'_> {
     pub(super) fn function(&mut self, call: &ast::Function) -> Result<Expr> {
         let at = self.binder.position(call.name.span().start);
-        self.function_call(call).map_err(|error| error.at(at))
+        self.function_call(&without_void(self.binder, call)).map_err(|error| error.at(at))
     }
 
     fn function_call(&mut self, call: &ast::Function) -> Result<Expr> {
@@ -76,18 +79,19 @@ impl ExprBinder<'_> {
             return Ok(expr);
         }
         let (names, args) = self.named_arguments(call)?;
+        if let Some(field) = self.field_by_call(schema, &name, &args)? {
+            return Ok(field);
+        }
         let schema = schema.filter(|schema| !self.binder.catalog.holds_extension(schema));
         if names.last().is_some_and(|name| name.as_deref() == Some(crate::parse::VARIADIC)) {
             return internal::variadic_call(&name, schema, args);
         }
-        let makes_record = name.ends_with("populate_record");
+        let makes_record = name.ends_with("populate_record") || name.ends_with("populate_recordset");
         let like = makes_record.then(|| plain_args(call).ok()?.first().copied()).flatten();
         let domain = like.zip(args.first()).and_then(|(syntax, like)| self.domain_of(syntax, like));
         let expr = citext::call(&name, schema, named::by_position(&name, &names, args)?)?;
-        if makes_record {
-            return self.binder.checked(domain.unwrap_or(expr.ty()), expr);
-        }
-        self.set_returning(expr)
+        let expr = self.set_returning(expr)?;
+        if makes_record { self.binder.checked(domain.unwrap_or(expr.ty()), expr) } else { Ok(expr) }
     }
 
     /// Binds what looks like a call but is no function of the registry; `None` for all others.
@@ -168,10 +172,14 @@ impl ExprBinder<'_> {
         let args = self.exprs_of(args)?;
         let types: &[DataType] = match function {
             SequenceFunction::Size(size) => size.arguments(count, args.first().map(Expr::ty)),
-            SequenceFunction::LastValue | SequenceFunction::TransactionNumber | SequenceFunction::ExportSnapshot => &[],
+            SequenceFunction::LastValue
+            | SequenceFunction::TransactionNumber
+            | SequenceFunction::AssignedNumber
+            | SequenceFunction::ExportSnapshot => &[],
             SequenceFunction::Sleep => &[DataType::FLOAT8],
             SequenceFunction::Notify => &[DataType::TEXT, DataType::TEXT],
             SequenceFunction::Advisory(function) => function.arguments(count),
+            SequenceFunction::Slot(function) => function.arguments(),
             SequenceFunction::SetValue if count == 3 => &[DataType::REGCLASS, DataType::INT8, DataType::BOOL],
             SequenceFunction::SetValue => &[DataType::REGCLASS, DataType::INT8],
             SequenceFunction::NextValue | SequenceFunction::CurrentValue => &[DataType::REGCLASS],
@@ -217,8 +225,11 @@ impl ExprBinder<'_> {
     }
 
     fn aggregate_call(&mut self, call: &ast::Function, schema: Option<&str>, name: &str) -> Result<Expr> {
-        let bound = self.bind_aggregate(call, schema, name, Clause::Aggregate)?;
-        self.aggregated(bound)
+        let mut bound = self.bind_aggregate(call, schema, name, Clause::Aggregate)?;
+        match outer::level(self, &mut bound)? {
+            Some(levels) => outer::hand_up(self, bound, levels),
+            None => self.aggregated(bound),
+        }
     }
 
     /// Puts an aggregate aside, and returns what stands for its value.
@@ -229,10 +240,6 @@ impl ExprBinder<'_> {
                 other => format!("aggregate functions are not allowed in {}", other.name()),
             };
             return Err(SqlError::new(SqlState::GROUPING_ERROR, message));
-        }
-
-        if is_of_outer_query(&bound) {
-            return Err(SqlError::unsupported("an aggregate of an outer query within a subquery"));
         }
         let ty = bound.ty;
         // The same call twice is computed once.
@@ -277,7 +284,8 @@ impl ExprBinder<'_> {
                     }
                 }
             }
-            if bound.distinct && matches!(bound.kind()?, aggregate::Kind::ArrayAgg | aggregate::Kind::Json { .. }) {
+            use aggregate::Kind::{ArrayAgg, BytesAgg, Json, StringAgg};
+            if bound.distinct && matches!(bound.kind()?, ArrayAgg | StringAgg | BytesAgg | Json { .. }) {
                 // The items come in order, whatever finds the duplicates: behind what was asked for, their own.
                 let known: Vec<Expr> = bound.order_by.iter().map(|key| key.expr.clone()).collect();
                 let rest = bound.args.iter().filter(|arg| !known.contains(arg));
@@ -315,11 +323,20 @@ pub(super) fn sort_key(expr: Expr, options: &ast::OrderByOptions) -> Result<Sort
     Ok(SortKey { expr, descending, nulls_first: options.nulls_first.unwrap_or(descending) })
 }
 
-/// An aggregate belongs to the nearest query whose columns it looks at.
-fn is_of_outer_query(call: &aggregate::AggregateCall) -> bool {
-    let exprs = || call.args.iter().chain(&call.filter);
-    let own = exprs().any(|expr| expr.any(&mut |part| matches!(part, Expr::Column { .. })));
-    !own && exprs().any(|expr| expr.any(&mut |part| matches!(part, Expr::Outer { .. })))
+/// Returns a call without the parameters of type `void` among its arguments: JDBC sends one for each result of `{? = call f(?)}`.
+fn without_void<'c>(binder: &Binder<'_>, call: &'c ast::Function) -> Cow<'c, ast::Function> {
+    let is_void = |arg: &ast::FunctionArg| {
+        matches!(arg, ast::FunctionArg::Unnamed(ast::FunctionArgExpr::Expr(ast::Expr::Value(value)))
+            if matches!(&value.value, ast::Value::Placeholder(name)
+                if binder.parameter(name).is_ok_and(|parameter| parameter.ty() == DataType::VOID)))
+    };
+    let mut call = Cow::Borrowed(call);
+    if matches!(&call.args, ast::FunctionArguments::List(list) if list.args.iter().any(is_void))
+        && let ast::FunctionArguments::List(list) = &mut call.to_mut().args
+    {
+        list.args.retain(|arg| !is_void(arg));
+    }
+    call
 }
 
 fn argument_list(call: &ast::Function) -> Result<Option<&ast::FunctionArgumentList>> {

@@ -235,7 +235,12 @@ impl Binder<'_> {
         Ok(Plan::Project { input: Box::new(input), expressions: row })
     }
 
-    pub(super) fn fed_insert(&self, relation: &Arc<Relation>, columns: &[usize]) -> Result<Insert> {
+    pub(super) fn fed_insert(
+        &self,
+        relation: &Arc<Relation>,
+        columns: &[usize],
+        condition: Option<&str>,
+    ) -> Result<Insert> {
         self.writable(relation, "copy to")?;
         let (written, (target, targets)) = (Written::new(self, relation, Event::Insert)?, self.targets(relation)?);
         let all: Vec<usize> = (0..relation.columns().len()).collect();
@@ -245,8 +250,25 @@ impl Binder<'_> {
             .map(|position| Place::column(&self.detached(), &written, *position, Event::Insert).map(Some));
         let places = places.collect::<Result<Vec<_>>>()?;
         let types = places.iter().flatten().map(|place| place.ty).collect();
-        let source = self.completed(Plan::Values { rows: Vec::new(), types }, &written, &places)?;
+        let mut source = self.completed(Plan::Values { rows: Vec::new(), types }, &written, &places)?;
+        if let Some(condition) = condition {
+            source = Plan::Filter { input: Box::new(source), predicate: self.fed_condition(relation, condition)? };
+        }
         Ok(Insert { target, targets, source, on_conflict: None, returning: None })
+    }
+
+    /// The WHERE of COPY, over a row with its defaults.
+    fn fed_condition(&self, relation: &Arc<Relation>, text: &str) -> Result<Expr> {
+        let scope = Scope::of_relation(relation, None, None);
+        let mut expressions = ExprBinder::new(self, Names { scope: &scope, up: None }, None, Clause::Where);
+        let mut condition = expressions.condition(&crate::parse::parse_written_expression(text)?)?;
+        let table = table_of(relation);
+        let is_generated = |slot: &usize| table.details.generated.contains_key(&table.columns[*slot].id);
+        if !expressions.collected.is_empty() || condition.columns().iter().any(is_generated) {
+            return Err(SqlError::unsupported("a subquery, a sequence or a generated column in the WHERE of COPY"));
+        }
+        self.read_all(&mut condition)?;
+        Ok(condition)
     }
 
     /// The position of the index that is the arbiter; `None`: all are.
@@ -379,7 +401,7 @@ impl Binder<'_> {
         event: Event,
         ctes: &Ctes,
     ) -> Result<(Written, Item)> {
-        let ast::TableFactor::Table { name, alias, args: None, .. } = table else {
+        let ast::TableFactor::Table { name, alias, args: None, sample: None, .. } = table else {
             return Err(SqlError::unsupported("this target"));
         };
         let written = Written::new(self, &self.relation(name)?, event)?;

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{NODES_MAX, guard};
 use crate::{
-    error::{Result, SqlError},
+    error::{Result, SqlError, SqlState},
     expr::Expr,
     plan::{AggregateCall, ApplyKind, Plan, SequenceCall, SetFunction, WindowCall, visit::rewrite_outer},
 };
@@ -27,6 +27,8 @@ pub(super) enum Marker {
     Subquery(usize),
     /// A volatile condition that a guard looks at too.
     Decision(usize),
+    /// An aggregate that its query has not yet taken over (`outer`).
+    Outer(usize),
 }
 
 impl Marker {
@@ -38,6 +40,7 @@ impl Marker {
             Marker::Sequence(index) => (4 << 32) + index,
             Marker::Subquery(index) => (5 << 32) + index,
             Marker::Decision(index) => (6 << 32) + index,
+            Marker::Outer(index) => (7 << 32) + index,
         }
     }
 
@@ -50,6 +53,7 @@ impl Marker {
             4 => Marker::Sequence(index),
             5 => Marker::Subquery(index),
             6 => Marker::Decision(index),
+            7 => Marker::Outer(index),
             _ => return None,
         })
     }
@@ -58,6 +62,20 @@ impl Marker {
 /// Whether no row has a column there: something was put aside and never attached.
 pub(super) fn is_beyond_rows(slot: usize) -> bool {
     slot >= MARKERS
+}
+
+/// Returns the error for a marker in a finished plan: nobody has put the value where the expression looks for it.
+pub(super) fn misplaced(expr: &Expr) -> Option<SqlError> {
+    match *expr {
+        Expr::Column { slot, .. } if is_beyond_rows(slot) => {
+            Some(SqlError::unsupported("a subquery or a set-returning function in this place"))
+        }
+        Expr::Outer { slot, .. } if is_beyond_rows(slot) => {
+            let message = "aggregate functions are not allowed in FROM or GROUP BY of their own query level";
+            Some(SqlError::new(SqlState::GROUPING_ERROR, message))
+        }
+        _ => None,
+    }
 }
 
 /// Gives up on what was put aside for an expression. A statement that evaluates it is refused.
@@ -100,6 +118,24 @@ impl Collected {
     pub fn subquery(&mut self, plan: Plan, kind: ApplyKind) -> Marker {
         self.subqueries.push(Pending { plan, kind, attached: false });
         Marker::Subquery(self.subqueries.len() - 1)
+    }
+
+    /// The levels of the rows that a subquery looks at; 0 is the row at hand.
+    pub fn levels_read_by(&self, subquery: usize) -> BTreeSet<usize> {
+        let Pending { plan, kind, .. } = &self.subqueries[subquery];
+        let mut levels = BTreeSet::new();
+        plan.clone().rewrite_outer(&mut |depth, slot| {
+            levels.insert(depth - 1);
+            (depth, slot)
+        });
+        if let ApplyKind::Quantified { comparison, .. } = kind {
+            comparison.walk(&mut |part| match *part {
+                Expr::Column { slot, .. } if slot < SUBPLAN_COLUMN => levels.extend([0]),
+                Expr::Outer { depth, .. } => levels.extend([depth]),
+                _ => {}
+            });
+        }
+        levels
     }
 
     /// Attaches the subqueries and sequence calls that the expressions need on top of `plan`, and makes their markers real.
@@ -223,7 +259,7 @@ impl Collected {
                         open.extend(comparison.columns());
                     }
                 }
-                Marker::Aggregate(_) | Marker::Window(_) | Marker::Decision(_) => {}
+                Marker::Aggregate(_) | Marker::Window(_) | Marker::Decision(_) | Marker::Outer(_) => {}
             }
         }
         seen

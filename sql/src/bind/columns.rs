@@ -116,9 +116,9 @@ pub(super) fn coerce_column(plan: Plan, index: usize, ty: DataType, typmod: i32,
             types[index] = ty;
             Ok(Plan::Values { rows, types })
         }
-        Plan::Limit { input, limit, offset } => {
+        Plan::Limit { input, limit, offset, ties } if ties.is_empty() => {
             let input = Box::new(coerce_column(*input, index, ty, typmod, context)?);
-            Ok(Plan::Limit { input, limit, offset })
+            Ok(Plan::Limit { input, limit, offset, ties })
         }
         Plan::SetOperation { op, all: true, left, right } => {
             let left = Box::new(coerce_column(*left, index, ty, typmod, context)?);

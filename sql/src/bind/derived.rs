@@ -44,11 +44,11 @@ pub(super) fn hypothetical_rank(expressions: &mut ExprBinder<'_>, call: &ast::Fu
         let distinct = name == "dense_rank";
         let args = Vec::from_iter(distinct.then(|| Expr::row(keys.iter().map(|key| key.expr.clone()).collect())));
         let filter = Some(Expr::And(filter.iter().cloned().chain([condition]).collect()));
-        expressions.aggregated(aggregate::AggregateCall {
-            distinct,
-            filter,
-            ..aggregate::resolve("count", None, args)?
-        })
+        let mut call = aggregate::AggregateCall { distinct, filter, ..aggregate::resolve("count", None, args)? };
+        match super::outer::level(expressions, &mut call)? {
+            Some(_) => Err(SqlError::unsupported("a rank of an outer query within a subquery")),
+            None => expressions.aggregated(call),
+        }
     };
     let one = || Expr::constant(Value::Int8(1), DataType::INT8);
     let plus_one = |count| function::operator("+", Some(count), one());

@@ -254,18 +254,8 @@ impl<'b> ExprBinder<'b> {
             Syntax::Value(value) => value.value.clone().into_string().unwrap_or_default(),
             _ => return Err(SqlError::unsupported("an interval of an expression")),
         };
-        let mut ty = "interval".to_owned();
-        if let Some(field) = &interval.leading_field {
-            ty = format!("{ty} {field}");
-        }
-        if let Some(field) = &interval.last_field {
-            ty = format!("{ty} to {field}");
-        }
-        if let Some(precision) = interval.fractional_seconds_precision.or(interval.leading_precision) {
-            ty = format!("{ty}({precision})");
-        }
         let at = self.start(&interval.value);
-        let (ty, typmod) = parse_type_name(&ty).map_err(|error| error.at(at))?;
+        let (ty, typmod) = interval_type(interval).map_err(|error| error.at(at))?;
         cast::coerce(unknown_text(&value)?, ty, typmod, CastContext::Explicit).map_err(|error| error.at(at))
     }
 
@@ -275,7 +265,7 @@ impl<'b> ExprBinder<'b> {
             return Err(SqlError::unsupported("this form of cast").at(at));
         }
         let (to, typmod) = self.binder.data_type(ty).map_err(|error| error.at(at))?;
-        let expr = match (inner, base_type((to, typmod), self.binder.catalog).0.element()) {
+        let expr = match (bare(inner), base_type((to, typmod), self.binder.catalog).0.element()) {
             (Syntax::Array(array), Some(element)) => self.array_of(&array.elem, element)?,
             _ => self.expr(inner)?,
         };
@@ -286,8 +276,11 @@ impl<'b> ExprBinder<'b> {
     fn array_of(&mut self, items: &[Syntax], element: DataType) -> Result<Expr> {
         let mut elements = Vec::with_capacity(items.len());
         for item in items {
-            let expr =
-                if let Syntax::Array(inner) = item { self.array_of(&inner.elem, element)? } else { self.expr(item)? };
+            let expr = if let Syntax::Array(inner) = bare(item) {
+                self.array_of(&inner.elem, element)?
+            } else {
+                self.expr(item)?
+            };
             let ty = element.array().filter(|_| expr.ty().is_array() && !element.is_array()).unwrap_or(element);
             elements
                 .push(cast::coerce(expr, ty, -1, CastContext::Explicit).map_err(|error| error.at(self.start(item)))?);
@@ -353,11 +346,6 @@ impl<'b> ExprBinder<'b> {
                 // Part of the literal, so that the least integers can be written.
                 Syntax::Value(ast::ValueWithSpan { value: ast::Value::Number(digits, _), .. }) => {
                     return number(&format!("-{digits}"));
-                }
-                // PostgreSQL binds unary minus tighter than ^.
-                Syntax::BinaryOp { left, op: BinaryOperator::PGExp, right } => {
-                    let left = function::operator("-", None, self.expr(left)?)?;
-                    return function::operator("^", Some(left), self.expr(right)?);
                 }
                 _ => "-",
             },
@@ -492,11 +480,7 @@ impl<'b> ExprBinder<'b> {
     }
 
     fn any_all(&mut self, left: &Syntax, name: &str, right: &Syntax, all: bool) -> Result<Expr> {
-        let mut inner = right;
-        while let Syntax::Nested(nested) = inner {
-            inner = nested;
-        }
-        if let Syntax::Subquery(query) = inner {
+        if let Syntax::Subquery(query) = bare(right) {
             return self.quantified(left, name, query, all);
         }
         let operand = self.expr(left)?;
@@ -522,6 +506,14 @@ impl<'b> ExprBinder<'b> {
     }
 }
 
+/// Returns an expression without the parentheses around it.
+pub(super) fn bare(mut syntax: &Syntax) -> &Syntax {
+    while let Syntax::Nested(inner) = syntax {
+        syntax = inner;
+    }
+    syntax
+}
+
 /// Returns what stands behind `LIKE ANY` or `LIKE ALL`, and whether it is the second, which the parser takes for a call.
 pub(super) fn quantified_patterns(is_any: bool, pattern: &Syntax) -> Option<(&Syntax, bool)> {
     if let Syntax::Function(call) = pattern
@@ -539,4 +531,19 @@ pub(super) fn operator_name(op: &BinaryOperator) -> String {
         BinaryOperator::PGCustomBinaryOperator(parts) => parts.last().cloned().unwrap_or_default(),
         other => other.to_string(),
     }
+}
+
+/// Returns the type of an interval literal, with the modifier that its fields and its precision make.
+pub(super) fn interval_type(interval: &ast::Interval) -> Result<(DataType, i32)> {
+    let mut ty = "interval".to_owned();
+    if let Some(field) = &interval.leading_field {
+        ty = format!("{ty} {field}");
+    }
+    if let Some(field) = &interval.last_field {
+        ty = format!("{ty} to {field}");
+    }
+    if let Some(precision) = interval.fractional_seconds_precision.or(interval.leading_precision) {
+        ty = format!("{ty}({precision})");
+    }
+    parse_type_name(&ty)
 }

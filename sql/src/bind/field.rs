@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     error::{Result, SqlError, SqlState},
-    expr::{Expr, functions::record},
+    expr::{Expr, function, functions::record},
     names::fold,
     types::{DataType, Value, user::Attribute},
 };
@@ -59,6 +59,20 @@ impl ExprBinder<'_> {
             SqlError::new(SqlState::UNDEFINED_COLUMN, format!("column \"{field}\" not found in data type {ty}"))
         })?;
         record::field(expr, position, attribute.ty)
+    }
+
+    /// `name(record)`, which is `(record).name` where no function of this name takes it. `None`: it has no such field.
+    pub(super) fn field_by_call(&self, schema: Option<&str>, name: &str, args: &[Expr]) -> Result<Option<Expr>> {
+        let (None, [record]) = (schema, args) else { return Ok(None) };
+        let has_field = self.fields_of(record).is_some_and(|fields| fields.iter().any(|field| field.name == name));
+        if !has_field || function::resolve(name, None, &[record.ty()]).is_ok() {
+            return Ok(None);
+        }
+        if self.is_kept() {
+            // A new name of the field would not be found in the text.
+            return Err(SqlError::unsupported("a field in functional notation in a definition"));
+        }
+        self.field(record.clone(), &ast::Ident::with_quote('"', name)).map(Some)
     }
 
     /// Returns the record that `name.*` is about: the row of a table, or a variable.

@@ -7,17 +7,17 @@ use sqlparser::ast::{self, Spanned, TableFactor};
 
 use super::{
     Binder,
-    build::{common, compare},
     collect::lower_outer,
     condition::{apply_filtered, full_join, make_nullable, right_join},
     expr::{Clause, ExprBinder},
-    scope::{Names, Scope, ScopeColumn, qualified},
+    scope::{Names, Scope, qualified},
     table_function::{TableCall, calls_of, defined_columns},
+    using::{merge, natural_names},
 };
 use crate::{
     catalog::{Relation, RelationKind, system},
     error::{Result, SqlError, SqlState},
-    expr::{Expr, cast, predicates::conjunction},
+    expr::{Expr, cast},
     names::fold,
     parse,
     plan::{ApplyKind, Join, JoinKind, OutputColumn, Plan, Scan, SetFunction, table_of},
@@ -31,8 +31,10 @@ pub(super) struct CteEnv {
     pub name: String,
     pub id: u32,
     pub columns: Vec<OutputColumn>,
-    /// False for a change without RETURNING.
-    pub has_rows: bool,
+    /// So many of the last columns are left out by `*`: those of SEARCH and CYCLE, within the query itself.
+    pub hidden: usize,
+    /// Why it cannot be read: it is a change without RETURNING, or not yet defined.
+    pub refusal: Option<SqlError>,
     pub up: Ctes,
 }
 
@@ -63,29 +65,53 @@ impl Binder<'_> {
     }
 
     fn comma_item(&self, left: Option<Item>, table: &ast::TableWithJoins, around: Surroundings<'_>) -> Result<Item> {
-        // A lateral item among the joins may look at everything before: then the joins are built on top of that. They give the
-        // same rows as long as none of them keeps unmatched rows of its right side.
-        let laterals = table.joins.iter().any(|join| is_lateral(&join.relation));
-        if laterals || left.is_none() || is_lateral(&table.relation) {
-            let mut item = match left {
-                Some(left) => self.join(left, &table.relation, JoinKind::Inner, &ast::JoinConstraint::None, around)?,
-                None => self.plain_factor(&table.relation, around)?,
-            };
-            for join in &table.joins {
-                let (kind, constraint) = join_kind(&join.join_operator)?;
-                item = self.join(item, &join.relation, kind, constraint, around)?;
-            }
-            return Ok(item);
+        let Some(left) = left else { return self.joins(self.plain_factor(&table.relation, around)?, table, around) };
+        // A lateral item among the joins may look at everything before. The joins are built on top of that if they give the same
+        // rows there: none of them keeps unmatched rows of its right side, or finds its columns by their names.
+        let is_associative = |join: &ast::Join| {
+            use ast::JoinConstraint::{None, On};
+            matches!(join_kind(&join.join_operator), Ok((JoinKind::Inner | JoinKind::Left, On(_) | None)))
+        };
+        if has_lateral(table) && table.joins.iter().all(is_associative) {
+            let first = self.join(left, &table.relation, JoinKind::Inner, &ast::JoinConstraint::None, around)?;
+            return self.joins(first, table, around);
         }
-        let mut right = self.plain_factor(&table.relation, around)?;
-        for join in &table.joins {
+        let (right, refers) = self.joins_beside(table, &left.scope, around)?;
+        if !refers {
+            return cross(left, right);
+        }
+        left.scope.check_aliases(&right.scope)?;
+        let Item { plan, mut scope } = left;
+        scope.append(right.scope, plan.width());
+        let kind = ApplyKind::Join { left: false, on: None };
+        Ok(Item { plan: Plan::Apply { input: Box::new(plan), subplan: Box::new(right.plan), kind }, scope })
+    }
+
+    /// Joined tables as one item, whose lateral parts may look at `left`. See [`Self::factor`] for the flag.
+    fn joins_beside(
+        &self,
+        table: &ast::TableWithJoins,
+        left: &Scope,
+        around: Surroundings<'_>,
+    ) -> Result<(Item, bool)> {
+        if left.tables.is_empty() || !has_lateral(table) {
+            return Ok((self.comma_item(None, table, around)?, false));
+        }
+        let beside = Names { scope: left, up: around.up };
+        let mut item = self.comma_item(None, table, Surroundings { up: Some(&beside), ..around })?;
+        let refers = item.plan.refers_to_outer(1);
+        if !refers {
+            lower_outer(&mut item.plan);
+        }
+        Ok((item, refers))
+    }
+
+    /// Joins the other items of `table` to its first one.
+    fn joins(&self, first: Item, table: &ast::TableWithJoins, around: Surroundings<'_>) -> Result<Item> {
+        table.joins.iter().try_fold(first, |item, join| {
             let (kind, constraint) = join_kind(&join.join_operator)?;
-            right = self.join(right, &join.relation, kind, constraint, around)?;
-        }
-        match left {
-            Some(left) => cross(left, right),
-            None => Ok(right),
-        }
+            self.join(item, &join.relation, kind, constraint, around)
+        })
     }
 
     /// An item that sees nothing of its siblings.
@@ -97,16 +123,20 @@ impl Binder<'_> {
     fn factor(&self, factor: &TableFactor, left: &Scope, around: Surroundings<'_>) -> Result<(Item, bool)> {
         match factor {
             TableFactor::Table { name, alias, args: None, sample: None, .. } => {
-                Ok((self.named_table(name, alias.as_ref(), around)?, false))
+                Ok((self.named_table(name, alias.as_ref(), false, around)?, false))
+            }
+            TableFactor::Table { name, alias, args: None, sample: Some(sample), .. } => {
+                let item = self.named_table(name, alias.as_ref(), true, around)?;
+                Ok((super::sample::sampled(self, item, sample, around)?, false))
             }
             // `locus.verify_audit()`: a view that is written as a function because looking at it takes long.
             TableFactor::Table { name, alias, args: Some(args), .. }
                 if args.args.is_empty() && is_view_function(name) =>
             {
-                Ok((self.named_table(name, alias.as_ref(), around)?, false))
+                Ok((self.named_table(name, alias.as_ref(), false, around)?, false))
             }
 
-            TableFactor::Table { name, alias, args: Some(args), with_ordinality, .. } => {
+            TableFactor::Table { name, alias, args: Some(args), with_ordinality, sample: None, .. } => {
                 let call = function_syntax(name, &args.args);
                 self.table_function(&calls_of(call)?, alias.as_ref(), *with_ordinality, left, around)
             }
@@ -123,12 +153,11 @@ impl Binder<'_> {
                 self.derived(*lateral, subquery, alias.as_ref(), left, around)
             }
             TableFactor::NestedJoin { table_with_joins, alias } => {
-                let item = self.comma_item(None, table_with_joins, around)?;
-                let item = match alias {
-                    Some(alias) => aliased_join(item, alias)?,
-                    None => item,
-                };
-                Ok((item, false))
+                let (item, refers) = self.joins_beside(table_with_joins, left, around)?;
+                match alias {
+                    Some(alias) => Ok((aliased_join(item, alias)?, refers)),
+                    None => Ok((item, refers)),
+                }
             }
             _ => Err(SqlError::unsupported("this item of FROM").at(self.position(factor.span().start))),
         }
@@ -143,6 +172,7 @@ impl Binder<'_> {
         &self,
         name: &ast::ObjectName,
         alias: Option<&ast::TableAlias>,
+        needs_key: bool,
         around: Surroundings<'_>,
     ) -> Result<Item> {
         let (schema, table) = qualified(name)?;
@@ -150,14 +180,12 @@ impl Binder<'_> {
         if schema.is_none() {
             let mut cte = around.ctes.as_ref();
             while let Some(found) = cte {
-                if found.name == table && !found.has_rows {
-                    let message = format!("WITH query \"{table}\" does not have a RETURNING clause");
-                    return Err(
-                        SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message).at(self.position(name.span().start))
-                    );
-                }
                 if found.name == table {
-                    let scope = Scope::of_columns(alias_name.as_deref().unwrap_or(&table), &found.columns);
+                    if let Some(refusal) = &found.refusal {
+                        return Err(refusal.clone().at(self.position(name.span().start)));
+                    }
+                    let mut scope = Scope::of_columns(alias_name.as_deref().unwrap_or(&table), &found.columns);
+                    scope.columns.iter_mut().rev().take(found.hidden).for_each(|column| column.hidden = true);
                     let types = found.columns.iter().map(|column| column.ty).collect();
                     let plan = Plan::CteScan { id: found.id, name: table, types };
                     return Ok(Item { plan, scope: aliased(scope, alias)? });
@@ -177,7 +205,7 @@ impl Binder<'_> {
             self.need(&relation, Privileges::UPDATE);
         }
         let has_only_key = relation.table().is_some_and(|table| table.primary().hidden_row_id);
-        let with_key = !around.locks.is_empty() || around.identifies && has_only_key;
+        let with_key = needs_key || !around.locks.is_empty() || around.identifies && has_only_key;
         let mut item = match relation.view().is_some() || super::view::is_refreshing(&relation, alias_name.as_deref()) {
             true => self.view_item(&relation, alias_name.as_deref(), around.locks)?,
             false => self.relation_item(&relation, alias_name.as_deref(), with_key)?,
@@ -206,7 +234,7 @@ impl Binder<'_> {
             }
             RelationKind::System { columns } => {
                 let types = columns.iter().map(|column| column.ty).collect();
-                let plan = Plan::System { relation: relation.clone(), types };
+                let plan = Plan::System { relation: relation.clone(), types, hash_keys: None };
                 Ok(Item { plan, scope: Scope::of_relation(relation, alias, None) })
             }
             RelationKind::View(_) => self.view_item(relation, alias, &[]),
@@ -333,11 +361,12 @@ impl Binder<'_> {
                 Some(condition)
             }
             ast::JoinConstraint::Using(columns) => {
-                let names: Result<Vec<String>> =
-                    columns.iter().map(|name| qualified(name).map(|(_, name)| name)).collect();
-                let names = names?;
+                let (columns, alias) = parse::using_list(columns);
+                let names = columns.iter().map(|name| Ok(qualified(name)?.1)).collect::<Result<Vec<String>>>()?;
                 self.uses_all(&scope, &names);
-                merge(&mut scope, left_columns, &names, kind)?
+                let on = merge(&mut scope, left_columns, &names, kind)?;
+                alias.iter().try_for_each(|alias| scope.name_merged(alias, names.len()))?;
+                on
             }
             ast::JoinConstraint::Natural => {
                 let names = natural_names(&scope, left_columns);
@@ -417,31 +446,31 @@ pub(super) fn cross(left: Item, right: Item) -> Result<Item> {
     Ok(Item { plan: Plan::Join(Box::new(join)), scope })
 }
 
-/// Whether an item may look at its siblings.
-fn is_lateral(factor: &TableFactor) -> bool {
-    match factor {
+/// Whether one of the items may look at what stands before it.
+pub(super) fn has_lateral(table: &ast::TableWithJoins) -> bool {
+    std::iter::once(&table.relation).chain(table.joins.iter().map(|join| &join.relation)).any(|factor| match factor {
         TableFactor::Derived { lateral, .. } => *lateral,
         TableFactor::Table { args, .. } => args.is_some(),
         TableFactor::Function { .. } | TableFactor::UNNEST { .. } => true,
+        TableFactor::NestedJoin { table_with_joins, .. } => has_lateral(table_with_joins),
         _ => false,
-    }
+    })
 }
 
 pub(super) fn join_kind(operator: &ast::JoinOperator) -> Result<(JoinKind, &ast::JoinConstraint)> {
     use ast::JoinOperator as J;
-    Ok(match operator {
-        J::Join(constraint) | J::Inner(constraint) => {
-            if matches!(constraint, ast::JoinConstraint::None) {
-                return Err(SqlError::new(SqlState::SYNTAX_ERROR, "a JOIN needs ON or USING"));
-            }
-            (JoinKind::Inner, constraint)
-        }
-        J::CrossJoin(constraint) => (JoinKind::Inner, constraint),
+    let (kind, constraint) = match operator {
+        J::CrossJoin(constraint) => return Ok((JoinKind::Inner, constraint)),
+        J::Join(constraint) | J::Inner(constraint) => (JoinKind::Inner, constraint),
         J::Left(constraint) | J::LeftOuter(constraint) => (JoinKind::Left, constraint),
         J::Right(constraint) | J::RightOuter(constraint) => (JoinKind::Right, constraint),
         J::FullOuter(constraint) => (JoinKind::Full, constraint),
         _ => return Err(SqlError::unsupported("this kind of join")),
-    })
+    };
+    match constraint {
+        ast::JoinConstraint::None => Err(SqlError::new(SqlState::SYNTAX_ERROR, "a JOIN needs ON or USING")),
+        _ => Ok((kind, constraint)),
+    }
 }
 
 pub(super) fn function_syntax(name: &ast::ObjectName, args: &[ast::FunctionArg]) -> ast::Function {
@@ -498,58 +527,7 @@ fn aliased_join(item: Item, alias: &ast::TableAlias) -> Result<Item> {
     Ok(Item { plan: Plan::Project { input: Box::new(item.plan), expressions }, scope })
 }
 
-fn natural_names(scope: &Scope, left_columns: usize) -> Vec<String> {
-    let (left, right) = scope.columns.split_at(left_columns);
-    left.iter()
-        .filter(|column| !column.hidden && right.iter().any(|other| !other.hidden && other.name == column.name))
-        .map(|column| column.name.clone())
-        .collect()
-}
-
-fn is_view_function(name: &ast::ObjectName) -> bool {
+pub(super) fn is_view_function(name: &ast::ObjectName) -> bool {
     let known = |name: &str| system::relation(system::LOCUS, name).is_some();
     matches!(qualified(name), Ok((Some(schema), name)) if schema == system::LOCUS && known(&name))
-}
-
-/// USING: the condition, and one column in place of each pair, in front of all others.
-fn merge(scope: &mut Scope, left_columns: usize, names: &[String], kind: JoinKind) -> Result<Option<Expr>> {
-    let mut merged = Vec::new();
-    let mut tests = Vec::new();
-    for name in names {
-        let left = one_column(&scope.columns[..left_columns], name, "left")?;
-        let right = left_columns + one_column(&scope.columns[left_columns..], name, "right")?;
-        let (a, b) = (scope.columns[left].clone(), scope.columns[right].clone());
-        tests.push(compare("=", a.expr.clone(), b.expr.clone())?);
-        let from = if kind == JoinKind::Right { &b } else { &a };
-        let expr = match kind {
-            JoinKind::Full => {
-                let ty = common("JOIN/USING", &[a.expr.ty(), b.expr.ty()])?;
-                let sides = [a.expr.clone(), b.expr.clone()];
-                let args: Result<Vec<Expr>> =
-                    sides.into_iter().map(|side| cast::coerce(side, ty, -1, CastContext::Implicit)).collect();
-                Expr::Coalesce { args: args?, ty }
-            }
-            _ => from.expr.clone(),
-        };
-        let (typmod, origin, domain) = (from.typmod, from.origin, a.domain.filter(|_| a.domain == b.domain));
-        merged.push(ScopeColumn { name: name.clone(), expr, typmod, origin, domain, table: None, hidden: false });
-        scope.columns[left].hidden = true;
-        scope.columns[right].hidden = true;
-    }
-    merged.append(&mut scope.columns);
-    scope.columns = merged;
-    Ok((!tests.is_empty()).then(|| conjunction(tests.into_iter())))
-}
-
-fn one_column(columns: &[ScopeColumn], name: &str, side: &str) -> Result<usize> {
-    let mut found = columns.iter().enumerate().filter(|(_, column)| !column.hidden && column.name == name);
-    let first = found.next().map(|(index, _)| index).ok_or_else(|| {
-        let message = format!("column \"{name}\" specified in USING clause does not exist in {side} table");
-        SqlError::new(SqlState::UNDEFINED_COLUMN, message)
-    })?;
-    if found.next().is_some() {
-        let message = format!("common column name \"{name}\" appears more than once in {side} table");
-        return Err(SqlError::new(SqlState::AMBIGUOUS_COLUMN, message));
-    }
-    Ok(first)
 }

@@ -64,7 +64,7 @@ impl ExprBinder<'_> {
         }
         let mut ungrouped = None;
         self.collected.rewrite_outer(&mut |depth, slot| {
-            let place = if depth == 1 { state.column(slot) } else { Some(slot) };
+            let place = if depth == 1 && Marker::of(slot).is_none() { state.column(slot) } else { Some(slot) };
             ungrouped = ungrouped.or(place.is_none().then_some(slot));
             (depth, place.unwrap_or(slot))
         });
@@ -80,12 +80,12 @@ impl ExprBinder<'_> {
         self.binder.needs.borrow_mut().keys.extend(state.relied_on);
         let groups = state.keys;
         let offset = groups.len();
-        self.for_each_after(outputs, &mut |_, expr| {
-            renumber(expr, &mut |slot| match Marker::of(slot) {
-                Some(Marker::Aggregate(index)) => Some(offset + index),
-                _ => None,
-            });
-        });
+        let mut place = |slot| match Marker::of(slot) {
+            Some(Marker::Aggregate(index)) => Some(offset + index),
+            _ => None,
+        };
+        self.for_each_after(outputs, &mut |_, expr| renumber(expr, &mut place));
+        self.collected.rewrite_outer(&mut |depth, slot| (depth, place(slot).filter(|_| depth == 1).unwrap_or(slot)));
         if !sets.is_empty() || asked.iter().any(Option::is_some) {
             return Ok(self.binder.aggregate_sets(plan, &GroupBy { keys: groups, items, sets }, &aggregates, &asked));
         }
@@ -109,7 +109,7 @@ impl ExprBinder<'_> {
     }
 }
 
-fn exprs_of(call: &mut AggregateCall) -> Vec<&mut Expr> {
+pub(super) fn exprs_of(call: &mut AggregateCall) -> Vec<&mut Expr> {
     let keys = call.order_by.iter_mut().map(|key| &mut key.expr);
     call.args.iter_mut().chain(&mut call.filter).chain(keys).collect()
 }

@@ -24,7 +24,8 @@ use crate::{
 };
 
 pub(super) fn bind(binder: &Binder<'_>, merge: &ast::Merge, ctes: &Ctes) -> Result<Output> {
-    let (ast::TableFactor::Table { name, alias, args: None, .. }, None) = (&merge.table, &merge.output) else {
+    let (ast::TableFactor::Table { name, alias, args: None, sample: None, .. }, None) = (&merge.table, &merge.output)
+    else {
         return Err(SqlError::unsupported("this form of MERGE"));
     };
     check_clauses(&merge.clauses)?;

@@ -31,11 +31,14 @@ mod literal;
 mod merge;
 mod named;
 mod names;
+mod outer;
 mod output;
 mod place;
+mod recursion;
 mod returning;
 mod routine;
 mod row_expression;
+mod sample;
 mod scope;
 mod select;
 mod sets;
@@ -45,6 +48,8 @@ mod special;
 mod subscript;
 mod table_function;
 mod target;
+mod traversal;
+mod using;
 mod view;
 mod window;
 mod written;
@@ -177,14 +182,15 @@ pub fn bind_trigger_condition(text: &str, relation: &Arc<Relation>, catalog: &dy
 }
 
 /// An INSERT whose source is fed from outside (COPY): the source begins with `Plan::Values` without rows. The caller gives
-/// rows of `columns` (positions; empty: all) to `exec::Inserter`.
+/// rows of `columns` (positions; empty: all) to `exec::Inserter`. With the text of a `condition` the source ends in a filter.
 pub fn bind_insert(
     relation: &Arc<Relation>,
     columns: &[usize],
+    condition: Option<&str>,
     catalog: &dyn CatalogView,
 ) -> Result<(plan::Insert, Needs)> {
     let binder = Binder::new(catalog, "", Vec::new());
-    let insert = binder.fed_insert(relation, columns)?;
+    let insert = binder.fed_insert(relation, columns, condition)?;
     Ok((insert, binder.needs.into_inner()))
 }
 
@@ -224,14 +230,14 @@ fn bind_with(
         comparable::check(&output.statement)?;
         let count = binder.parameters.borrow().len();
         let mut found = vec![DataType::UNKNOWN; count];
-        let (mut conflict, mut lost) = (None, false);
+        let (mut conflict, mut lost) = (None, None);
         let mut read = Ok(());
         statement_exprs(&mut output.statement, &mut |expr| {
             if read.is_ok() {
                 read = binder.read_all(expr);
             }
             expr.walk(&mut |part| {
-                lost |= matches!(part, Expr::Column { slot, .. } if collect::is_beyond_rows(*slot));
+                lost = lost.take().or_else(|| collect::misplaced(part));
                 if let Expr::Parameter { index, ty } = part {
                     match found[*index] {
                         DataType::UNKNOWN => found[*index] = *ty,
@@ -242,10 +248,7 @@ fn bind_with(
             });
         });
         read?;
-        if lost {
-            // Nobody has put the value where the expression looks for it.
-            return Err(SqlError::unsupported("a subquery or a set-returning function in this place"));
-        }
+        lost.map_or(Ok(()), Err)?;
         if let Some((index, seen, other)) = conflict {
             if round == 1 {
                 let message = format!("inconsistent types deduced for parameter ${}", index + 1);
@@ -340,6 +343,8 @@ pub(crate) struct Binder<'a> {
     inlining: Cell<u32>,
     /// The fields of columns of type `record`. As in PostgreSQL, the modifier of such a column is its position here.
     records: RefCell<Vec<Vec<Attribute>>>,
+    /// Calls that subqueries have left for the queries around them (`outer`).
+    outer_aggregates: RefCell<Vec<plan::AggregateCall>>,
 }
 
 const QUERY_DEPTH_MAX: usize = 1000;
@@ -369,6 +374,7 @@ impl<'a> Binder<'a> {
             routines: RefCell::default(),
             inlining: Cell::new(0),
             records: RefCell::default(),
+            outer_aggregates: RefCell::default(),
         }
     }
 
@@ -388,19 +394,18 @@ impl<'a> Binder<'a> {
     }
 
     fn explain(&self, statement: &ast::Statement, analyze: bool, options: &[ast::UtilityOption]) -> Result<Output> {
-        let (mut analyze, mut timing, mut summary) = (analyze, None, None);
+        let (mut analyze, mut timing, mut summary, mut is_json) = (analyze, None, None, false);
         for option in options {
-            let on = option
-                .arg
-                .as_ref()
-                .is_none_or(|arg| !matches!(arg.to_string().to_lowercase().trim_matches('\''), "false" | "off" | "0"));
+            let value = option.arg.as_ref().map_or(String::new(), |arg| arg.to_string().to_lowercase());
+            let value = value.trim_matches(['\'', '"']);
+            let on = !matches!(value, "false" | "off" | "0");
             match option.name.value.to_lowercase().as_str() {
                 "analyze" => analyze = on,
                 "timing" => timing = Some(on),
                 "summary" => summary = Some(on),
                 // Accepted: what they would add is not measured.
                 "verbose" | "costs" | "buffers" | "settings" | "wal" => {}
-                "format" if option.arg.as_ref().is_some_and(|arg| arg.to_string().eq_ignore_ascii_case("text")) => {}
+                "format" if matches!(value, "text" | "json") => is_json = value == "json",
                 "format" => return Err(SqlError::unsupported("this EXPLAIN format")),
                 other => {
                     let message = format!("unrecognized EXPLAIN option \"{other}\"");
@@ -414,10 +419,11 @@ impl<'a> Binder<'a> {
             let message = "EXPLAIN option TIMING requires ANALYZE";
             return Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message));
         }
-        let options = ExplainOptions { analyze, timing: timing.unwrap_or(true), summary: summary.unwrap_or(analyze) };
+        let options =
+            ExplainOptions { analyze, timing: timing.unwrap_or(true), summary: summary.unwrap_or(analyze), is_json };
         let inner = self.statement(statement)?;
-        let column =
-            OutputColumn { name: "QUERY PLAN".to_owned(), ty: DataType::TEXT, typmod: -1, origin: None, domain: None };
+        let ty = if is_json { DataType::JSON } else { DataType::TEXT };
+        let column = OutputColumn { name: "QUERY PLAN".to_owned(), ty, typmod: -1, origin: None, domain: None };
         Ok(Output {
             statement: Statement::Explain { options, statement: Box::new(inner.statement) },
             columns: Some(vec![column]),

@@ -103,13 +103,17 @@ impl ExprBinder<'_> {
         Ok(found)
     }
 
+    /// Whether the expression belongs to a definition, whose text is kept.
+    pub(super) fn is_kept(&self) -> bool {
+        self.binder.is_definition.get()
+            || self.binder.on_behalf().is_some()
+            || matches!(self.clause, Clause::Check | Clause::When)
+    }
+
     /// `table.function`, which is `function(table)` where the table has no such column.
     fn computed_field(&mut self, table: &ast::Ident, function: &ast::Ident) -> Result<Option<Expr>> {
         // A text that is kept must name its functions so that they can be found in it, whatever the search path.
-        let is_kept = self.binder.is_definition.get()
-            || self.binder.on_behalf().is_some()
-            || matches!(self.clause, Clause::Check | Clause::When);
-        if is_kept || self.names.whole_row(&fold(table)).is_none() {
+        if self.is_kept() || self.names.whole_row(&fold(table)).is_none() {
             return Ok(None);
         }
         let row = ast::FunctionArg::Unnamed(ast::FunctionArgExpr::QualifiedWildcard(table.clone().into()));

@@ -49,20 +49,14 @@ impl ExprBinder<'_> {
                 }
                 ast::SelectItem::QualifiedWildcard(ast::SelectItemQualifiedWildcardKind::ObjectName(name), _) => {
                     let (schema, table) = qualified(name)?;
-                    let Some(index) = self.names.scope.find_table(schema.as_deref(), &table) else {
+                    let Some(columns) = self.names.table_columns(schema.as_deref(), &table) else {
                         let record =
                             self.starred(name).map_err(|error| error.at(self.binder.position(name.span().start)))?;
                         items.extend(self.all_fields(record)?.into_iter().map(SelectItem::of_field));
                         continue;
                     };
-                    let columns = self
-                        .names
-                        .scope
-                        .columns
-                        .iter()
-                        .filter(|column| column.table == Some(index) && !column.name.is_empty());
-                    columns.clone().for_each(|column| self.binder.uses(column.origin));
-                    items.extend(columns.map(SelectItem::of_column));
+                    columns.iter().for_each(|column| self.binder.uses(column.origin));
+                    items.extend(columns.iter().map(SelectItem::of_column));
                 }
                 _ => return Err(SqlError::unsupported("this item of a select list")),
             }

@@ -136,7 +136,8 @@ impl ExprBinder<'_> {
                 return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message).hint("To call a procedure, use CALL."));
             }
             Ok(None) => {
-                return Err(resolve::function_call_error(name, schema, &given(&names, &types), Selection::None));
+                let missing = || resolve::function_call_error(name, schema, &given(&names, &types), Selection::None);
+                return self.field_by_call(schema, name, &args)?.ok_or_else(missing).map(Some);
             }
             Err(()) => {
                 return Err(resolve::function_call_error(name, schema, &given(&names, &types), Selection::Ambiguous));
@@ -447,7 +448,7 @@ pub fn result_columns(routine: &Routine, ty: DataType, catalog: &dyn CatalogView
 fn only_expression(routine: &Routine) -> Option<ast::Expr> {
     let text = routine.body.trim();
     if routine.is_standard_body {
-        return parse::parse_expression(text.strip_prefix("RETURN ")?).ok();
+        return parse::parse_written_expression(text.strip_prefix("RETURN ")?).ok();
     }
     let mut parsed = parse::parse(text).ok()?;
     let parse::Body::Sql(statement) = parsed.pop().filter(|_| parsed.is_empty())?.body else { return None };

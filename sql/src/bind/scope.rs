@@ -165,6 +165,16 @@ impl Scope {
         self.tables.append(&mut other.tables);
     }
 
+    /// `USING (…) AS alias`: the first `count` columns, which the join has merged, can also be reached by this name.
+    pub fn name_merged(&mut self, alias: &str, count: usize) -> Result<()> {
+        let mut named = Scope::of_columns(alias, &[]);
+        let merged = self.columns.iter().take(count).cloned();
+        named.columns.extend(merged.map(|column| ScopeColumn { table: Some(0), hidden: true, ..column }));
+        self.check_aliases(&named)?;
+        self.append(named, 0);
+        Ok(())
+    }
+
     /// A table name used twice in FROM is an error (42712), as in PostgreSQL.
     pub fn check_aliases(&self, other: &Scope) -> Result<()> {
         if self.tables.len() + other.tables.len() > NODES_MAX {
@@ -257,6 +267,18 @@ impl<'n> Names<'n> {
         Err(missing_table(table))
     }
 
+    /// The columns that `table.*` stands for; `None` when no level has such a table.
+    pub fn table_columns(&self, schema: Option<&str>, table: &str) -> Option<Vec<ScopeColumn>> {
+        std::iter::successors(Some(self), |names| names.up).enumerate().find_map(|(depth, Names { scope, .. })| {
+            let index = scope.find_table(schema, table)?;
+            // Those without a name were added after the view that is being bound was made.
+            let columns = scope.columns.iter().filter(|column| column.table == Some(index) && !column.name.is_empty());
+            let seen =
+                |column: &ScopeColumn| ScopeColumn { expr: outward(scope.found(column), depth).expr, ..column.clone() };
+            Some(columns.map(seen).collect())
+        })
+    }
+
     /// Where the columns of a table come from.
     pub fn origins(&self, table: &str) -> Vec<Option<(u32, u16)>> {
         let mut level = Some(self);
@@ -323,7 +345,7 @@ pub(super) fn missing_table(table: &str) -> SqlError {
 }
 
 /// Rows of the catalog all have the same `xmin`; clients look whether it has changed.
-fn has_system_column(relation: &Relation, name: &str) -> bool {
+pub(super) fn has_system_column(relation: &Relation, name: &str) -> bool {
     name == "tableoid" || (name == "xmin" && matches!(relation.kind, RelationKind::System { .. }))
 }
 

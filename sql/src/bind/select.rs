@@ -1,6 +1,6 @@
 //! Queries: SELECT, VALUES, set operations, common table expressions, ORDER BY and LIMIT.
 
-use std::{ops::ControlFlow, rc::Rc};
+use std::{borrow::Cow, rc::Rc};
 
 use sqlparser::ast::{self, SetExpr, Spanned};
 
@@ -13,13 +13,15 @@ use super::{
     current,
     expr::{Clause, ExprBinder},
     from::{CteEnv, Ctes, Item, Surroundings},
+    recursion,
     scope::{Names, Scope},
+    traversal,
 };
 use crate::{
     error::{Result, SqlError, SqlState},
     expr::Expr,
     names::fold,
-    parse::{depth::LEVELS_MAX, walk},
+    parse::{VALUES_ALIAS, depth::LEVELS_MAX, traversal::traversals},
     plan::{OutputColumn, Plan, RowLock, SetOp, SortKey, Statement},
     types::{DataType, convert::CastContext},
 };
@@ -91,6 +93,8 @@ impl Binder<'_> {
                     let message = format!("WITH query name \"{}\" specified more than once", fold(name));
                     return Err(SqlError::new(SqlState("42712"), message).at(self.position(name.span.start)));
                 }
+            }
+            for cte in recursion::in_order(with, &mut ctes) {
                 let (entry, definition) = self.cte(cte, with.recursive, up, &ctes)?;
                 definitions.push((entry.id, entry.name.clone(), definition));
                 ctes = Some(Rc::new(entry));
@@ -123,7 +127,10 @@ impl Binder<'_> {
             Ok(columns)
         };
         if recursive && let Some((plan, columns)) = self.recursive(&cte.query, id, &name, &rename, up, ctes)? {
-            return Ok((CteEnv { name, id, columns, has_rows: true, up: ctes.clone() }, plan));
+            return Ok((CteEnv { name, id, columns, hidden: 0, refusal: None, up: ctes.clone() }, plan));
+        }
+        if !traversals(&cte.query).is_empty() {
+            return Err(SqlError::new(SqlState::SYNTAX_ERROR, "WITH query is not recursive"));
         }
         if matches!(&*cte.query.body, SetExpr::Merge(_)) {
             return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "MERGE not supported in WITH query"));
@@ -139,8 +146,11 @@ impl Binder<'_> {
             Some(output) => self.change_cte(output)?,
             None => self.settled_query(&cte.query, up, ctes)?,
         };
-        let has_rows = !columns.is_empty() || !is_change(&cte.query);
-        Ok((CteEnv { name: name.clone(), id, columns: rename(columns)?, has_rows, up: ctes.clone() }, plan))
+        let refusal = (columns.is_empty() && is_change(&cte.query)).then(|| {
+            let message = format!("WITH query \"{name}\" does not have a RETURNING clause");
+            SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message)
+        });
+        Ok((CteEnv { name: name.clone(), id, columns: rename(columns)?, hidden: 0, refusal, up: ctes.clone() }, plan))
     }
 
     /// A UNION whose right side reads what is being defined; `None` where it is an ordinary query.
@@ -153,19 +163,26 @@ impl Binder<'_> {
         up: Option<&Names<'_>>,
         ctes: &Ctes,
     ) -> Result<Option<Bound>> {
+        let query = recursion::without_parentheses(query);
         let SetExpr::SetOperation { op: ast::SetOperator::Union, set_quantifier, left, right } = &*query.body else {
             return Ok(None);
         };
-        if !names(right, name) {
+        if !recursion::named(&**right).contains(name) {
             return Ok(None);
         }
         let (ctes, definitions) = self.definitions(query, up, ctes)?;
-        let (initial, columns) = self.settle_bound(self.set_expr(left, up, &ctes)?)?;
-        let columns = rename(columns)?;
-        let itself = CteEnv { name: name.to_owned(), id, columns: columns.clone(), has_rows: true, up: ctes };
-        let (mut step, step_columns) = self.set_expr(right, up, &Some(Rc::new(itself)))?;
+        let (mut initial, columns) = self.settle_bound(self.set_expr(left, up, &ctes)?)?;
+        let (mut columns, mut right, clauses) = (rename(columns)?, Cow::Borrowed(&**right), traversals(query));
+        let own = columns.len();
+        if !clauses.is_empty() {
+            (initial, columns) = traversal::first_rows(self, (initial, columns), &clauses)?;
+            right = Cow::Owned(traversal::passing_on(&right, name, &clauses)?);
+        }
+        let hidden = columns.len() - own;
+        let itself = CteEnv { name: name.to_owned(), id, columns: columns.clone(), hidden, refusal: None, up: ctes };
+        let (mut step, step_columns) = self.set_expr(&right, up, &Some(Rc::new(itself)))?;
         let refused = [
-            (query.order_by.is_some(), "ORDER BY"),
+            (query.order_by.is_some() && clauses.is_empty(), "ORDER BY"),
             (query.limit_clause.is_some() || query.fetch.is_some(), "LIMIT"),
             (!query.locks.is_empty(), "FOR UPDATE/SHARE"),
         ];
@@ -181,6 +198,9 @@ impl Binder<'_> {
             if column.ty != wanted.ty {
                 step = coerce_column(step, index, wanted.ty, -1, CastContext::Implicit)?;
             }
+        }
+        if !clauses.is_empty() {
+            step = traversal::later_rows(self, step, &columns, &clauses)?;
         }
         let distinct = *set_quantifier != ast::SetQuantifier::All;
         let is_read = match reads(&step, id) {
@@ -249,6 +269,7 @@ impl Binder<'_> {
                 Selected { plan, columns, keys, distinct_on: None, locks: Vec::new(), hidden: 0 }
             }
         };
+        let ties = super::limit::ties(query, &keys)?;
         if !keys.is_empty() {
             plan = Plan::Sort { input: Box::new(plan), keys, limit: None };
         }
@@ -258,13 +279,12 @@ impl Binder<'_> {
         if !locks.is_empty() {
             plan = Plan::Lock { input: Box::new(plan), rows: locks, limit: None };
         }
-        plan = super::limit::limited(self, plan, query, up, ctes)?;
+        plan = super::limit::limited(self, plan, ties, query, up, ctes)?;
         Ok((without_extras(plan, columns.len(), hidden), columns))
     }
 
     /// ORDER BY of a set operation or VALUES: output columns only.
     fn output_order(&self, order: &[ast::OrderByExpr], columns: &[OutputColumn]) -> Result<Vec<SortKey>> {
-        let scope = Scope::of_columns("", columns);
         order
             .iter()
             .map(|key| {
@@ -273,12 +293,8 @@ impl Binder<'_> {
                 {
                     Some(slot) => slot,
                     None => {
-                        let found = match &key.expr {
-                            ast::Expr::Identifier(ident) => {
-                                scope.columns.iter().position(|column| column.name == fold(ident))
-                            }
-                            _ => None,
-                        };
+                        let found = output_name(&key.expr)
+                            .and_then(|name| columns.iter().position(|column| column.name == name));
                         found.ok_or_else(|| {
                             let message = "invalid UNION/INTERSECT/EXCEPT ORDER BY clause";
                             self.locate(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message), &key.expr)
@@ -532,18 +548,20 @@ pub(super) fn defined(mut plan: Plan, definitions: Vec<(u32, String, Plan)>) -> 
     plan
 }
 
-/// Whether a query names a relation, be it this one or another of the same name.
-fn names(query: &SetExpr, name: &str) -> bool {
-    let found = walk::relations(query, |relation| match &relation.0[..] {
-        [ast::ObjectNamePart::Identifier(ident)] if fold(ident) == name => ControlFlow::Break(()),
-        _ => ControlFlow::Continue(()),
-    });
-    found.is_break()
-}
-
 /// Counts the scans of a common table expression in a plan.
 fn reads(plan: &Plan, id: u32) -> usize {
     let mut found = usize::from(matches!(plan, Plan::CteScan { id: read, .. } if *read == id));
     plan.for_each_child(&mut |child, _| found += reads(child, id));
     found
+}
+
+/// Returns the output column that a key of ORDER BY names. Dumps give those of VALUES a table.
+pub(super) fn output_name(key: &ast::Expr) -> Option<String> {
+    match key {
+        ast::Expr::Identifier(name) => Some(fold(name)),
+        ast::Expr::CompoundIdentifier(parts) if parts.len() == 2 && parts[0].value == VALUES_ALIAS => {
+            Some(fold(&parts[1]))
+        }
+        _ => None,
+    }
 }

@@ -19,8 +19,14 @@ use crate::{
 
 impl ExprBinder<'_> {
     /// A subquery of an expression, one level in.
-    pub(super) fn subquery(&self, query: &ast::Query) -> Result<Bound> {
-        self.binder.settled_query(query, Some(&self.names), &self.ctes)
+    pub(super) fn subquery(&mut self, query: &ast::Query) -> Result<Bound> {
+        // A default is bound without a look at privileges, and nothing knows that it rests on the tables that it would read.
+        if self.clause == super::expr::Clause::Default {
+            return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "cannot use subquery in DEFAULT expression"));
+        }
+        let (mut plan, columns) = self.binder.settled_query(query, Some(&self.names), &self.ctes)?;
+        super::outer::take_over(self, &mut plan)?;
+        Ok((plan, columns))
     }
 
     pub(super) fn call_at(&self, name: &str, args: Vec<Expr>, position: Option<u32>) -> Result<Expr> {

@@ -10,11 +10,17 @@ use super::{
     scope::{Names, Scope},
 };
 use crate::{
-    catalog::{Column, ColumnId, ForeignKey, ForeignKeyAction, Relation, RelationKind, Table},
+    catalog::{
+        Column, ColumnId, ForeignKey, ForeignKeyAction, Relation, RelationKind, Table, Trigger,
+        routine::{Event, Timing},
+    },
     error::{Result, SqlError, SqlState},
     expr::{Expr, cast},
     parse,
-    plan::{IncomingKey, OutgoingKey, SequenceCall, SequenceFunction, Target, Targets, TriggerCall, layouts, table_of},
+    plan::{
+        IncomingKey, OutgoingKey, SequenceCall, SequenceFunction, Target, Targets, TriggerCall, guarded, layouts,
+        table_of,
+    },
     types::{DataType, Value},
 };
 
@@ -96,13 +102,21 @@ impl Binder<'_> {
                 incoming.push(incoming_key(table, &referencing, key)?);
             }
         }
-        let (layouts, computed) = (layouts(relation)?, self.computed(table, &scope)?);
+        let (layouts, computed) = (layouts(relation)?, guarded(table, &self.computed(table, &scope)?));
         let (generated, mut triggers) = (self.generated(table, &scope)?, self.triggers(relation)?);
+        let changes_rows = |trigger: &Arc<Trigger>| {
+            trigger.timing == Timing::Before && trigger.each_row && trigger.events.contains(&Event::Update)
+        };
+        let may_change_any = self.catalog.triggers(relation.id).iter().any(changes_rows);
         for call in &mut triggers {
             // A generated column is assigned with those that it is computed from.
             let named = generated.iter().filter(|(slot, _)| call.slots.contains(slot));
             let sources: Vec<usize> = named.flat_map(|(_, expr)| expr.columns()).collect();
             call.slots.extend(sources);
+            // And by every UPDATE, where a trigger may have changed those.
+            if may_change_any && generated.iter().any(|(slot, _)| call.slots.contains(slot)) {
+                call.slots.clear();
+            }
         }
         let relation = relation.clone();
         Ok(Target { relation, layouts, domains, checks, defaults, outgoing, incoming, triggers, computed, generated })
@@ -143,6 +157,9 @@ impl Binder<'_> {
         let names = Names { scope, up: None };
         let mut expressions = ExprBinder::new(self, names, None, Clause::Check);
         let expr = self.without_needs(|| expressions.expr(&syntax))?;
+        if !expressions.collected.subqueries.is_empty() {
+            return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "cannot use subquery in check constraint"));
+        }
         let mut expr = self.boolean(expr, Clause::Check.name())?;
         self.read_all(&mut expr)?;
         Ok(expr)
@@ -180,7 +197,7 @@ impl Binder<'_> {
         let expr = match (default, column.identity, column.owned_sequence) {
             (Some(text), _, _) => {
                 let syntax = parse::parse_expression(text)?;
-                self.without_needs(|| expressions.expr(&syntax))?
+                self.without_needs(|| expressions.within(Clause::Default, |this| this.expr(&syntax)))?
             }
             (None, Some(_), Some(sequence)) => {
                 let arg = Expr::constant(Value::Oid(sequence.0), DataType::REGCLASS);

@@ -20,6 +20,7 @@ use crate::{
     expr::Expr,
     parse,
     plan::{Plan, Statement},
+    types::convert::CastContext,
     types::{DataType, Value},
 };
 
@@ -76,6 +77,12 @@ impl Binder<'_> {
         if columns.len() < relation.columns().len() {
             return Err(SqlError::internal(format!("view {} has lost columns", relation.name)));
         }
+        // The columns keep their types where a later version has come to infer others.
+        for (index, (now, kept)) in columns.iter().zip(relation.columns()).enumerate() {
+            if now.ty != kept.ty && crate::expr::cast::can_cast(now.ty, kept.ty, CastContext::Assignment) {
+                plan = super::columns::coerce_column(plan, index, kept.ty, -1, CastContext::Assignment)?;
+            }
+        }
         settle_objects(&mut plan, relation);
         Ok(Item { plan: behind_barrier(plan, relation), scope: Scope::of_relation(relation, alias, None) })
     }
@@ -101,7 +108,8 @@ impl Binder<'_> {
     /// Cuts a list of all fields of a type to those that the view, if one is being bound, has known.
     pub(super) fn keep_known_fields<T>(&self, ty: DataType, fields: &mut Vec<T>) {
         match &*self.view.borrow() {
-            Some(view) => fields.truncate(view.query().and_then(|(_, known)| known.width_of(ty)).unwrap_or(usize::MAX)),
+            Some(view) => fields
+                .truncate(view.query().and_then(|(_, known)| known.widths.get(&ty).copied()).unwrap_or(usize::MAX)),
             None => self.widths.borrow_mut().extend(ty.is_composite().then_some((ty, fields.len()))),
         }
     }
@@ -161,7 +169,7 @@ pub(super) fn query_of(view: &Relation) -> Result<ast::Query> {
 /// No condition moves below a LIMIT, so none of the reader's sees a row that a view with a security barrier hides.
 pub(super) fn behind_barrier(plan: Plan, view: &Relation) -> Plan {
     match view.view().is_some_and(|view| view.is_on(View::SECURITY_BARRIER)) {
-        true => Plan::Limit { input: Box::new(plan), limit: None, offset: None },
+        true => Plan::Limit { input: Box::new(plan), limit: None, offset: None, ties: Vec::new() },
         false => plan,
     }
 }

@@ -18,7 +18,7 @@ use super::{
     view::query_of,
 };
 use crate::{
-    catalog::{CatalogView, Index, Relation, RelationKind, Table, View},
+    catalog::{CatalogView, Index, Relation, RelationKind, Table, View, publication::ReplicaIdentity},
     error::{Result, SqlError, SqlState},
     expr::Expr,
     names::fold,
@@ -73,6 +73,7 @@ impl Written {
             return binder.in_view(relation, || Written::through(binder, relation, event));
         }
         binder.writable(relation, verb(event))?;
+        must_be_identified(binder, relation, event)?;
         Ok(Written { base: Arc::clone(relation), table: Arc::clone(relation), layers: Vec::new() })
     }
 
@@ -238,6 +239,9 @@ fn simple_select(
             Err("containing GROUP BY")
         }
         _ if select.having.is_some() => Err("containing HAVING"),
+        [ast::TableWithJoins { relation: TableFactor::Table { sample: Some(_), .. }, .. }] => {
+            Err("containing TABLESAMPLE")
+        }
         [ast::TableWithJoins { relation: TableFactor::Table { name, alias, args: None, .. }, joins }]
             if joins.is_empty() =>
         {
@@ -282,4 +286,21 @@ fn not_updatable(view: &Relation, event: Event, which: &str) -> SqlError {
     SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, format!("cannot {} view \"{}\"", verb(event), view.name))
         .detail(format!("Views {which} are not automatically updatable."))
         .hint("Provide an INSTEAD OF trigger.")
+}
+
+/// Fails with 55000 where an update or a deletion is published, and nothing would tell its reader which row is meant.
+fn must_be_identified(binder: &Binder<'_>, relation: &Relation, event: Event) -> Result<()> {
+    if !relation.table().is_some_and(|table| matches!(ReplicaIdentity::of(table), ReplicaIdentity::Nothing)) {
+        return Ok(());
+    }
+    let (changes, changing) = match (event, binder.catalog.published(relation)) {
+        (Event::Update, published) if published.update => ("updates", "updating"),
+        (Event::Delete, published) if published.delete => ("deletes", "deleting from"),
+        _ => return Ok(()),
+    };
+    let (verb, name) = (verb(event), &relation.name);
+    let message =
+        format!("cannot {verb} table \"{name}\" because it does not have a replica identity and publishes {changes}");
+    Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message)
+        .hint(format!("To enable {changing} the table, set REPLICA IDENTITY using ALTER TABLE.")))
 }

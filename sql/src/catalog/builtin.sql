@@ -31,7 +31,14 @@ CREATE FUNCTION current_query() RETURNS text LANGUAGE sql AS $$
 $$;
 
 CREATE FUNCTION pg_blocking_pids(int4) RETURNS int4[] LANGUAGE sql STRICT AS $$
-    SELECT ARRAY(SELECT DISTINCT holder_pid FROM locus.lock_waits WHERE waiter_pid = $1 AND holder_pid IS NOT NULL)
+    SELECT ARRAY(
+        SELECT holder_pid FROM locus.lock_waits WHERE waiter_pid = $1 AND holder_pid IS NOT NULL
+        UNION
+        SELECT held.pid
+        FROM pg_catalog.pg_locks AS wanted JOIN pg_catalog.pg_locks AS held USING (locktype, database, classid, objid, objsubid)
+        WHERE locktype = 'advisory' AND wanted.pid = $1 AND NOT wanted.granted AND held.pid <> $1 AND held.granted
+            AND 'ExclusiveLock' IN (wanted.mode, held.mode)
+    )
 $$;
 
 CREATE FUNCTION pg_sequence_last_value(regclass) RETURNS int8 LANGUAGE plpgsql STRICT AS $$
@@ -122,7 +129,8 @@ $$;
 -- Only the words that need quotes: drivers ask in order to know these.
 CREATE FUNCTION pg_get_keywords(OUT word text, OUT catcode "char", OUT barelabel bool, OUT catdesc text, OUT baredesc text)
 RETURNS SETOF record LANGUAGE sql AS $$
-    SELECT reserved, 'R'::"char", false, 'reserved', 'requires AS' FROM pg_catalog.pg_reserved_words() reserved
+    SELECT reserved, 'R'::"char", is_bare, 'reserved', CASE WHEN is_bare THEN 'can be bare label' ELSE 'requires AS' END
+    FROM unnest(ARRAY[false, true]) is_bare, pg_catalog.pg_reserved_words(is_bare) reserved ORDER BY 1
 $$;
 
 CREATE FUNCTION aclexplode(text[], OUT grantor oid, OUT grantee oid, OUT privilege_type text, OUT is_grantable bool)
@@ -222,3 +230,24 @@ END $$;
 
 -- The views of statistics are computed anew for each statement.
 CREATE FUNCTION pg_stat_clear_snapshot() RETURNS void LANGUAGE plpgsql AS $$ BEGIN END $$;
+
+-- Logical replication. Subscribers ask the first one what to copy.
+CREATE FUNCTION pg_get_publication_tables(pubname text, OUT relid oid, OUT attrs int2vector, OUT qual text)
+RETURNS SETOF record LANGUAGE sql STRICT AS $$
+    SELECT c.oid, NULL::int2vector, NULL::text
+    FROM pg_catalog.pg_publication_tables t JOIN pg_catalog.pg_namespace n ON n.nspname = t.schemaname
+        JOIN pg_catalog.pg_class c ON c.relnamespace = n.oid AND c.relname = t.tablename
+    WHERE t.pubname = $1
+$$;
+
+CREATE FUNCTION pg_create_logical_replication_slot(name, name, bool, bool, OUT slot_name name, OUT lsn pg_lsn)
+RETURNS record LANGUAGE sql STRICT AS $$ SELECT $1, pg_catalog.locus_create_slot($1, $2, $3, $4) $$;
+
+CREATE FUNCTION pg_create_logical_replication_slot(name, name, bool, OUT slot_name name, OUT lsn pg_lsn)
+RETURNS record LANGUAGE sql STRICT AS $$ SELECT $1, pg_catalog.locus_create_slot($1, $2, $3, false) $$;
+
+CREATE FUNCTION pg_create_logical_replication_slot(name, name, OUT slot_name name, OUT lsn pg_lsn)
+RETURNS record LANGUAGE sql STRICT AS $$ SELECT $1, pg_catalog.locus_create_slot($1, $2, false, false) $$;
+
+CREATE FUNCTION pg_replication_slot_advance(name, pg_lsn, OUT slot_name name, OUT end_lsn pg_lsn)
+RETURNS record LANGUAGE sql STRICT AS $$ SELECT $1, pg_catalog.locus_advance_slot($1, $2) $$;

@@ -161,6 +161,8 @@ impl Snapshot {
             whole(class::TRIGGER)
         } else if self.extension(oid).is_some() {
             whole(extension::CLASS)
+        } else if self.publications.get(oid).is_some() {
+            whole(super::publication::CLASS)
         } else {
             Vec::new()
         }

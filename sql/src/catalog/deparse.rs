@@ -8,15 +8,22 @@ use crate::{
     types::{DataType, format_type, name::exact_type_name},
 };
 
-/// A DEFAULT; `None` for `DEFAULT NULL`, which is none.
-pub fn default_text(expr: &Expr, ty: DataType) -> Option<String> {
+/// The DEFAULT of something of type `ty`, or of a `domain` over it. `DEFAULT NULL` is none, unless it overrules that of the domain.
+pub fn default_text(expr: &Expr, (ty, typmod): (DataType, i32), domain: Option<DataType>) -> Option<String> {
+    // The fields of an interval tell how its text is read; other modifiers are applied to the value.
+    let literal_type = if ty == DataType::INTERVAL { format_type(ty, typmod) } else { exact_type_name(ty) };
     match strip(expr) {
+        // PostgreSQL shows such a constant without a modifier of its own.
+        Expr::Interval(_) | Expr::Cast { .. } if (ty, typmod) == (DataType::INTERVAL, -1) => {
+            let text = expression(expr);
+            Some(if text.ends_with("::interval") { text } else { format!("({text})::interval") })
+        }
         Expr::Value(value) => match &value.value {
-            Value::Null => None,
+            Value::Null => domain.filter(|domain| !domain.is_array()).map(|_| format!("NULL::{}", exact_type_name(ty))),
             Value::SingleQuotedString(text) | Value::EscapedStringLiteral(text) => {
-                Some(format!("{}::{}", quote(text), exact_type_name(ty)))
+                Some(format!("{}::{literal_type}", quote(text)))
             }
-            Value::DollarQuotedString(text) => Some(format!("{}::{}", quote(&text.value), exact_type_name(ty))),
+            Value::DollarQuotedString(text) => Some(format!("{}::{literal_type}", quote(&text.value))),
             _ => Some(expression(expr)),
         },
         Expr::UnaryOp { op: UnaryOperator::Minus, expr: inner } => match strip(inner) {
@@ -46,29 +53,29 @@ pub fn expression(expr: &Expr) -> String {
                 BinaryOperator::NotEq => "<>".to_owned(),
                 other => other.to_string(),
             };
-            format!("({} {op} {})", expression(left), expression(right))
+            format!("({} {op} {})", operand(left), operand(right))
         }
-        Expr::UnaryOp { op: UnaryOperator::Not, expr } => format!("(NOT {})", expression(expr)),
-        Expr::IsNull(inner) => format!("({} IS NULL)", expression(inner)),
-        Expr::IsNotNull(inner) => format!("({} IS NOT NULL)", expression(inner)),
-        Expr::IsTrue(inner) => format!("({} IS TRUE)", expression(inner)),
-        Expr::IsFalse(inner) => format!("({} IS FALSE)", expression(inner)),
-        Expr::IsDistinctFrom(left, right) => format!("({} IS DISTINCT FROM {})", expression(left), expression(right)),
+        Expr::UnaryOp { op: UnaryOperator::Not, expr } => format!("(NOT {})", operand(expr)),
+        Expr::IsNull(inner) => format!("({} IS NULL)", operand(inner)),
+        Expr::IsNotNull(inner) => format!("({} IS NOT NULL)", operand(inner)),
+        Expr::IsTrue(inner) => format!("({} IS TRUE)", operand(inner)),
+        Expr::IsFalse(inner) => format!("({} IS FALSE)", operand(inner)),
+        Expr::IsDistinctFrom(left, right) => format!("({} IS DISTINCT FROM {})", operand(left), operand(right)),
         Expr::IsNotDistinctFrom(left, right) => {
-            format!("({} IS NOT DISTINCT FROM {})", expression(left), expression(right))
+            format!("({} IS NOT DISTINCT FROM {})", operand(left), operand(right))
         }
         Expr::Between { expr, negated: false, low, high } => {
-            let value = expression(expr);
-            format!("(({value} >= {}) AND ({value} <= {}))", expression(low), expression(high))
+            let value = operand(expr);
+            format!("(({value} >= {}) AND ({value} <= {}))", operand(low), operand(high))
         }
         Expr::Between { expr, negated: true, low, high } => {
-            let value = expression(expr);
-            format!("(({value} < {}) OR ({value} > {}))", expression(low), expression(high))
+            let value = operand(expr);
+            format!("(({value} < {}) OR ({value} > {}))", operand(low), operand(high))
         }
         Expr::InList { expr, list, negated } => {
             let items: Vec<String> = list.iter().map(expression).collect();
             let not = if *negated { "NOT " } else { "" };
-            format!("({} {not}IN ({}))", expression(expr), items.join(", "))
+            format!("({} {not}IN ({}))", operand(expr), items.join(", "))
         }
         Expr::Identifier(ident) => identifier(ident),
         Expr::CompoundIdentifier(parts) => parts.iter().map(identifier).collect::<Vec<_>>().join("."),
@@ -90,6 +97,17 @@ pub fn expression(expr: &Expr) -> String {
         Expr::Function(function) => function_call(function),
         other => other.to_string(),
     }
+}
+
+/// An operand. What [`expression`] prints as it was parsed needs the parentheses that it was written with.
+fn operand(expr: &Expr) -> String {
+    let text = expression(expr);
+    let is_as_parsed = matches!(expr, Expr::Nested(_)) && text == strip(expr).to_string();
+    let holds_together = matches!(
+        strip(expr),
+        Expr::Identifier(_) | Expr::CompoundIdentifier(_) | Expr::Value(_) | Expr::Function(_) | Expr::Cast { .. }
+    );
+    if is_as_parsed && !holds_together { format!("({text})") } else { text }
 }
 
 fn function_call(function: &ast::Function) -> String {

@@ -233,22 +233,40 @@ impl View {
 /// What the names in a text meant when it was written, and mean as long as it is kept: neither the reader's search path nor a
 /// new name of what was meant makes a difference.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(from = "StoredMeanings", into = "StoredMeanings")]
 pub struct Meanings {
     pub relations: Vec<NamedRelation>,
     pub objects: Vec<NamedObject>,
+    /// How many fields the text has seen of composite types and of the row types of tables.
+    pub widths: BTreeMap<DataType, usize>,
 }
 
-impl Meanings {
-    /// Notes that the text has seen so many fields of a composite type or a table's row type. It is kept among the objects, under
-    /// a name that no type has.
-    pub fn note_width(&mut self, ty: DataType, fields: usize) {
-        self.objects.push(NamedObject { ty: DataType::REGTYPE, name: format!("*{fields}"), oid: ty.0 });
-    }
+/// Records go by position, and others stand behind this one, so it cannot get a field. A width is stored as an object with a
+/// name that no type has, `*3`.
+#[derive(Serialize, Deserialize)]
+struct StoredMeanings(Vec<NamedRelation>, Vec<NamedObject>);
 
-    /// Returns the number that [`Meanings::note_width`] was given for a type.
-    pub fn width_of(&self, ty: DataType) -> Option<usize> {
-        let mut of_type = self.objects.iter().filter(|object| object.ty == DataType::REGTYPE && object.oid == ty.0);
-        of_type.find_map(|object| object.name.strip_prefix('*')?.parse().ok())
+impl From<Meanings> for StoredMeanings {
+    fn from(Meanings { relations, mut objects, widths }: Meanings) -> StoredMeanings {
+        let object = |(ty, fields): (DataType, usize)| NamedObject {
+            ty: DataType::REGTYPE,
+            name: format!("*{fields}"),
+            oid: ty.0,
+        };
+        objects.extend(widths.into_iter().map(object));
+        StoredMeanings(relations, objects)
+    }
+}
+
+impl From<StoredMeanings> for Meanings {
+    fn from(StoredMeanings(relations, mut objects): StoredMeanings) -> Meanings {
+        let width = |object: &NamedObject| {
+            let fields = object.name.strip_prefix('*').filter(|_| object.ty == DataType::REGTYPE)?;
+            Some((DataType(object.oid), fields.parse::<usize>().ok()?))
+        };
+        let widths = objects.iter().filter_map(width).collect();
+        objects.retain(|object| width(object).is_none());
+        Meanings { relations, objects, widths }
     }
 }
 
@@ -264,10 +282,19 @@ pub struct NamedRelation {
 
 /// A literal that names an object, such as `'s'::regclass`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(from = "(DataType, String, u32)")]
 pub struct NamedObject {
     pub ty: DataType,
     pub name: String,
     pub oid: u32,
+}
+
+impl From<(DataType, String, u32)> for NamedObject {
+    /// A stored view may name a type of an extension by the OID that it once had.
+    fn from((ty, name, oid): (DataType, String, u32)) -> NamedObject {
+        let oid = if ty == DataType::REGTYPE { DataType::from(crate::types::StoredType(oid)).0 } else { oid };
+        NamedObject { ty, name, oid }
+    }
 }
 
 impl Relation {

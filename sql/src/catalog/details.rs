@@ -36,7 +36,7 @@ pub struct TableDetails {
     /// What ALTER COLUMN says of how a column is kept. It is shown, and makes no difference.
     #[serde(deserialize_with = "or_default")]
     pub columns: BTreeMap<ColumnId, ColumnDetails>,
-    /// Storage parameters, which make none either.
+    /// Storage parameters, which make none either, except those of `placement`.
     #[serde(deserialize_with = "or_default")]
     pub options: Options,
     /// OID of the index by which CLUSTER would order the rows. They have the order of the primary key; it is shown.
@@ -75,6 +75,9 @@ pub struct TableDetails {
     /// The columns of `ON DELETE SET NULL (…)` and `SET DEFAULT (…)`, by the OID of the foreign key.
     #[serde(deserialize_with = "or_default")]
     pub set_on_delete: BTreeMap<u32, Vec<ColumnId>>,
+    /// How often it was emptied: by this a stream of changes tells TRUNCATE from a rewrite.
+    #[serde(deserialize_with = "or_default")]
+    pub truncations: u64,
 }
 
 /// What makes a table a materialized view: nothing but `REFRESH` writes its rows.

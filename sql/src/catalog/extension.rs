@@ -2,17 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{
-    SessionCatalog, Snapshot,
-    role::BOOTSTRAP_OID,
-    system::{self, LOCUS, PG_CATALOG_OID},
-};
+use super::{SessionCatalog, Snapshot, role::BOOTSTRAP_OID, system::PG_CATALOG_OID};
 use crate::names::quote_identifier;
 
 /// OID of `pg_extension`, which lists them.
 pub const CLASS: u32 = 3079;
-/// OID of the extension that the schema `locus` belongs to: what is an extension's is not dumped.
-pub const LOCUS_OID: u32 = 13599;
 pub const LANGUAGE_OID: u32 = 13559;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,8 +24,7 @@ pub struct Available {
     pub comment: &'static str,
 }
 
-pub const AVAILABLE: [Available; 11] = [
-    Available { name: LOCUS, version: "1.0", comment: "views of the cluster" },
+pub const AVAILABLE: [Available; 10] = [
     Available { name: "plpgsql", version: "1.0", comment: "PL/pgSQL procedural language" },
     Available { name: "pgcrypto", version: "1.3", comment: "cryptographic functions" },
     Available { name: "uuid-ossp", version: "1.1", comment: "generate universally unique identifiers (UUIDs)" },
@@ -64,16 +57,15 @@ impl Snapshot {
         self.created_extensions.values().find(|extension| extension.oid == oid)
     }
 
-    /// Those that were created, and those that are always there.
+    /// The one that is always there, and those that were created.
     pub fn extensions(&self) -> Vec<Extension> {
-        let built_in = [(LOCUS_OID, LOCUS, system::LOCUS_OID), (LANGUAGE_OID, "plpgsql", PG_CATALOG_OID)];
-        let built_in = built_in.into_iter().map(|(oid, name, schema_oid)| Extension {
-            oid,
-            name: name.to_owned(),
-            schema_oid,
+        let language = Extension {
+            oid: LANGUAGE_OID,
+            name: "plpgsql".to_owned(),
+            schema_oid: PG_CATALOG_OID,
             owner: BOOTSTRAP_OID,
-        });
-        built_in.chain(self.created_extensions.values().cloned()).collect()
+        };
+        std::iter::once(language).chain(self.created_extensions.values().cloned()).collect()
     }
 }
 

@@ -21,6 +21,7 @@ const SCHEMAS: Scope = 0;
 const DEFAULT_PRIVILEGES: Scope = 2;
 const EXTENSIONS: Scope = 3;
 const COMMENTS: Scope = 4;
+const PUBLICATIONS: Scope = 6;
 const ROLES: Scope = 1;
 const DATABASES: Scope = 5;
 /// With the OID of a schema: its types.
@@ -99,6 +100,10 @@ impl Snapshot {
             found.names.insert((self.scope(EXTENSIONS), extension.name.clone()));
             found.rests_on.extend(self.droppable_home());
             found.rests_on.extend([extension.schema_oid, extension.owner]);
+        } else if let Some(publication) = self.publications.get(oid) {
+            found.names.insert((self.scope(PUBLICATIONS), publication.name.clone()));
+            found.rests_on.extend(self.droppable_home().into_iter().chain([publication.owner]));
+            found.rests_on.extend(publication.tables.keys().map(|table| table.0));
         } else if let Some(database) = self.databases.get(oid) {
             found.names.insert((DATABASES, database.name.clone()));
             found.rests_on.extend(owner_of(&database.owner));

@@ -8,17 +8,19 @@
 pub mod builtin;
 pub mod comment;
 pub mod databases;
-pub mod definition;
 pub mod deparse;
 pub mod descriptor;
 pub mod details;
 pub mod extension;
 pub mod footprint;
+pub mod placement;
+pub mod publication;
 pub mod records;
 pub mod remarks;
 pub mod role;
 pub mod routine;
 pub mod snapshot;
+pub mod standard_domains;
 pub mod store;
 pub mod system;
 pub mod types;
@@ -77,6 +79,10 @@ pub trait CatalogView: Send + Sync {
     /// Returns true if an index has this name; without a schema, along the search path.
     fn has_index(&self, _schema: Option<&str>, _name: &str) -> bool {
         false
+    }
+    /// Returns the changes of a relation that any publication has.
+    fn published(&self, _relation: &Relation) -> publication::Actions {
+        publication::Actions::default()
     }
     /// The triggers of a table, in the order in which they fire.
     fn triggers(&self, _table: TableId) -> Vec<Arc<Trigger>> {

@@ -1,5 +1,5 @@
 //! What definitions say that makes no difference here: storage parameters, names of the one order of text, and the like. It is kept
-//! so that it is shown and dumped, for it may make one to PostgreSQL.
+//! so that it is shown and dumped, for it may make one to PostgreSQL. Only the parameters of `placement` have an effect.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,19 +32,31 @@ pub struct IndexRemarks {
     pub options: Options,
 }
 
-/// The first character of the entries of [`Options`] that are statistics targets, not parameters: a stored descriptor has no room
-/// for another field.
-const STATISTICS: char = '#';
+/// The first character of the entries of [`Options`] that are about a part of an index's key, not parameters: a stored descriptor
+/// has no room for another field.
+const OF_KEY_PART: char = '#';
 
 impl IndexRemarks {
     /// Returns the statistics target of the expression at a position of the key; `None`: as by default.
     pub fn statistics(&self, position: usize) -> Option<i32> {
-        let name = format!("{STATISTICS}{position}");
-        self.options.0.iter().find(|(known, _)| *known == name)?.1.parse().ok()
+        self.number(&format!("{OF_KEY_PART}{position}"))
+    }
+
+    /// Returns the `siglen` of the operator class at a position of the key, in bytes; `None`: none was named.
+    pub fn signature_length(&self, position: usize) -> Option<i32> {
+        self.number(&format!("{OF_KEY_PART}{position} siglen"))
+    }
+
+    pub fn set_signature_length(&mut self, position: usize, bytes: Option<i32>) {
+        self.options.set(&format!("{OF_KEY_PART}{position} siglen"), bytes.map(|bytes| bytes.to_string()));
+    }
+
+    fn number(&self, name: &str) -> Option<i32> {
+        self.options.0.iter().find(|(known, _)| known == name)?.1.parse().ok()
     }
 
     pub fn set_statistics(&mut self, position: usize, target: Option<i32>) {
-        self.options.set(&format!("{STATISTICS}{position}"), target.map(|target| target.to_string()));
+        self.options.set(&format!("{OF_KEY_PART}{position}"), target.map(|target| target.to_string()));
     }
 }
 
@@ -74,7 +86,7 @@ impl Options {
     }
 
     pub fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.0.iter().filter(|(name, _)| !name.starts_with(STATISTICS)).map(|(name, value)| (&**name, &**value))
+        self.0.iter().filter(|(name, _)| !name.starts_with(OF_KEY_PART)).map(|(name, value)| (&**name, &**value))
     }
 }
 

@@ -10,6 +10,7 @@ use super::{
     comment::Comments,
     databases::{DatabaseInfo, Databases},
     extension::Extension,
+    publication::{Actions, Publications},
     role::{BOOTSTRAP_ROLE, DefaultAcl, RoleSet},
     routine::{Routine, Routines, Trigger},
     store::Stored,
@@ -40,6 +41,7 @@ pub struct Snapshot {
     types: BTreeMap<DataType, Arc<UserType>>,
     type_names: BTreeMap<(String, String), DataType>,
     pub comments: Comments,
+    pub publications: Publications,
     /// By name.
     pub(crate) created_extensions: BTreeMap<String, Extension>,
     /// See [`Snapshot::with_rights_of`].
@@ -73,6 +75,7 @@ impl Snapshot {
             Stored::DefaultAcl(default) => drop(self.default_acls.insert(default.oid, default)),
             Stored::Type(ty) => self.insert_type(Arc::new(ty)),
             Stored::Comment(comment) => self.comments.insert(comment),
+            Stored::Publication(publication) => self.publications.insert(publication),
             Stored::Extension(extension) => {
                 self.created_extensions.insert(extension.name.clone(), extension);
             }
@@ -108,6 +111,7 @@ impl Snapshot {
         self.default_acls.remove(&oid);
         self.remove_type(DataType(oid));
         self.comments.remove(oid);
+        self.publications.remove(oid);
         self.created_extensions.retain(|_, extension| extension.oid != oid);
         if self.routines.get(oid).is_some() || self.routines.trigger(oid).is_some() {
             Arc::make_mut(&mut self.routines).remove(oid);
@@ -128,6 +132,8 @@ impl Snapshot {
             self.insert_type(Arc::clone(ty));
         } else if let Some(comment) = other.comments.by_oid(oid) {
             self.comments.insert(comment.clone());
+        } else if let Some(publication) = other.publications.get(oid) {
+            self.publications.insert(publication.clone());
         } else if let Some(extension) = other.extension(oid) {
             self.created_extensions.insert(extension.name.clone(), extension.clone());
         } else if let Some(routine) = other.routines.get(oid) {
@@ -180,6 +186,7 @@ impl Snapshot {
             || self.types.contains_key(&DataType(oid))
             || self.comments.is_of_database(oid)
             || self.extension(oid).is_some()
+            || self.publications.get(oid).is_some()
             || self.routines.get(oid).is_some()
             || self.routines.trigger(oid).is_some()
     }
@@ -193,6 +200,7 @@ impl Snapshot {
         objects.extend(self.routines.triggers().map(|trigger| Stored::Trigger(Trigger::clone(trigger))));
         objects.extend(self.default_acls().cloned().map(Stored::DefaultAcl));
         objects.extend(self.created_extensions.values().cloned().map(Stored::Extension));
+        objects.extend(self.publications.iter().cloned().map(Stored::Publication));
         objects.extend(self.comments.of_database().cloned().map(Stored::Comment));
         objects
     }
@@ -284,11 +292,12 @@ impl Snapshot {
 
     /// A type that a user has made. Array types have no entries of their own.
     pub fn user_type(&self, oid: DataType) -> Option<&Arc<UserType>> {
-        self.types.get(&oid)
+        self.types.get(&oid).or_else(|| super::standard_domains::get(oid))
     }
 
     pub fn type_named(&self, schema: &str, name: &str) -> Option<DataType> {
-        self.type_names.get(&(schema.to_owned(), name.to_owned())).copied()
+        let made = self.type_names.get(&(schema.to_owned(), name.to_owned())).copied();
+        made.or_else(|| super::standard_domains::named(schema, name))
     }
 
     /// Those types, in order of OID.
@@ -384,6 +393,12 @@ pub struct SessionCatalog {
 }
 
 impl SessionCatalog {
+    /// Whether the catalogs show a schema and what is in it. They show `locus` only to who has it on the search path: tools take
+    /// every schema that PostgreSQL does not have for the user's, and would dump, compare or drop it.
+    pub fn lists(&self, schema: &str) -> bool {
+        schema != system::LOCUS || self.search_path.iter().any(|name| name == schema)
+    }
+
     /// The schemas in which unqualified names are looked up, in order.
     pub fn path(&self) -> impl Iterator<Item = &str> {
         let implicit = !self.search_path.iter().any(|schema| schema == system::PG_CATALOG);
@@ -460,7 +475,8 @@ impl CatalogView for SessionCatalog {
     }
 
     fn relations(&self) -> Vec<Arc<Relation>> {
-        let mut all: Vec<Arc<Relation>> = system::relations().cloned().collect();
+        let mut all: Vec<Arc<Relation>> =
+            system::relations().filter(|relation| self.lists(&relation.schema)).cloned().collect();
         all.extend(self.snapshot.relations().cloned());
         all
     }
@@ -497,6 +513,10 @@ impl CatalogView for SessionCatalog {
 
     fn routine_by_oid(&self, oid: u32) -> Option<Arc<Routine>> {
         self.snapshot.routines.get(oid).cloned()
+    }
+
+    fn published(&self, relation: &Relation) -> Actions {
+        Actions::published(relation, self.snapshot.publications.iter())
     }
 
     fn triggers(&self, table: TableId) -> Vec<Arc<Trigger>> {

@@ -10,6 +10,10 @@
 //! | 17, 18 | database, number or two | nothing: they are only locked (`pg_advisory_lock`) |
 //! | 19 | number | what was said by NOTIFY (`notification`) |
 //! | 20 | database | nothing: whoever has sessions there locks it (`shared::presence`) |
+//! | 30 | name | a replication slot (`shared::slots`) |
+//! | 31 | location | a continuous backup (`shared::continuous`) |
+//! | 32 | random number | a hold on old versions (`shared::holds`) |
+//! | 25 | length of a period, place in a ring | statements of that period (`shared::history`) |
 //! | 6–11 | | what `security` keeps of factors, tickets, failures, rules, and the audit log |
 //! | 12 | scope, name | OID of what was given the name last: [`name_key`] |
 //! | 13 | OID, OID of what rests on it | the same OID once more: [`dependents_span`] |
@@ -44,6 +48,7 @@ use super::{
     databases::{self, DatabaseInfo},
     extension::Extension,
     footprint::Scope,
+    publication::Publication,
     records::Records,
     role::{DatabaseAccess, DefaultAcl, Role},
     routine::{Routine, Trigger},
@@ -72,6 +77,10 @@ const ADVISORY_PAIRS: Records<(u32, (u32, u32))> = Records::new(18);
 const NOTIFICATIONS: Records<u64> = Records::new(19);
 const PRESENCE: Records<u32> = Records::new(20);
 const TEMPORARY: Records<u32> = Records::new(21);
+const HISTORY: Records<(u32, u32)> = Records::new(25);
+const SLOTS: Records<String> = Records::new(30);
+const CONTINUOUS_BACKUPS: Records<String> = Records::new(31);
+const HOLDS: Records<u64> = Records::new(32);
 
 /// The OID under which the privileges on the first database were stored when there was no other.
 const FIRST_DATABASE_OID: u32 = 1;
@@ -94,6 +103,7 @@ pub enum Stored {
     Database(DatabaseInfo),
     /// An object of another database than the first: that one's OID.
     Within(u32, Box<Stored>),
+    Publication(Publication),
 }
 
 impl Stored {
@@ -129,6 +139,7 @@ impl Stored {
             Stored::Trigger(trigger) => trigger.oid,
             Stored::Comment(comment) => comment.oid,
             Stored::Extension(extension) => extension.oid,
+            Stored::Publication(publication) => publication.oid,
         }
     }
 }
@@ -189,7 +200,7 @@ pub fn newest_notification_key() -> Bytes {
     STATE.key(&2)
 }
 
-/// A random number that tells this cluster's backups from those of others. The first backup draws it.
+/// A random number that tells this cluster, and its backups, from others. Whoever needs it first draws it.
 pub fn identity_key() -> Bytes {
     STATE.key(&3)
 }
@@ -209,6 +220,46 @@ pub fn notification_number(key: &[u8]) -> Option<u64> {
 /// Locked by the session whose temporary objects are in the schema of this number. It never has a value.
 pub fn temporary_key(number: u32) -> Bytes {
     TEMPORARY.key(&number)
+}
+
+pub fn slot_key(name: &str) -> Bytes {
+    SLOTS.key(&name.to_owned())
+}
+
+pub fn slots_span() -> Span {
+    SLOTS.span()
+}
+
+pub fn slot_name(key: &[u8]) -> Option<String> {
+    SLOTS.parse(key)
+}
+
+pub fn continuous_backup_key(location: &str) -> Bytes {
+    CONTINUOUS_BACKUPS.key(&location.to_owned())
+}
+
+pub fn continuous_backups_span() -> Span {
+    CONTINUOUS_BACKUPS.span()
+}
+
+pub fn continuous_backup_location(key: &[u8]) -> Option<String> {
+    CONTINUOUS_BACKUPS.parse(key)
+}
+
+pub fn hold_key(number: u64) -> Bytes {
+    HOLDS.key(&number)
+}
+
+pub fn holds_span() -> Span {
+    HOLDS.span()
+}
+
+pub fn history_key(period_seconds: u32, place: u32) -> Bytes {
+    HISTORY.key(&(period_seconds, place))
+}
+
+pub fn history_span() -> Span {
+    HISTORY.span()
 }
 
 pub fn sequence_key(sequence: TableId) -> Bytes {

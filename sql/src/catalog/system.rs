@@ -16,8 +16,8 @@ pub const INFORMATION_SCHEMA: &str = "information_schema";
 pub const LOCUS: &str = "locus";
 pub const PG_CATALOG_OID: u32 = 11;
 pub const PUBLIC_OID: u32 = 2200;
-const INFORMATION_SCHEMA_OID: u32 = 13207;
-pub const LOCUS_OID: u32 = 13600;
+pub(super) const INFORMATION_SCHEMA_OID: u32 = 13207;
+const LOCUS_OID: u32 = 13600;
 
 /// `name oid kind: column type, …`
 const COLUMNS: &str = include_str!("system_columns.txt");
@@ -86,7 +86,7 @@ fn column_type(name: &str) -> DataType {
 pub fn is_restricted(relation: &Relation) -> bool {
     let name = relation.name.as_str();
     match relation.schema.as_str() {
-        LOCUS => matches!(name, "audit" | "verify_audit" | "hba" | "certificates"),
+        LOCUS => matches!(name, "audit" | "verify_audit" | "hba" | "certificates" | "backups"),
         PG_CATALOG => matches!(name, "pg_authid" | "pg_shadow"),
         _ => false,
     }
@@ -95,6 +95,11 @@ pub fn is_restricted(relation: &Relation) -> bool {
 /// The system's tables are tables, and its views are views: their OIDs tell.
 pub fn is_table(relation: &Relation) -> bool {
     relation.id.0 < 12000
+}
+
+/// Whether it is one of [`relations`]. A sequence or a transition table is read like one, and is none.
+pub fn is_built_in(relation: &Relation) -> bool {
+    REGISTRY.by_id.contains_key(&relation.id) && is_system_schema(&relation.schema)
 }
 
 pub fn is_system_schema(name: &str) -> bool {

@@ -1,6 +1,6 @@
 //! Types by name, and the names that types are shown by.
 
-use super::{CatalogView, Column, Relation, SessionCatalog, snapshot::Named};
+use super::{CatalogView, Column, Relation, SessionCatalog, snapshot::Named, system};
 use crate::{
     error::{Result, SqlError},
     names::quote_identifier,
@@ -50,10 +50,7 @@ impl SessionCatalog {
     /// The type that a user has made under this name; the array type over one goes by `_name`.
     pub(super) fn user_type_named(&self, schema: Option<&str>, name: &str) -> Option<DataType> {
         let within = |schema: &str| {
-            let row_type = |name| match self.snapshot.named(schema, name)? {
-                Named::Relation(id) => row_type(self.snapshot.get(id)?),
-                Named::Index { .. } => None,
-            };
+            let row_type = |name: &str| self.relation(Some(schema), name).and_then(|relation| row_type(&relation));
             let named = |name| self.snapshot.type_named(schema, name).or_else(|| row_type(name));
             named(name).or_else(|| named(name.strip_prefix('_')?)?.array())
         };
@@ -76,8 +73,9 @@ impl UserTypes for SessionCatalog {
         if let Some(element) = ty.element().filter(|_| ty.user_kind().is_some()) {
             return self.type_name(element).map(|name| format!("{name}[]"));
         }
-        let (schema, found) = match ty.relation() {
-            Some(id) => self.snapshot.get(id).map(|relation| (&relation.schema, &relation.name))?,
+        let relation = ty.relation().and_then(|id| self.relation_by_id(id));
+        let (schema, found) = match &relation {
+            Some(relation) => (&relation.schema, &relation.name),
             None => self.user_type(ty).map(|found| (&found.schema, &found.name))?,
         };
         let name = quote_identifier(found);
@@ -94,13 +92,13 @@ impl UserTypes for SessionCatalog {
             return Some(fields);
         };
         let column = |column: &Column| Attribute { name: column.name.clone(), ty: column.ty, typmod: column.typmod };
-        Some(self.snapshot.get(id)?.columns().iter().map(column).collect())
+        Some(self.relation_by_id(id)?.columns().iter().map(column).collect())
     }
 }
 
 /// The type of the rows of a table or view.
 pub(crate) fn row_type(relation: &Relation) -> Option<DataType> {
-    let has_one = relation.table().is_some() || relation.view().is_some();
+    let has_one = relation.table().is_some() || relation.view().is_some() || system::is_built_in(relation);
     Kind::Row.oid(u64::from(relation.id.0)).filter(|_| has_one)
 }
 

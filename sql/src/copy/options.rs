@@ -1,9 +1,12 @@
-//! Options of COPY, in both syntaxes.
+//! Options of COPY.
 
-use sqlparser::ast::{CopyLegacyCsvOption, CopyLegacyOption, CopyOption, Ident};
+use std::mem::discriminant;
+
+use sqlparser::ast::{CopyOption, Ident};
 
 use crate::{
     error::{Result, SqlError, SqlState},
+    names::fold,
     types::Encoding,
 };
 
@@ -48,15 +51,37 @@ struct Given {
 }
 
 impl Options {
-    pub fn new(options: &[CopyOption], legacy: &[CopyLegacyOption]) -> Result<Options> {
+    pub fn new(options: &[CopyOption]) -> Result<Options> {
         let mut given = Given::default();
-        for option in options {
+        for (position, option) in options.iter().enumerate() {
+            if options[..position].iter().any(|other| discriminant(other) == discriminant(option)) {
+                return Err(SqlError::new(SqlState::SYNTAX_ERROR, "conflicting or redundant options"));
+            }
             given.option(option)?;
         }
-        for option in legacy {
-            given.legacy(option)?;
-        }
         given.finish()
+    }
+
+    /// Checks the options that name columns against those that are copied (42P10), and against the direction (0A000).
+    pub fn check_columns<'c>(&self, copied: impl Iterator<Item = &'c str> + Clone, is_output: bool) -> Result<()> {
+        let lists = [
+            ("FORCE_QUOTE", &self.force_quote, true),
+            ("FORCE_NOT_NULL", &self.force_not_null, false),
+            ("FORCE_NULL", &self.force_null, false),
+        ];
+        for (option, names, is_for_output) in lists {
+            if !names.is_empty() && is_for_output != is_output {
+                let message =
+                    format!("COPY {option} only available using COPY {}", if is_output { "FROM" } else { "TO" });
+                return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
+            }
+            let is_copied = |name: &str| is_output && name == "*" || copied.clone().any(|column| column == name);
+            if let Some(name) = names.iter().find(|name| !is_copied(name)) {
+                let message = format!("{option} column \"{name}\" not referenced by COPY");
+                return Err(SqlError::new(SqlState::INVALID_COLUMN_REFERENCE, message));
+            }
+        }
+        Ok(())
     }
 }
 
@@ -83,29 +108,6 @@ impl Given {
             CopyOption::ForceNotNull(columns) => self.force_not_null = names(columns),
             CopyOption::ForceNull(columns) => self.force_null = names(columns),
             CopyOption::Encoding(name) => self.encoding = Some(Encoding::required(name)?),
-        }
-        Ok(())
-    }
-
-    fn legacy(&mut self, option: &CopyLegacyOption) -> Result<()> {
-        match option {
-            CopyLegacyOption::Binary => self.binary = true,
-            CopyLegacyOption::Delimiter(delimiter) => self.delimiter = Some(*delimiter),
-            CopyLegacyOption::Null(null) => self.null = Some(null.clone()),
-            CopyLegacyOption::Header => self.header = true,
-            CopyLegacyOption::Csv(options) => {
-                self.csv = true;
-                for option in options {
-                    match option {
-                        CopyLegacyCsvOption::Header => self.header = true,
-                        CopyLegacyCsvOption::Quote(quote) => self.quote = Some(*quote),
-                        CopyLegacyCsvOption::Escape(escape) => self.escape = Some(*escape),
-                        CopyLegacyCsvOption::ForceQuote(columns) => self.force_quote = names(columns),
-                        CopyLegacyCsvOption::ForceNotNull(columns) => self.force_not_null = names(columns),
-                    }
-                }
-            }
-            other => return Err(SqlError::unsupported(format!("COPY option {other}"))),
         }
         Ok(())
     }
@@ -146,6 +148,10 @@ impl Given {
             let message = "COPY null representation cannot use newline or carriage return";
             return Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message));
         }
+        if !self.binary && null.as_bytes().contains(&delimiter) {
+            let message = "COPY delimiter must not appear in the NULL specification";
+            return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, message));
+        }
         Ok(Options {
             binary: self.binary,
             format: if self.csv { Format::Csv } else { Format::Text },
@@ -173,5 +179,5 @@ fn one_byte(what: &str, character: char) -> Result<u8> {
 }
 
 fn names(columns: &[Ident]) -> Vec<String> {
-    columns.iter().map(|column| column.value.clone()).collect()
+    columns.iter().map(fold).collect()
 }

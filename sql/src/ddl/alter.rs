@@ -24,6 +24,7 @@ use super::{
     no_column, no_relation,
     online::{add_constraint, is_for_job, set_not_null_by_job, validate_constraint, verify_now},
     owner::{give_relation, must_own_relation},
+    publication::check_dropped_column,
     rename::{rename_column, rename_constraint, rename_relation},
     sequences::owned_sequences,
     table::{must_be_settled, note_replica_identity, note_unlogged},
@@ -249,6 +250,7 @@ pub(super) async fn drop_column(
         }
         return Err(SqlError::new(SqlState::UNDEFINED_COLUMN, message));
     };
+    check_dropped_column(change, &relation, column.id)?;
     let what = format!("column {name} of table {}", relation.name);
     for generated in generated_from(change, &relation, column.id)? {
         if !cascade {
@@ -262,16 +264,10 @@ pub(super) async fn drop_column(
     }
     let relation = stored(change, id)?;
     let table = table_of(&relation)?;
-    let computing = indexes_computing(change, &relation, column.id)?;
-    let touches = |index: &crate::catalog::Index| {
-        index.columns.iter().any(|key| key.column == column.id)
-            || index.include.contains(&column.id)
-            || computing.contains(&index.oid)
-    };
     let views = views_reading(change, id, column.id);
     let mut dependents: Vec<Dependent> =
         views.iter().cloned().map(|view| Dependent::View { view, on: what.clone() }).collect();
-    let affected: Vec<_> = table.indexes.iter().filter(|index| touches(index)).cloned().collect();
+    let affected = indexes_with(change, &relation, column.id)?;
     for index in &affected {
         dependents.extend(users_of_index(change, id, index.oid, &what));
     }
@@ -315,6 +311,7 @@ pub(super) async fn drop_column(
     table.checks.retain(|check| !checks.contains(&check.oid));
     table.columns.retain(|other| other.id != column.id);
     table.domains.remove(&column.id);
+    relation.column_acls.remove(&column.id);
     change.put(relation)?;
     drop_all(change, owned_sequences(change, id, Some(column.id)), cascade).await
 }
@@ -404,8 +401,9 @@ async fn alter_column(
         }
         AlterColumnOperation::SetDefault { value } => {
             let mut relation = relation;
+            let domain = relation.domain_of(relation.columns()[position].id);
             let column = &mut table_mut(&mut relation)?.columns[position];
-            column.default = deparse::default_text(value, column.ty);
+            column.default = deparse::default_text(value, (column.ty, column.typmod), domain);
             let relation = change.put(relation)?;
             check_defaults(change, &relation)
         }
@@ -449,4 +447,19 @@ enum Filler {
 pub(super) fn new_table_name(name: &ast::RenameTableNameKind) -> Result<String> {
     let (ast::RenameTableNameKind::As(name) | ast::RenameTableNameKind::To(name)) = name;
     Ok(object_name(name)?.1)
+}
+
+/// Returns the indexes that go when a column does.
+pub(super) fn indexes_with(
+    change: &SchemaChange<'_>,
+    relation: &Relation,
+    column: ColumnId,
+) -> Result<Vec<crate::catalog::Index>> {
+    let computing = indexes_computing(change, relation, column)?;
+    let indexes = table_of(relation)?.indexes.iter().filter(|index| {
+        index.columns.iter().any(|key| key.column == column)
+            || index.include.contains(&column)
+            || computing.contains(&index.oid)
+    });
+    Ok(indexes.cloned().collect())
 }

@@ -17,6 +17,7 @@ use super::{
     drop::discard,
     dropped_field::DroppedField,
     pass::Pass,
+    publication::note_rewrite,
     table_mut, table_of,
 };
 use crate::{
@@ -120,6 +121,7 @@ pub(super) async fn rebuild_table(
             table_mut(&mut new)?.indexes[position].id = space;
         }
     }
+    note_rewrite(change, old, &new)?;
     let spaces: Vec<IndexId> = table_of(&new)?.indexes.iter().map(|index| index.id).collect();
     prepare_bulk(change.database, change.txn, change.state, new.id, spaces).await?;
     let new = change.put(new)?;

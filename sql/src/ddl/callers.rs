@@ -37,25 +37,12 @@ pub(super) fn users_of(change: &SchemaChange<'_>, routine: &Routine) -> Vec<Depe
     let on = format!("{} {}", routine.kind(), routine.signature());
     let uses = |text: &str| text.contains(&routine.name) && calls(text, &is_it);
     let mut users = with_text(change, &on, &uses);
-    for ty in change.catalog.snapshot.types() {
-        if ty.difference_routine() == Some(routine.oid) {
-            users.push(Dependent::Type { ty: Arc::clone(ty), on: on.clone() });
-        }
-        let Some(domain) = ty.domain() else { continue };
-        if domain.default.as_deref().is_some_and(uses) {
-            users.push(Dependent::Type { ty: Arc::clone(ty), on: on.clone() });
-            continue;
-        }
-        let checks = domain.checks.iter().filter(|check| uses(&check.expression));
-        users.extend(checks.map(|check| Dependent::DomainCheck {
-            ty: ty.oid,
-            name: check.name.clone(),
-            on: on.clone(),
-        }));
-    }
-    let others = change.catalog.snapshot.routines.all().filter(|other| other.oid != routine.oid);
-    let by_default = others.filter(|other| other.defaults().any(uses) && !other.rests_on.contains(&routine.oid));
-    users.extend(by_default.map(|other| Dependent::Routine { routine: Arc::clone(other), on: on.clone() }));
+    let ranges = change.catalog.snapshot.types().filter(|ty| ty.difference_routine() == Some(routine.oid));
+    users.extend(ranges.map(|ty| Dependent::Type { ty: Arc::clone(ty), on: on.clone() }));
+    // The others of these are told by their bodies.
+    users.retain(|user| {
+        !matches!(user, Dependent::Routine { routine: other, .. } if other.oid == routine.oid || other.rests_on.contains(&routine.oid))
+    });
     users.extend(standard_body::users(change, routine.oid, &on));
     users
 }
@@ -72,7 +59,7 @@ pub(super) fn calls(text: &str, is_wanted: &dyn Fn(Option<&str>, &str) -> bool) 
     found
 }
 
-/// The views, triggers and parts of tables that have a text for which `uses` holds, as dependents of the object called `on`.
+/// The views, triggers, routines and parts of tables and domains that have a text for which `uses` holds, as dependents of the object called `on`.
 pub(super) fn with_text(change: &SchemaChange<'_>, on: &str, uses: &dyn Fn(&str) -> bool) -> Vec<Dependent> {
     let mut found = Vec::new();
     for relation in change.catalog.snapshot.relations() {
@@ -101,6 +88,17 @@ pub(super) fn with_text(change: &SchemaChange<'_>, on: &str, uses: &dyn Fn(&str)
         }
     }
     found.extend(triggers_using(change, on, &|trigger| trigger.condition.as_deref().is_some_and(uses)));
+    for ty in change.catalog.snapshot.types() {
+        let Some(domain) = ty.domain() else { continue };
+        if domain.default.as_deref().is_some_and(uses) {
+            found.push(Dependent::Type { ty: Arc::clone(ty), on: on.to_owned() });
+            continue;
+        }
+        let names = domain.checks.iter().filter(|check| uses(&check.expression)).map(|check| check.name.clone());
+        found.extend(names.map(|name| Dependent::DomainCheck { ty: ty.oid, name, on: on.to_owned() }));
+    }
+    let by_default = change.catalog.snapshot.routines.all().filter(|routine| routine.defaults().any(uses));
+    found.extend(by_default.map(|routine| Dependent::Routine { routine: Arc::clone(routine), on: on.to_owned() }));
     found
 }
 

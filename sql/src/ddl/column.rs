@@ -14,7 +14,7 @@ use crate::{
     catalog::{Column, ColumnId, deparse, descriptor::Identity, remarks::ColumnRemarks, types::data_type},
     error::{Result, SqlError, SqlState},
     names::fold,
-    parse::NULLS_NOT_DISTINCT,
+    parse::{NULLS_NOT_DISTINCT, storage},
     types::{DataType, registry},
 };
 
@@ -84,9 +84,7 @@ pub(super) fn column_spec(
     let has_default = spec.column.default.is_some() || spec.sequence.is_some();
     if spec.generated.is_some() && has_default {
         let what = if spec.column.identity.is_some() { "identity" } else { "default" };
-        let message =
-            format!("both {what} and generation expression specified for column \"{name}\" of table \"{table}\"");
-        return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
+        return Err(spec.redundant(table, &format!("both {what} and generation expression")));
     }
     if null && spec.column.not_null {
         let message = format!("conflicting NULL/NOT NULL declarations for column \"{name}\" of table \"{table}\"");
@@ -107,7 +105,7 @@ pub(super) fn column_type(change: &SchemaChange<'_>, column: &str, written: &ast
         return Ok(ColumnType { ty, typmod: -1, domain: None, serial: true });
     }
     let (ty, typmod) = data_type(&name, &change.catalog)?;
-    if registry::get(ty).is_some_and(|info| info.kind == 'p') {
+    if ty == DataType::UNKNOWN || registry::get(ty).is_some_and(|info| info.kind == 'p') {
         let message = format!("column \"{column}\" has pseudo-type {name}");
         return Err(SqlError::new(SqlState::INVALID_TABLE_DEFINITION, message));
     }
@@ -130,11 +128,9 @@ impl ColumnSpec {
             ColumnOption::Null => {}
             ColumnOption::Default(expr) => {
                 if self.column.default.is_some() || self.sequence.is_some() {
-                    let message =
-                        format!("multiple default values specified for column \"{name}\" of table \"{table}\"");
-                    return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
+                    return Err(self.redundant(table, "multiple default values"));
                 }
-                self.column.default = deparse::default_text(expr, self.column.ty);
+                self.column.default = deparse::default_text(expr, (self.column.ty, self.column.typmod), self.domain);
             }
             ColumnOption::PrimaryKey(key) => {
                 let spec = KeySpec::new(named(&key.name), vec![name], true);
@@ -157,11 +153,17 @@ impl ColumnSpec {
                 constraints.push(Constraint::Foreign(spec));
             }
             ColumnOption::Generated { generated_as, sequence_options, generation_expr: None, .. } => {
+                if self.column.default.is_some() || self.sequence.is_some() {
+                    return Err(self.redundant(table, "both default and identity"));
+                }
                 self.column.identity = Some(match generated_as {
                     GeneratedAs::Always => Identity::Always,
                     _ => Identity::ByDefault,
                 });
                 self.identity(sequence_options.clone().unwrap_or_default())?;
+            }
+            ColumnOption::Generated { .. } if self.generated.is_some() => {
+                return Err(self.redundant(table, "multiple generation clauses"));
             }
             ColumnOption::Generated {
                 generation_expr: Some(expr),
@@ -173,13 +175,21 @@ impl ColumnSpec {
             }
             ColumnOption::Collation(collation) => self.collation = Some(collation_for(self.column.ty, collation)?),
             ColumnOption::Comment(text) => {
-                if let (NULLS_NOT_DISTINCT, Some(Constraint::Key(key))) = (text.as_str(), constraints.last_mut()) {
-                    key.nulls_are_equal = true;
+                if let Some(Constraint::Key(key)) = constraints.last_mut() {
+                    match text.as_str() {
+                        NULLS_NOT_DISTINCT => key.nulls_are_equal = true,
+                        text => key.parameters.extend(storage::of_comment(text)),
+                    }
                 }
             }
             other => return Err(SqlError::unsupported(format!("the column option {other}"))),
         }
         Ok(())
+    }
+
+    fn redundant(&self, table: &str, what: &str) -> SqlError {
+        let message = format!("{what} specified for column \"{}\" of table \"{table}\"", self.column.name);
+        SqlError::new(SqlState::SYNTAX_ERROR, message)
     }
 
     fn identity(&mut self, options: Vec<SequenceOptions>) -> Result<()> {

@@ -23,6 +23,7 @@ pub fn changes_catalog(body: &Body) -> bool {
                         | OwnStatement::Role(_)
                         | OwnStatement::Type(_)
                         | OwnStatement::Database(_)
+                        | OwnStatement::Publication(_)
                         | OwnStatement::Routine(_)
                 );
             changes && !own.is_do()

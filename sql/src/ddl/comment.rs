@@ -161,6 +161,9 @@ fn subject(change: &mut SchemaChange<'_>, object: &Commented) -> Result<Option<S
             must_own(change, &change.catalog.snapshot.roles.name(found.owner), "extension", name)?;
             Subject::whole(extension::CLASS, found.oid)
         }
+        Commented::BuiltIn { kind: "publication", name } => {
+            Subject::whole(crate::catalog::publication::CLASS, super::publication::own_publication(change, name)?.oid)
+        }
         Commented::BuiltIn { kind, name } => {
             let found = BUILT_IN.iter().find(|(known, object, ..)| (known, object) == (kind, &name.as_str()));
             let message = format!("{kind} \"{name}\" does not exist");

@@ -76,7 +76,7 @@ fn attribute(
     if ty.relation().is_some() {
         return Err(SqlError::unsupported("the type of a table's rows within a composite type"));
     }
-    if crate::types::registry::get(ty).is_some_and(|info| info.kind == 'p') {
+    if ty == DataType::UNKNOWN || crate::types::registry::get(ty).is_some_and(|info| info.kind == 'p') {
         let message = format!("column \"{name}\" has pseudo-type {ty}");
         return Err(SqlError::new(SqlState::INVALID_TABLE_DEFINITION, message));
     }
@@ -117,7 +117,7 @@ pub(super) fn drop_attribute<'c>(
     name: String,
 ) -> BoxFuture<'c, Result<()>> {
     Box::pin(async move {
-        let Some(ty) = change.catalog.snapshot.user_type(ty).map(|ty| UserType::clone(&ty)) else { return Ok(()) };
+        let Some(ty) = change.catalog.snapshot.user_type(ty).map(|ty| UserType::clone(ty)) else { return Ok(()) };
         alter_attributes(change, ty, &[AttributeChange::Drop { name, if_exists: false }]).await
     })
 }

@@ -100,15 +100,15 @@ impl ForeignSpec {
         if key.match_kind == Some(ast::ConstraintReferenceMatchKind::Partial) {
             return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "MATCH PARTIAL not yet implemented"));
         }
-        let names: Vec<String> = key.columns.iter().map(fold).collect();
+        let names: Vec<String> = key.referred_columns.iter().map(fold).collect();
         let mut lists = names.split(|name| name == parse::ON_DELETE_SET).map(<[String]>::to_vec);
         Ok(ForeignSpec {
             deferrable: timing(key.characteristics.as_ref())?,
             name: key.name.as_ref().map(fold),
-            columns: lists.next().unwrap_or_default(),
+            columns: key.columns.iter().map(fold).collect(),
+            referenced: lists.next().unwrap_or_default(),
             set_on_delete: lists.next().unwrap_or_default(),
             table: key.foreign_table.clone(),
-            referenced: key.referred_columns.iter().map(fold).collect(),
             on_delete: key.on_delete,
             on_update: key.on_update,
             full_match: key.match_kind == Some(ast::ConstraintReferenceMatchKind::Full),

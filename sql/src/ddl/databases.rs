@@ -22,6 +22,7 @@ use crate::{
     error::{Result, SqlError, SqlState},
     names::NAME_BYTES_MAX,
     parse::{
+        backup::Verb,
         databases::{DatabaseOption, DatabaseStatement},
         roles::RoleName,
         routine::SettingSyntax,
@@ -44,7 +45,7 @@ pub(super) async fn database_statement(change: &mut SchemaChange<'_>, statement:
             set_database_setting(change, name, setting.as_deref(), value)
         }
         DatabaseStatement::Drop { name, if_exists, force } => drop_database(change, name, *if_exists, *force).await,
-        DatabaseStatement::Transfer(transfer) if transfer.restores => {
+        DatabaseStatement::Transfer(transfer) if transfer.verb == Verb::Restore => {
             Box::pin(restore_database(change, transfer)).await
         }
         DatabaseStatement::Transfer(_) => Err(SqlError::internal("not a schema change")),
@@ -208,6 +209,7 @@ async fn drop_database(change: &mut SchemaChange<'_>, name: &str, if_exists: boo
     change.settle().await?;
     turn_to(change, home)?;
     change.remove(database.oid)?;
+    crate::shared::slots::remove_all(change.txn, database.oid).await?;
     audit(change, "database", name, "dropped");
     Ok(())
 }
@@ -362,7 +364,10 @@ pub(super) fn change_settings(
     };
     settings::check_rights(setting, is_superuser(change))?;
     let value = assigned_value(change, setting, value)?;
-    Settings::new(&change.environment.eval.session.user).set(setting, value.as_deref(), false)?;
+    // Whether a session may take a role is decided when it begins.
+    if !setting.eq_ignore_ascii_case("role") {
+        Settings::new(&change.environment.eval.session.user).set(setting, value.as_deref(), false)?;
+    }
     list.retain(|(known, _)| !known.eq_ignore_ascii_case(setting));
     list.extend(value.map(|value| (setting.to_owned(), value)));
     Ok(())

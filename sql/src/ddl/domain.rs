@@ -47,7 +47,7 @@ pub(super) async fn create_domain(
         typmod,
         over,
         not_null: new.not_null,
-        default: default_of_domain(change, new.default.as_ref(), (base, typmod))?.or(inherited),
+        default: default_of_domain(change, new.default.as_ref(), (base, typmod), over)?.or(inherited),
         checks: Vec::new(),
     };
     let (_, domain_name) = crate::names::object_name(name)?;
@@ -77,11 +77,12 @@ fn default_of_domain(
     change: &SchemaChange<'_>,
     default: Option<&ast::Expr>,
     base: (DataType, i32),
+    over: Option<DataType>,
 ) -> Result<Option<String>> {
     let Some(mut default) = default.cloned() else { return Ok(None) };
     settle_types(change, &mut default);
     qualify_calls(change, &mut default)?;
-    let Some(mut text) = deparse::default_text(&default, base.0) else { return Ok(None) };
+    let Some(mut text) = deparse::default_text(&default, base, over) else { return Ok(None) };
     settle_names(change, &mut text)?;
     bind::check_default(&text, base, &change.catalog)?;
     Ok(Some(text))
@@ -124,7 +125,7 @@ pub(super) async fn alter_domain(
     };
     match alteration {
         DomainChange::Default(default) => {
-            domain.default = default_of_domain(change, default.as_ref(), (domain.base, domain.typmod))?;
+            domain.default = default_of_domain(change, default.as_ref(), (domain.base, domain.typmod), domain.over)?;
         }
         DomainChange::NotNull(false) => domain.not_null = false,
         DomainChange::NotNull(true) => {

@@ -194,6 +194,10 @@ pub(super) async fn drop_before_routines(
             return Err(still_needed(&format!("{} {}", kind_word(&target), target.name), &dependents));
         }
         for dependent in dependents {
+            if matches!(dependent, Dependent::Index { .. } | Dependent::Column { .. } | Dependent::Attribute { .. }) {
+                Box::pin(drop_dependents(change, vec![dependent])).await?;
+                continue;
+            }
             // A signature may have the type of these rows, which has no name once they are gone.
             let what = with_names(&dependent.describe().0, &change.catalog).into_owned();
             change.notice(SqlState("00000"), format!("drop cascades to {what}"));
@@ -333,8 +337,14 @@ fn dependents(change: &SchemaChange<'_>, target: &Relation, dropped: &BTreeSet<T
     let known: BTreeSet<_> = dependents.iter().map(Dependent::identity).collect();
     let of_rows =
         row_type(target).into_iter().flat_map(|ty| type_dependents(change, ty, &format!("type {}", target.name)));
-    dependents
-        .extend(of_rows.filter(|user| matches!(user, Dependent::Routine { .. }) && !known.contains(&user.identity())));
+    let stays = |user: &Dependent| match user {
+        // Those that rest on the table are known, with all that rest on them.
+        Dependent::View { .. } => false,
+        Dependent::Index { table, .. } => !dropped.contains(table),
+        Dependent::Trigger { trigger, .. } => !dropped.contains(&trigger.table),
+        other => !dropped.contains(&TableId(other.identity().0)),
+    };
+    dependents.extend(of_rows.filter(|user| stays(user) && !known.contains(&user.identity())));
     dependents
 }
 

@@ -18,7 +18,10 @@ use crate::{
     error::{Result, SqlError, SqlState},
     expr::function,
     names::object_name,
-    parse::roles::{Objects, PrivilegeStatement, RoleName},
+    parse::{
+        roles::{Objects, PrivilegeStatement, RoleName},
+        routine::RoutineKind,
+    },
 };
 
 const INVALID_GRANT: SqlState = SqlState("0LP01");
@@ -33,6 +36,11 @@ struct Subject<'a> {
 }
 
 pub(super) async fn change_privileges(change: &mut SchemaChange<'_>, statement: &PrivilegeStatement) -> Result<()> {
+    if let Some(grantor) = &statement.grantor
+        && find_role(change, grantor)?.oid != acting(change)
+    {
+        return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "grantor must be current user"));
+    }
     let changed = match &statement.objects {
         Objects::Relations(object, names) => {
             let mut changed = Vec::new();
@@ -52,11 +60,6 @@ pub(super) async fn change_privileges(change: &mut SchemaChange<'_>, statement: 
                 let found = change.catalog.snapshot.schema(schema).cloned().ok_or_else(|| no_schema(schema))?;
                 let of_kind =
                     |relation: &Relation| relation.schema_oid == found.oid && relation.privilege_object() == *object;
-                let routines = change.catalog.snapshot.routines.all().cloned().collect::<Vec<_>>();
-                let inside = |routine: &&Arc<Routine>| routine.schema_oid == found.oid && *object == Object::Routine;
-                for routine in routines.iter().filter(inside) {
-                    change_routine_privileges(change, Routine::clone(routine), statement)?;
-                }
                 let all: Vec<Relation> = change
                     .catalog
                     .snapshot
@@ -70,21 +73,15 @@ pub(super) async fn change_privileges(change: &mut SchemaChange<'_>, statement: 
             }
             schemas.clone()
         }
-        Objects::Routines(kind, routines) => {
-            let mut changed = Vec::new();
-            for named in routines {
-                let routine = match find_routine(change, *kind, named) {
-                    Ok(routine) => routine,
-                    Err(_) if function::exists(&object_name(&named.name)?.1) => {
-                        must_stay_open(statement, "a built-in function")?;
-                        continue;
-                    }
-                    Err(error) => return Err(error),
-                };
-                changed.push(routine.name.clone());
-                change_routine_privileges(change, Routine::clone(&routine), statement)?;
+        Objects::Routines(..) | Objects::RoutinesInSchemas(..) => {
+            let routines = named_routines(change, statement)?;
+            for routine in &routines {
+                change_routine_privileges(change, Routine::clone(routine), statement)?;
             }
-            changed
+            match &statement.objects {
+                Objects::RoutinesInSchemas(_, schemas) => schemas.clone(),
+                _ => routines.iter().map(|routine| routine.name.clone()).collect(),
+            }
         }
         Objects::Schemas(names) => {
             for name in names {
@@ -123,6 +120,35 @@ pub(super) async fn change_privileges(change: &mut SchemaChange<'_>, statement: 
     let verb = if statement.revoke { "revoked" } else { "granted" };
     audit(change, "privilege", &changed.join(", "), format!("{} {verb}", shown(statement)));
     Ok(())
+}
+
+/// Returns the routines of users that a statement is about.
+fn named_routines(change: &SchemaChange<'_>, statement: &PrivilegeStatement) -> Result<Vec<Arc<Routine>>> {
+    let (snapshot, mut found) = (&change.catalog.snapshot, Vec::new());
+    match &statement.objects {
+        Objects::Routines(kind, routines) => {
+            for named in routines {
+                match find_routine(change, *kind, named) {
+                    Ok(routine) => found.push(routine),
+                    Err(_) if function::exists(&object_name(&named.name)?.1) => {
+                        must_stay_open(statement, "a built-in function")?
+                    }
+                    Err(error) => return Err(error),
+                }
+            }
+        }
+        Objects::RoutinesInSchemas(kind, schemas) => {
+            let left_out =
+                |routine: &Routine| if routine.is_procedure { RoutineKind::Function } else { RoutineKind::Procedure };
+            for schema in schemas {
+                let oid = snapshot.schema(schema).ok_or_else(|| no_schema(schema))?.oid;
+                let inside = snapshot.routines.all().filter(|routine| routine.schema_oid == oid);
+                found.extend(inside.filter(|routine| *kind != left_out(routine)).cloned());
+            }
+        }
+        _ => {}
+    }
+    Ok(found)
 }
 
 fn change_routine_privileges(
@@ -267,6 +293,9 @@ pub(super) async fn change_defaults(
     statement: &PrivilegeStatement,
 ) -> Result<()> {
     let Objects::Kind(object) = statement.objects else { return Ok(()) };
+    if object == Object::Schema && !schemas.is_empty() {
+        return Err(SqlError::new(INVALID_GRANT, "cannot use IN SCHEMA clause when using GRANT/REVOKE ON SCHEMAS"));
+    }
     let current = [RoleName::CurrentRole];
     for role in if roles.is_empty() { &current[..] } else { roles } {
         let role = find_role(change, role)?;

@@ -93,6 +93,8 @@ pub(super) fn key_of(
             key.remarks.collations.insert(key.columns.len(), collation_for(ty, collation)?);
         }
         index_method::check_class(&key.options, key.columns.len(), ty)?;
+        key.remarks
+            .set_signature_length(key.columns.len(), index_method::signature_length(key.options.method, wanted)?);
         let descending = matches!(wanted.column.options.sort, Some(ast::OrderBySort::Desc));
         let nulls_first = wanted.column.options.nulls_first.unwrap_or(descending);
         key.columns.push(IndexColumn { column, descending, nulls_first });

@@ -10,6 +10,7 @@ use crate::{
     encode::classes,
     error::{Result, SqlError, SqlState},
     names::object_name,
+    parse::operator_class,
     types::{DataType, registry},
 };
 
@@ -53,11 +54,26 @@ pub(super) fn classes(method: Method, columns: &[ast::IndexColumn]) -> Result<BT
     for (position, class) in columns.iter().enumerate().filter_map(|(at, key)| Some((at, key.operator_class.as_ref()?)))
     {
         let (_, class) = object_name(class)?;
-        if !is_default(method, &class) {
-            classes.insert(position, class);
+        let (class, _) = operator_class(&class);
+        if !is_default(method, class) {
+            classes.insert(position, class.to_owned());
         }
     }
     Ok(classes)
+}
+
+/// Returns the `siglen` of the operator class of a part of a key, in bytes. Fails with 22023 for one that PostgreSQL does not take.
+pub(super) fn signature_length(method: Method, part: &ast::IndexColumn) -> Result<Option<i32>> {
+    const BYTES_MAX: i32 = 2024;
+    let Some((_, class)) = part.operator_class.as_ref().map(object_name).transpose()? else { return Ok(None) };
+    let (class, Some(length)) = operator_class(&class) else { return Ok(None) };
+    let message = match length.parse() {
+        _ if method != Method::Gist => format!("operator class {class} has no options"),
+        Ok(bytes @ 1..=BYTES_MAX) => return Ok(Some(bytes)),
+        Ok(_) => format!("value {length} out of bounds for option \"siglen\""),
+        Err(_) => format!("invalid value for integer option \"siglen\": {length}"),
+    };
+    Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message))
 }
 
 /// The default class of a type has its name, in `btree_gist` behind `gist_`; definitions leave it out.

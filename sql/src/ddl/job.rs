@@ -163,6 +163,11 @@ impl Job {
         let mut build: Build = store::decode(record)?;
         // All of this is at one timestamp: what is known of the table, its rows, and their entries.
         let Some((target, oids)) = self.look_up(database, &mut txn).await? else { return Ok(Stepped::ToTheEnd) };
+        let space = table_of(&target.relation)?.primary().id;
+        // Another session has come to the end. To begin again would keep it from concluding, and so in turns for ever.
+        if build.passed == Some(space) {
+            return Ok(Stepped::ToTheEnd);
+        }
         let mut pass = Pass::new(&target, &oids, &self.eval, routines)?;
         // After TRUNCATE, and when the table was rewritten, the rows lie elsewhere.
         if let Some((rest, next)) = pass.rest.as_mut().zip(build.next).filter(|(rest, next)| rest.contains(next)) {
@@ -178,7 +183,7 @@ impl Job {
             filled => filled.map_err(|error| pass.worded(error))?,
         };
         build.next = pass.rest.take().map(|rest| rest.start);
-        build.passed = Some(table_of(&target.relation)?.primary().id).filter(|_| build.next.is_none());
+        build.passed = Some(space).filter(|_| build.next.is_none());
         txn.put(key, store::encode(&build)?)?;
         txn.commit().await?;
         Ok(if build.next.is_some() { Stepped::Further } else { Stepped::ToTheEnd })
@@ -372,6 +377,23 @@ pub(super) fn reject(table: &mut Table, oids: &[u32]) -> Vec<Index> {
 fn gone(id: BuildId) -> SqlError {
     let message = format!("index or constraint with OID {} was dropped or given up while it was being built", id.index);
     SqlError::new(SqlState::UNDEFINED_OBJECT, message)
+}
+
+/// Gives a job up, whoever works on it: that session fails at its next step. Returns false if the job has ended before.
+pub async fn cancel(database: &Arc<Database>, id: BuildId) -> Result<bool> {
+    let attempt = || async {
+        let mut txn = database.client.begin();
+        let keys = [store::descriptor_key(id.table.0), store::build_key(id)];
+        let locked = txn.lock(&keys, LockMode::Update, WaitPolicy::Wait).await?;
+        if locked.get(1).is_none_or(|build| build.value.is_none()) {
+            txn.rollback().await;
+            return Ok(false);
+        }
+        conclude_in(&mut txn, id, false).await?;
+        txn.commit().await?;
+        Ok(true)
+    };
+    retrying(database, attempt).await
 }
 
 /// Returns the jobs that are under way, here or elsewhere.

@@ -7,6 +7,7 @@
 //! Key spaces (indexes) are filled by bulk writes, which a rollback does not undo: every new one gets a number that is never
 //! used again, and a garbage record that outlives a failed change (see `garbage`).
 
+mod absent;
 mod alter;
 pub mod backfill;
 mod callers;
@@ -43,6 +44,8 @@ mod order;
 mod owner;
 mod parameters;
 mod pass;
+mod placement;
+mod publication;
 mod range;
 mod rename;
 mod renumber;
@@ -92,7 +95,7 @@ use crate::{
     optimize,
     parse::{Body, OwnStatement},
     security::audit,
-    shared::{Canceller, Database, cache},
+    shared::{Canceller, Database, cache, placement::tell_soon},
     types::Row,
 };
 
@@ -124,11 +127,14 @@ pub struct ChangeState {
     pub depth: usize,
     /// Key spaces made by this transaction, with the number of savepoints open at that time.
     fresh: BTreeMap<IndexId, usize>,
+    /// Those of them that hold the rows of an older one (`publication::note_rewrite`).
+    rewritten: BTreeSet<IndexId>,
     /// Key spaces that bulk writes may go to (`backfill::prepare_bulk`).
     prepared: BTreeSet<IndexId>,
     /// Sequences whose state this transaction has written.
     own_sequences: BTreeSet<TableId>,
     dropped_roles: BTreeSet<RoleId>,
+    wishes: placement::ChangedWishes,
 }
 
 /// A part of a schema change whose functions must see the catalog as changed.
@@ -174,7 +180,13 @@ impl ChangeState {
     /// Whether rows may be written in bulk into all key spaces of the table: nobody else sees them, and no savepoint has
     /// been set since that could be returned to without undoing them altogether.
     pub fn takes_bulk(&self, table: &Table) -> bool {
-        table.indexes.iter().all(|index| self.fresh.get(&index.id) == Some(&self.depth))
+        self.is_new_space(table.primary().id)
+            && table.indexes.iter().all(|index| self.fresh.get(&index.id) == Some(&self.depth))
+    }
+
+    /// Returns true if all rows of a key space were inserted by this transaction.
+    fn is_new_space(&self, space: IndexId) -> bool {
+        self.fresh.contains_key(&space) && !self.rewritten.contains(&space)
     }
 
     /// Savepoints from `position` on are forgotten; what was done after them belongs to what came before.
@@ -206,11 +218,14 @@ impl ChangeState {
     }
 
     /// What follows once the transaction has committed.
-    pub async fn after_commit(&self, database: &Database) {
+    pub async fn after_commit(&self, database: &Arc<Database>) {
         for sequence in &self.own_sequences {
             database.sequences.forget(*sequence).await;
         }
         database.end_sessions_of(&self.dropped_roles);
+        if self.wishes.is_any {
+            tell_soon(database);
+        }
     }
 }
 
@@ -306,8 +321,10 @@ impl<'a> SchemaChange<'a> {
 impl SchemaChange<'_> {
     async fn complete_change(&mut self, before: &Snapshot) -> Result<()> {
         comment::remove_orphaned_comments(self, before)?;
+        publication::tidy_publications(self)?;
         standard_body::check_users(self, before)?;
         cascade::join_cascades(self);
+        placement::warn_of_unmet(self).await;
         self.settle().await
     }
 
@@ -315,8 +332,8 @@ impl SchemaChange<'_> {
     async fn dispatch(&mut self, body: &Body) -> Result<String> {
         let syntax = match body {
             Body::Sql(syntax) => &**syntax,
-            Body::SplitAt { relation, is_index, rows } => {
-                split::split_at(self, relation, *is_index, rows).await?;
+            Body::SplitAt { relation, is_index, is_unsplit, rows } => {
+                split::split_at(self, relation, *is_index, *is_unsplit, rows).await?;
                 return Ok(tag(body).to_owned());
             }
             Body::Own(own) => {
@@ -325,23 +342,28 @@ impl SchemaChange<'_> {
                     OwnStatement::Materialized(statement) => {
                         Box::pin(materialized::materialized_statement(self, statement)).await?
                     }
+                    OwnStatement::DropAbsent(statement) => absent::drop_absent(self, statement)?,
                     OwnStatement::AlterSequence(alter) => sequences::alter_sequence(self, alter).await?,
                     OwnStatement::UnloggedSequence(create) => sequences::create_sequence(self, create, true).await?,
                     OwnStatement::AlterIdentity(alter) => identity::alter_identity(self, alter).await?,
                     OwnStatement::ConcurrentDrop(syntax) => drop::drop_concurrently(self, syntax).await?,
                     OwnStatement::TransferLeader { range, node } => split::transfer_leader(self, *range, *node).await?,
+                    OwnStatement::CheckRange(range) => self.rows = vec![split::check_range(self, *range).await?],
                     OwnStatement::Schema(statements) => schema::create_filled_schema(self, statements).await?,
                     OwnStatement::AlterExtension { name, schema, version } => {
                         extension::alter_extension(self, name, schema.as_deref(), version.as_deref())?
                     }
                     OwnStatement::Comment(comment) => comment::comment_on(self, comment).await?,
-                    OwnStatement::Transaction(_) | OwnStatement::Move { .. } => {
+                    OwnStatement::Transaction(_) | OwnStatement::Move { .. } | OwnStatement::Operation(_) => {
                         return Err(SqlError::internal("not a schema change"));
                     }
                     OwnStatement::Role(statement) => self.rows = role::role_statement(self, statement).await?,
                     OwnStatement::Type(statement) => types::type_statement(self, statement).await?,
                     OwnStatement::Database(statement) => {
                         Box::pin(databases::database_statement(self, statement)).await?
+                    }
+                    OwnStatement::Publication(statement) => {
+                        Box::pin(publication::publication_statement(self, statement)).await?
                     }
                     OwnStatement::Routine(statement) => Box::pin(routine::routine_statement(self, statement)).await?,
                 }

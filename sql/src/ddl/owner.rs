@@ -12,6 +12,7 @@ use super::{
     foreign::stored,
     grant::{denied, put_schema},
     no_schema,
+    publication::pass_publications,
     role::{DENIED, acting, acts_as, audit, find_role, is_superuser},
     routine::{put_routine, remove_routine},
     types::{drop_type, give_type, put_type},
@@ -253,6 +254,7 @@ pub(super) async fn reassign_owned(change: &mut SchemaChange<'_>, from: &[RoleNa
             return Err(SqlError::new(DENIED, "permission denied to reassign objects"));
         }
         replace_owner(change, &from.name, &to, true)?;
+        pass_publications(change, from.oid, Some(change.catalog.snapshot.roles.oid(&to)))?;
         audit(change, "privilege", &from.name, format!("everything it owned belongs to {to}"));
     }
     Ok(())
@@ -272,6 +274,7 @@ pub(super) async fn drop_owned(change: &mut SchemaChange<'_>, roles: &[RoleName]
             );
             return Err(SqlError::new(SqlState::DEPENDENT_OBJECTS_STILL_EXIST, message));
         }
+        pass_publications(change, role.oid, None)?;
         drop_objects_of(change, &role.name, cascade).await?;
         withdraw(change, &role)?;
         audit(change, "privilege", &role.name, "everything granted to it was revoked");
@@ -400,6 +403,8 @@ fn owned_in(snapshot: &Snapshot, role: &Role) -> Vec<String> {
     owned.extend(types.map(|ty| format!("owner of type {}", ty.name)));
     let routines = snapshot.routines.all().filter(|routine| routine.owner == role.name);
     owned.extend(routines.map(|routine| format!("owner of {} {}", routine.kind(), routine.signature())));
+    let publications = snapshot.publications.iter().filter(|publication| publication.owner == role.oid);
+    owned.extend(publications.map(|publication| format!("owner of publication {}", publication.name)));
     owned
 }
 

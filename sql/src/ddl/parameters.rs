@@ -3,7 +3,10 @@
 use sqlparser::ast;
 
 use crate::{
-    catalog::remarks::{Options, collation_named},
+    catalog::{
+        placement::{self, COPIES, LOCALITY},
+        remarks::{Options, collation_named},
+    },
     error::{Result, SqlError, SqlState},
     names::object_name,
     parse::storage::Parameter,
@@ -12,6 +15,8 @@ use crate::{
 
 /// Those of tables, besides those of autovacuum.
 pub(super) const OF_TABLES: &[&str] = &[
+    COPIES,
+    LOCALITY,
     "fillfactor",
     "parallel_workers",
     "toast_tuple_target",
@@ -21,6 +26,8 @@ pub(super) const OF_TABLES: &[&str] = &[
     "vacuum_index_cleanup",
 ];
 pub(super) const OF_INDEXES: &[&str] = &[
+    COPIES,
+    LOCALITY,
     "fillfactor",
     "deduplicate_items",
     "fastupdate",
@@ -36,13 +43,17 @@ pub(super) fn set_parameters(options: &mut Options, known: &[&str], given: &[Par
     let is_table = known == OF_TABLES;
     for (name, value) in given {
         let invalid = |message| SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message);
+        let unrecognized = || invalid(format!("unrecognized parameter \"{name}\""));
         let of_toast = name.strip_prefix("toast.").filter(|_| is_table);
         match (of_toast.unwrap_or(name), value.as_deref()) {
             ("oids", Some("false" | "off" | "0")) if is_table => continue,
             ("oids", _) if is_table => return Err(SqlError::unsupported("a table WITH OIDS")),
+            (COPIES | LOCALITY, _) if of_toast.is_some() => return Err(unrecognized()),
             (plain, _) if !(known.contains(&plain) || is_table && plain.starts_with("autovacuum_")) => {
-                return Err(invalid(format!("unrecognized parameter \"{name}\"")));
+                return Err(unrecognized());
             }
+            (COPIES, Some(value)) => _ = placement::copies(value)?,
+            (LOCALITY, Some(value)) => _ = placement::locality(value)?,
             ("fillfactor", Some(value)) if !value.parse().is_ok_and(|percent: u8| (10..=100).contains(&percent)) => {
                 return Err(invalid(format!("value {value} out of bounds for option \"{name}\""))
                     .detail("Valid values are between \"10\" and \"100\"."));

@@ -39,6 +39,7 @@ pub fn oids_of(object: &Stored) -> Vec<u32> {
             oids.extend(ty.labels().iter().map(|label| label.oid));
             oids.extend(ty.domain().into_iter().flat_map(|domain| &domain.checks).map(|check| check.oid));
         }
+        Stored::Publication(publication) => oids.extend(publication.tables.values().chain([&publication.oid])),
         other => oids.push(other.oid()),
     }
     oids
@@ -69,6 +70,12 @@ impl Renumbering {
                 self.oid(&mut extension.oid);
                 self.oid(&mut extension.schema_oid);
                 self.oid(&mut extension.owner);
+            }
+            Stored::Publication(publication) => {
+                self.oid(&mut publication.oid);
+                self.oid(&mut publication.owner);
+                let members = publication.tables.iter().map(|(table, member)| (self.table(*table), self.of(*member)));
+                publication.tables = members.collect();
             }
             Stored::Database(database) => {
                 self.oid(&mut database.oid);
@@ -232,6 +239,10 @@ impl Renumbering {
         self.text(query);
         meanings.relations.iter_mut().for_each(|named| self.id(&mut named.id));
         meanings.objects.iter_mut().for_each(|named| self.oid(&mut named.oid));
+        for (mut ty, fields) in std::mem::take(&mut meanings.widths) {
+            self.ty(&mut ty);
+            meanings.widths.insert(ty, fields);
+        }
     }
 
     fn user_type(&self, ty: &mut UserType) {

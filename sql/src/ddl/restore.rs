@@ -37,7 +37,7 @@ pub(super) async fn restore_database(change: &mut SchemaChange<'_>, statement: &
     let chain = Request::of(&database, statement)?.chain(&database).await?;
     let at = chain.moment(wanted)?;
     let (bytes_total, bytes_held) = chain.bytes_for(at);
-    let _memory = database.reserve(usize::try_from(bytes_held).unwrap_or(usize::MAX))?;
+    let _memory = database.reserve(bytes_held)?;
     let progress = database.transfers.begin("restore", name, runtime.wall_micros(), Some(bytes_total));
     let mut merge = Merge::open(&chain, at, &**runtime, Arc::clone(&progress)).await?;
     let image = Image::read(&mut merge).await?;

@@ -132,9 +132,9 @@ fn in_source(change: &SchemaChange<'_>, error: SqlError, options: &RoutineOption
 
 /// A default as it is kept and shown.
 fn parameter_default(change: &SchemaChange<'_>, text: &str, ty: DataType) -> Result<String> {
-    let mut syntax = parse::parse_expression(text)?;
+    let mut syntax = parse::parse_written_expression(text)?;
     qualify_calls(change, &mut syntax)?;
-    let text = if ty.is_polymorphic() { None } else { deparse::default_text(&syntax, ty) };
+    let text = if ty.is_polymorphic() { None } else { deparse::default_text(&syntax, (ty, -1), None) };
     let mut text = text.unwrap_or_else(|| match ty.is_polymorphic() {
         true => deparse::expression(&syntax),
         false => format!("NULL::{}", crate::types::name::exact_type_name(ty)),

@@ -62,6 +62,7 @@ impl SchemaChange<'_> {
         let oid = object.oid();
         if let Stored::Relation(changed) = &object {
             must_not_be_rekeying(self, changed)?;
+            self.state.wishes.note(self.catalog.snapshot.get(changed.id).map(|old| &**old), Some(changed));
         }
         let value = store::encode(&object.clone().within(self.catalog.snapshot.database().oid))?;
         let before = self.before(oid)?;
@@ -83,6 +84,7 @@ impl SchemaChange<'_> {
     pub(super) fn remove(&mut self, oid: u32) -> Result<()> {
         let before = self.before(oid)?;
         self.txn.delete(store::descriptor_key(oid), false)?;
+        self.state.wishes.note(self.catalog.snapshot.get(TableId(oid)).map(|old| &**old), None);
         self.snapshot_mut().remove(oid);
         if before.definition.is_some() {
             self.tell_redefined(oid, before.rows)?;

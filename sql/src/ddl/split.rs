@@ -1,9 +1,9 @@
-//! What is done to ranges: `ALTER TABLE … SPLIT AT VALUES (…), …` cuts them at keys of an index, `ALTER RANGE … TRANSFER LEADER
-//! TO …` hands their leadership to another node. Not transactional; neither moves a row.
+//! What is done to ranges: `ALTER TABLE … SPLIT AT VALUES (…), …` cuts them at keys of an index, `UNSPLIT` lets them be merged
+//! again, `ALTER RANGE … TRANSFER LEADER TO …` hands their leadership to another node, `ALTER RANGE … CHECK` compares their copies. Not transactional; none changes a row.
 
 use std::sync::Arc;
 
-use base::{NodeId, RangeId};
+use base::{NodeId, RangeId, Span};
 use sqlparser::ast;
 
 use super::{
@@ -12,16 +12,17 @@ use super::{
 use crate::{
     bind,
     catalog::{Index, Relation, snapshot::Named},
-    encode::IndexLayout,
+    encode::{IndexLayout, index_span},
     error::{Result, SqlError, SqlState},
     names::object_name,
-    types::Value,
+    types::{Row, Value},
 };
 
 pub(super) async fn split_at(
     change: &mut SchemaChange<'_>,
     name: &ast::ObjectName,
     is_index: bool,
+    is_unsplit: bool,
     rows: &[Vec<ast::Expr>],
 ) -> Result<()> {
     let (relation, index) = if is_index {
@@ -43,9 +44,17 @@ pub(super) async fn split_at(
     for row in rows {
         keys.push(split_key(change, &relation, &index, row)?);
     }
+    let client = &change.database.client;
+    if is_unsplit && keys.is_empty() {
+        client.unsplit(index_span(relation.id, index.id)).await?;
+    }
     for key in keys {
-        let deadline = change.database.client.runtime.now() + change.database.client.options.operation_timeout;
-        change.database.client.cluster.split(&key, deadline).await.map_err(txn::Error::from)?;
+        if is_unsplit {
+            client.unsplit(Span::point(key)).await?;
+        } else {
+            let deadline = client.runtime.now() + client.options.operation_timeout;
+            client.cluster.split(&key, deadline).await.map_err(txn::Error::from)?;
+        }
     }
     Ok(())
 }
@@ -64,6 +73,19 @@ pub(super) async fn transfer_leader(change: &mut SchemaChange<'_>, range: u64, n
             let message = format!("the leadership of range {range} cannot be handed to node {node}");
             Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message).detail(reason))
         }
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// Returns the outcome, and what was found of each copy. A difference is an answer and no error.
+pub(super) async fn check_range(change: &mut SchemaChange<'_>, range: u64) -> Result<Row> {
+    if !is_superuser(change) {
+        return Err(SqlError::new(SqlState("42501"), "must be superuser to check ranges"));
+    }
+    let client = &change.database.client;
+    match client.cluster.check(RangeId(range), client.options.operation_timeout).await.map_err(txn::Error::from) {
+        Ok(report) => Ok(vec![Value::Text(report.outcome.name().into()), Value::Text(report.detail().into())]),
+        Err(txn::Error::Internal(reason)) => Err(SqlError::new(SqlState("42704"), reason)),
         Err(error) => Err(error.into()),
     }
 }

@@ -157,6 +157,9 @@ pub(super) fn note_unlogged(change: &mut SchemaChange<'_>, mut relation: Relatio
         sequence.is_unlogged = Some(is_unlogged);
         return change.put(relation).map(drop);
     }
+    if is_unlogged {
+        super::publication::must_have_no_changes(change, &relation, "SET UNLOGGED")?;
+    }
     for owned in super::sequences::owned_sequences(change, relation.id, None) {
         note_unlogged(change, Relation::clone(&owned), is_unlogged)?;
     }
@@ -173,9 +176,36 @@ pub(super) fn note_replica_identity(
         ast::ReplicaIdentity::Default => None,
         ast::ReplicaIdentity::Nothing => Some(('n', None)),
         ast::ReplicaIdentity::Full => Some(('f', None)),
-        ast::ReplicaIdentity::Index(name) => Some(('i', Some(index_oid(&relation, &fold(name))?))),
+        ast::ReplicaIdentity::Index(name) => Some(('i', Some(identifying_index(&relation, &fold(name))?))),
     };
     change.put(relation).map(drop)
+}
+
+/// Returns the OID of an index that tells all rows apart at all times; 42809 or 0A000 for another one.
+fn identifying_index(relation: &Relation, name: &str) -> Result<u32> {
+    let (table, oid) = (table_of(relation)?, index_oid(relation, name)?);
+    let refused =
+        |state, kind| Err(SqlError::new(state, format!("cannot use {kind} index \"{name}\" as replica identity")));
+    let Some(index) = table.indexes.iter().find(|index| index.oid == oid && index.unique) else {
+        return match table.details.deferrable.contains_key(&oid) {
+            true => refused(SqlState::FEATURE_NOT_SUPPORTED, "non-immediate"),
+            false => refused(SqlState::WRONG_OBJECT_TYPE, "non-unique"),
+        };
+    };
+    if table.is_computed(index) {
+        let kind = if table.details.expressions.contains_key(&oid) { "expression" } else { "partial" };
+        return refused(SqlState::FEATURE_NOT_SUPPORTED, kind);
+    }
+    match index.columns.iter().filter_map(|part| table.column(part.column)).find(|column| !column.not_null) {
+        Some(column) => {
+            let message = format!(
+                "index \"{name}\" cannot be used as replica identity because column \"{}\" is nullable",
+                column.name
+            );
+            Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message))
+        }
+        None => Ok(oid),
+    }
 }
 
 fn index_oid(relation: &Relation, name: &str) -> Result<u32> {

@@ -101,7 +101,7 @@ fn condition(
     text: &str,
     relation: &Arc<Relation>,
 ) -> Result<String> {
-    let mut syntax = parse::parse_expression(text)?;
+    let mut syntax = parse::parse_written_expression(text)?;
     qualify_calls(change, &mut syntax)?;
     settle_types(change, &mut syntax);
     let text = deparse::expression(&syntax);

@@ -54,6 +54,7 @@ pub(super) async fn truncate(change: &mut SchemaChange<'_>, truncate: &ast::Trun
 
 pub(super) async fn empty(change: &mut SchemaChange<'_>, id: TableId, restart: bool) -> Result<()> {
     let mut relation = stored(change, id)?;
+    table_mut(&mut relation)?.details.truncations += 1;
     let count = table_of(&relation)?.indexes.len();
     for position in 0..count {
         let space = change.key_space().await?;

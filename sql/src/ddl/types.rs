@@ -1,13 +1,14 @@
 //! CREATE, ALTER and DROP TYPE. No row is touched: what rows hold of an enumeration outlives every change of it.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
 
 use auth::privilege::{self, Object, Privileges};
 use sqlparser::ast;
 
 use super::{
     SchemaChange,
-    alter::checks_using,
+    alter::{checks_using, indexes_with},
+    callers::with_text,
     composite::{alter_attributes, new_attributes},
     domain::{alter_domain, create_domain},
     drop::{Dependent, clear_way},
@@ -17,11 +18,10 @@ use super::{
     owner::{must_own, new_owner},
     range::{create_range, drop_range},
     role::{DENIED, acting, acts_as},
-    trigger::triggers_using,
 };
 use crate::{
     catalog::{
-        Relation, Routine, Schema,
+        Column, Routine, Schema,
         store::{self, Stored},
         system::{self, kind_word},
         types::{data_type, is_type_name_free},
@@ -145,7 +145,7 @@ fn find_type(change: &SchemaChange<'_>, name: &ast::ObjectName) -> Result<DataTy
 /// The same, for whoever wants to change it.
 pub(super) fn own_type(change: &SchemaChange<'_>, name: &ast::ObjectName) -> Result<UserType> {
     let ty = find_type(change, name)?;
-    let Some(found) = change.catalog.snapshot.user_type(ty) else {
+    let Some(found) = made_by_user(change, ty) else {
         return Err(match ty.element().filter(|_| ty.user_kind().is_some()) {
             Some(element) => SqlError::new(SqlState::WRONG_OBJECT_TYPE, format!("cannot alter array type {ty}"))
                 .hint(format!("You can alter type {element}, which will alter the array type as well.")),
@@ -154,6 +154,11 @@ pub(super) fn own_type(change: &SchemaChange<'_>, name: &ast::ObjectName) -> Res
     };
     must_own(change, &found.owner, "type", &found.name)?;
     Ok(UserType::clone(found))
+}
+
+/// The definition of a type, unless it is one of the domains that are built in.
+fn made_by_user<'c>(change: &'c SchemaChange<'_>, ty: DataType) -> Option<&'c Arc<UserType>> {
+    change.catalog.snapshot.user_type(ty).filter(|found| !system::is_system_schema(&found.schema))
 }
 
 /// Whether the acting role may make columns of this type.
@@ -283,7 +288,7 @@ async fn drop_types(change: &mut SchemaChange<'_>, statement: &TypeStatement) ->
 
 /// Owners of a type may drop it, and owners of its schema.
 fn droppable_type(change: &SchemaChange<'_>, ty: DataType) -> Result<Arc<UserType>> {
-    let Some(found) = change.catalog.snapshot.user_type(ty).filter(|_| !ty.is_multirange()) else {
+    let Some(found) = made_by_user(change, ty).filter(|_| !ty.is_multirange()) else {
         let state = SqlState::DEPENDENT_OBJECTS_STILL_EXIST;
         if let Some(relation) = ty.relation().and_then(|id| change.catalog.snapshot.get(id)) {
             let owner = format!("{} {}", kind_word(relation), relation.name);
@@ -324,11 +329,15 @@ pub(super) async fn drop_type(change: &mut SchemaChange<'_>, ty: &UserType, casc
     Ok(())
 }
 
-/// Columns of the type or its array type, views, domains made over it, and expressions of other columns and of triggers that mention it.
+/// Columns of the type or its array type, views, domains made over it, and whatever has a text that mentions it.
 pub(super) fn type_dependents(change: &SchemaChange<'_>, ty: DataType, on: &str) -> Vec<Dependent> {
     let uses = |column: DataType| column == ty || column.element() == Some(ty);
     let names = kept_names(change, ty);
-    let mentions = |text: &str| names.iter().any(|name| text.contains(name));
+    let mentions = |text: &str| {
+        // The name of an extension's type is kept as it was written.
+        let text = if ty.user_kind().is_some() { Cow::Borrowed(text) } else { Cow::Owned(text.to_lowercase()) };
+        names.iter().any(|name| text.contains(name))
+    };
     let on = on.to_owned();
     let over = |other: &&Arc<UserType>| {
         other.domain().is_some_and(|domain| domain.over.is_some_and(uses) || uses(domain.base))
@@ -349,45 +358,47 @@ pub(super) fn type_dependents(change: &SchemaChange<'_>, ty: DataType, on: &str)
     let takes = |routine: &&Arc<Routine>| {
         uses(routine.returns)
             || routine.rests_on.contains(&ty.0)
-            || routine.defaults().any(mentions)
             || routine.parameters.iter().any(|parameter| uses(parameter.ty))
     };
     let routines =
         change.catalog.snapshot.routines.all().filter(|routine| !routine.is_constructor()).filter(takes).cloned();
     dependents.extend(routines.map(|routine| Dependent::Routine { routine, on: on.clone() }));
+    // What goes with a column or a domain anyway is not told: OIDs of checks, indexes and domains.
+    let mut implied = BTreeSet::from([ty.0]);
+    implied
+        .extend(dependents.iter().filter(|user| matches!(user, Dependent::Type { .. })).map(|user| user.identity().0));
     for relation in change.catalog.snapshot.relations() {
-        if let Some((query, _)) = relation.query() {
-            if mentions(query) || relation.columns().iter().any(|column| uses(column.ty)) {
+        let has_type = |column: &&Column| uses(column.ty) || relation.domain_of(column.id).is_some_and(uses);
+        for column in relation.columns().iter().filter(has_type) {
+            if relation.query().is_some() {
                 dependents.push(Dependent::View { view: Arc::clone(relation), on: on.clone() });
+                break;
             }
-            continue;
-        }
-        let Some(table) = relation.table() else { continue };
-        let mut gone = BTreeSet::new();
-        for column in &table.columns {
-            let (table, name, on) = (Arc::clone(relation), column.name.clone(), on.clone());
-            let of_domain =
-                relation.table().is_some_and(|table| table.domains.get(&column.id).copied().is_some_and(uses));
-            if of_domain || uses(column.ty) {
-                gone.insert(column.id);
-                dependents.push(Dependent::Column { table, column: name, on });
-            } else if column.default.as_ref().is_some_and(|default| mentions(default)) {
-                dependents.push(Dependent::Default { table, column: name, on });
-            }
-        }
-        for check in table.checks.iter().filter(|check| mentions(&check.expression)) {
-            // A check of such a column goes with the column.
-            let of_column = |relation: &Relation| {
-                gone.iter()
-                    .any(|id| checks_using(change, relation, *id).is_ok_and(|checks| checks.contains(&check.oid)))
-            };
-            if !of_column(relation) {
-                let (table, name, on) = (Arc::clone(relation), check.name.clone(), on.clone());
-                dependents.push(Dependent::Check { table, name, on });
-            }
+            implied.extend(checks_using(change, relation, column.id).into_iter().flatten());
+            implied.extend(indexes_with(change, relation, column.id).into_iter().flatten().map(|index| index.oid));
+            dependents.push(Dependent::Column {
+                table: Arc::clone(relation),
+                column: column.name.clone(),
+                on: on.clone(),
+            });
         }
     }
-    dependents.extend(triggers_using(change, &on, &|trigger| trigger.condition.as_deref().is_some_and(mentions)));
+    let known: BTreeSet<_> = dependents.iter().map(Dependent::identity).collect();
+    let is_implied = |user: &Dependent| match user {
+        Dependent::Default { table, column, on } => known.contains(
+            &Dependent::Column { table: Arc::clone(table), column: column.clone(), on: on.clone() }.identity(),
+        ),
+        Dependent::Check { table, name, .. } => {
+            let mut checks = table.table().into_iter().flat_map(|table| &table.checks);
+            checks.any(|check| check.name == *name && implied.contains(&check.oid))
+        }
+        Dependent::Index { .. } | Dependent::DomainCheck { .. } | Dependent::Type { .. } => {
+            implied.contains(&user.identity().0)
+        }
+        _ => false,
+    };
+    let by_text = with_text(change, &on, &mentions).into_iter();
+    dependents.extend(by_text.filter(|user| !is_implied(user) && !known.contains(&user.identity())));
     dependents
 }
 
@@ -396,8 +407,9 @@ fn kept_names(change: &SchemaChange<'_>, ty: DataType) -> Vec<String> {
     if ty.user_kind().is_some() {
         return [Some(ty), ty.array()].iter().flatten().map(DataType::to_string).collect();
     }
-    let schemas = change.catalog.snapshot.schemas().map(|schema| format!("::{}.{ty}", quote_identifier(&schema.name)));
-    schemas.chain([format!("::{ty}")]).collect()
+    let names = change.catalog.snapshot.schemas().map(|schema| format!("{}.{ty}", quote_identifier(&schema.name)));
+    let casts = |name| [format!("::{name}"), format!(" as {name})"), format!(" as {name}[")];
+    names.chain([ty.to_string()]).map(|name| name.to_lowercase()).flat_map(casts).collect()
 }
 
 fn labels_mut(ty: &mut UserType) -> Result<&mut Vec<Label>> {

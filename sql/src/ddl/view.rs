@@ -43,7 +43,7 @@ pub(super) async fn create_view(change: &mut SchemaChange<'_>, create: &ast::Cre
     let names: Vec<String> = create.columns.iter().map(|column| fold(&column.name)).collect();
     let mut view = bind_view(change, &create.query, &names)?;
     set_options(&mut view.options, &storage::of_relation(&create.options)?)?;
-    let rests_on_temporary = schema.is_none() && reads_temporary(change, &view);
+    let rests_on_temporary = reads_temporary(change, &view);
     if rests_on_temporary && !create.temporary {
         change.notice(SqlState("00000"), format!("view \"{name}\" will be a temporary view"));
     }
@@ -122,7 +122,7 @@ pub(super) fn alter_view(
             let (column, mut value) = (&mut columns[position(column_name)?], value.clone());
             settle_types(change, &mut value);
             qualify_calls(change, &mut value)?;
-            column.default = deparse::default_text(&value, column.ty);
+            column.default = deparse::default_text(&value, (column.ty, column.typmod), relation.domain_of(column.id));
         }
         Op::RenameColumn { new_column_name: new, .. } if position(new).is_ok() => {
             let message = format!("column \"{}\" of relation \"{}\" already exists", fold(new), relation.name);
@@ -145,6 +145,9 @@ pub(super) fn reads_temporary(change: &SchemaChange<'_>, view: &View) -> bool {
 }
 
 pub(super) fn bind_view(change: &SchemaChange<'_>, query: &ast::Query, names: &[String]) -> Result<View> {
+    if changes_rows(query) {
+        return Err(SqlError::new(SqlState::SYNTAX_ERROR, "the query of a view must not change rows"));
+    }
     let ctes = query.with.iter().flat_map(|with| &with.cte_tables);
     if ctes.into_iter().any(|cte| changes_rows(&cte.query)) {
         let message = "views must not contain data-modifying statements in WITH";
@@ -156,11 +159,11 @@ pub(super) fn bind_view(change: &SchemaChange<'_>, query: &ast::Query, names: &[
         return Err(SqlError::new(SqlState::UNDEFINED_PARAMETER, "there is no parameter $1"));
     }
     let literals = bind::unread_literals(&mut bound.statement);
-    let mut meanings = Meanings {
+    let meanings = Meanings {
         relations: bind::named_relations(std::mem::take(&mut bound.mentions)),
         objects: named_objects(change, &literals)?,
+        widths: bound.widths,
     };
-    bound.widths.into_iter().for_each(|(ty, fields)| meanings.note_width(ty, fields));
     let outputs = bound.columns.unwrap_or_default();
     if names.len() > outputs.len() {
         let message = "CREATE VIEW specifies more column names than columns";
@@ -211,7 +214,7 @@ pub(super) fn views_reading(change: &SchemaChange<'_>, table: TableId, column: C
             return false;
         };
         let is_named = query.replace("(*)", "").contains('*') || query.to_lowercase().contains(&name.to_lowercase());
-        meanings.width_of(ty).is_some() && is_named && views.iter().all(|known| known.id != view.id)
+        meanings.widths.contains_key(&ty) && is_named && views.iter().all(|known| known.id != view.id)
     };
     let takers: Vec<Arc<Relation>> = change.catalog.snapshot.relations().filter(takes_field).cloned().collect();
     views.extend(takers);

@@ -8,8 +8,8 @@ use bytes::BytesMut;
 use crate::{
     error::Result,
     types::{
-        Array, DataType, Described, EnumValue, Interval, Jsonb, Numeric, Record, RowType, Value, binary::type_of,
-        described, enumeration::Rank, json::path::Path, registry, user::Attribute,
+        Array, DataType, Described, EnumValue, Interval, Jsonb, Numeric, Record, RowType, StoredType, Value,
+        binary::type_of, described, enumeration::Rank, json::path::Path, registry, user::Attribute,
     },
 };
 
@@ -168,14 +168,14 @@ fn record(mut content: &[u8]) -> Option<Value> {
         content = rest;
         for _ in 0..take_varint(&mut content)? {
             let name = std::str::from_utf8(take_content(&mut content, BYTES)?).ok()?.to_owned();
-            let ty = DataType(take_varint(&mut content)?.try_into().ok()?);
+            let ty = take_type(&mut content)?;
             let typmod = unzigzag(take_varint(&mut content)?).try_into().ok()?;
             row_type.push(Attribute { name, ty, typmod });
         }
     }
     let mut fields = Vec::new();
     while !content.is_empty() {
-        let ty = DataType(take_varint(&mut content)?.try_into().ok()?);
+        let ty = take_type(&mut content)?;
         let (kind, rest) = content.split_first()?;
         content = rest;
         let field = take_content(&mut content, u64::from(*kind))?;
@@ -185,6 +185,14 @@ fn record(mut content: &[u8]) -> Option<Value> {
         true => Record::of_type(fields),
         false => Record { values: fields, row_type: Arc::new(RowType(row_type)) },
     }))
+}
+
+fn take_type(input: &mut &[u8]) -> Option<DataType> {
+    Some(StoredType(take_varint(input)?.try_into().ok()?).into())
+}
+
+fn put_type(out: &mut Vec<u8>, ty: DataType) {
+    put_varint(out, StoredType::from(ty).0.into());
 }
 
 /// Appends a column.
@@ -258,12 +266,12 @@ fn put_content(out: &mut Vec<u8>, value: &Value) -> Result<()> {
                 put_varint(&mut content, record.row_type.0.len() as u64);
                 for Attribute { name, ty, typmod } in &record.row_type.0 {
                     put_bytes(&mut content, name.as_bytes());
-                    put_varint(&mut content, u64::from(ty.0));
+                    put_type(&mut content, *ty);
                     put_varint(&mut content, zigzag(i64::from(*typmod)));
                 }
             }
             for field in &record.values {
-                put_varint(&mut content, u64::from(type_of(field).0));
+                put_type(&mut content, type_of(field));
                 content.push(kind_of(field)? as u8);
                 put_content(&mut content, field)?;
             }

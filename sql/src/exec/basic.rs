@@ -5,11 +5,12 @@ use async_trait::async_trait;
 use super::{
     Run, mismatch,
     operator::{Batch, Held, Input, Operator},
+    sort::{compare, sort_values},
 };
 use crate::{
     error::{Result, SqlError, SqlState},
     expr::{EvalContext, Expr},
-    plan::Plan,
+    plan::{Plan, SortKey},
     types::{Row, Value},
 };
 
@@ -115,18 +116,35 @@ pub(crate) struct Limit {
     input: Box<Input>,
     /// Rows to skip and rows to give (`None`: all), once known.
     left: Option<(u64, Option<u64>)>,
+    /// WITH TIES: the keys of the last row within the limit, as long as more like it may come.
+    tied: Option<Row>,
 }
 
 impl Limit {
     pub fn new(input: Box<Input>) -> Limit {
-        Limit { input, left: None }
+        Limit { input, left: None, tied: None }
+    }
+
+    /// Returns how many of `rows` come out, where the first `within` are within the limit and those behind them are not.
+    fn with_ties(&mut self, rows: &[Row], within: usize, keys: &[SortKey], eval: &EvalContext) -> Result<usize> {
+        if let Some(last) = rows[..within].last() {
+            self.tied = Some(sort_values(keys, last, eval)?);
+        }
+        for (position, row) in rows.iter().enumerate().skip(within) {
+            let values = sort_values(keys, row, eval)?;
+            if self.tied.as_ref().is_none_or(|tied| compare(keys, tied, &values).is_ne()) {
+                self.tied = None;
+                return Ok(position);
+            }
+        }
+        Ok(rows.len())
     }
 }
 
 #[async_trait]
 impl Operator for Limit {
     async fn next(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Batch>> {
-        let Plan::Limit { input, limit, offset } = plan else { return Err(mismatch()) };
+        let Plan::Limit { input, limit, offset, ties } = plan else { return Err(mismatch()) };
         let (mut skip, mut give) = match self.left {
             Some(left) => left,
             None => {
@@ -139,7 +157,7 @@ impl Operator for Limit {
             }
         };
         let mut result = None;
-        while give != Some(0) {
+        while give != Some(0) || self.tied.is_some() {
             let was_limited = run.state.is_limited;
             run.state.is_limited |= give.is_some();
             let batch = self.input.batch(input, run).await;
@@ -149,15 +167,22 @@ impl Operator for Limit {
             skip -= skipped;
             batch.rows.drain(..skipped as usize);
             if let Some(give) = &mut give {
-                batch.rows.truncate(usize::try_from(*give).unwrap_or(usize::MAX));
-                *give -= batch.rows.len() as u64;
+                let mut count = batch.rows.len().min(usize::try_from(*give).unwrap_or(usize::MAX));
+                *give -= count as u64;
+                if *give == 0 && !ties.is_empty() {
+                    count = self.with_ties(&batch.rows, count, ties, run.eval)?;
+                }
+                batch.rows.truncate(count);
             }
             if !batch.rows.is_empty() {
                 result = Some(batch);
                 break;
             }
         }
-        self.left = Some((skip, if result.is_none() { Some(0) } else { give }));
+        if result.is_none() {
+            (give, self.tied) = (Some(0), None);
+        }
+        self.left = Some((skip, give));
         Ok(result)
     }
 }

@@ -23,7 +23,7 @@ use super::{
 };
 use crate::{
     error::Result,
-    plan::{Access, LookupJoin, Plan, Scan, Target},
+    plan::{Access, LookupJoin, Plan, Scan, Target, guarded},
     types::{Row, Value, row_bytes},
 };
 
@@ -219,7 +219,7 @@ async fn reached(scan: &Scan, run: &mut Run<'_>) -> Result<VecDeque<(Bytes, Stor
 async fn entry_of(scan: &Scan, visible: &Row, key: &Bytes, run: &mut Run<'_>) -> Result<Bytes> {
     let (layout, mut row) = (&scan.layouts[scan.index], rows::with_row_id(&scan.layouts, visible, key)?);
     if layout.is_computed() {
-        let computed = run.values(&scan.computed, &row).await?;
+        let computed = run.values(&guarded(scan.table(), &scan.computed), &row).await?;
         row.extend(computed);
     }
     layout.encode_key(&row)

@@ -3,8 +3,9 @@
 use super::{Run, basic::some, change, measure::Measuring};
 use crate::{
     error::Result,
+    optimize::estimate,
     plan::{ExplainOptions, Statement, display, figures::NodeKey},
-    types::{Row, Value},
+    types::{Row, Value, json::parse_json},
 };
 
 #[derive(Default)]
@@ -23,14 +24,26 @@ impl Running {
             return Ok(None);
         }
         self.done = true;
-        let lines = if options.analyze { analyze(statement, options, run).await? } else { display::explain(statement) };
-        let named = |line| vec![Value::text(run.eval.format().with_type_names(line))];
-        Ok(some(lines.into_iter().map(named).collect()))
+        let estimate = options.is_json.then_some(estimate::rows as display::Estimate);
+        let report = match options.analyze {
+            true => analyze(statement, options, estimate, run).await?,
+            false => display::report(statement, None, estimate),
+        };
+        let named = |text| run.eval.format().with_type_names(text);
+        if options.is_json {
+            return Ok(Some(vec![vec![parse_json(&report.json(&named))?]]));
+        }
+        Ok(some(report.lines().into_iter().map(|line| vec![Value::text(named(line))]).collect()))
     }
 }
 
 /// Runs the statement and tells what it took. Its changes are made, as in PostgreSQL.
-async fn analyze(statement: &Statement, options: ExplainOptions, run: &mut Run<'_>) -> Result<Vec<String>> {
+async fn analyze(
+    statement: &Statement,
+    options: ExplainOptions,
+    estimate: Option<display::Estimate>,
+    run: &mut Run<'_>,
+) -> Result<display::Report> {
     let before = run.txn.stats();
     let started = run.eval.runtime.as_ref().map(|runtime| runtime.now());
     run.state.measuring = Some(Measuring::new(run.eval.runtime.clone(), options.timing));
@@ -40,13 +53,13 @@ async fn analyze(statement: &Statement, options: ExplainOptions, run: &mut Run<'
     let figures = run.state.measuring.take().map(Measuring::finish).unwrap_or_default();
     let rows = outcome?;
     let after = run.txn.stats();
-    let mut lines = display::explain_measured(statement, figures);
-    lines.extend([
-        format!("Rows: {rows}"),
-        format!("Rows Scanned: {}", run.state.scanned),
-        format!("Round Trips: {}", after.round_trips - before.round_trips),
-        format!("Range Requests: {}", after.range_requests - before.range_requests),
-        format!("Oracle Requests: {}", after.stamps - before.stamps),
+    let mut report = display::report(statement, Some(figures), estimate);
+    report.counts.extend([
+        ("Rows", rows),
+        ("Rows Scanned", run.state.scanned),
+        ("Round Trips", after.round_trips - before.round_trips),
+        ("Range Requests", after.range_requests - before.range_requests),
+        ("Oracle Requests", after.stamps - before.stamps),
     ]);
     for (name, count) in [
         ("Consensus Rounds", after.consensus_rounds - before.consensus_rounds),
@@ -54,14 +67,14 @@ async fn analyze(statement: &Statement, options: ExplainOptions, run: &mut Run<'
         ("Lock Waits", after.lock_waits - before.lock_waits),
     ] {
         if count > 0 {
-            lines.push(format!("{name}: {count}"));
+            report.counts.push((name, count));
         }
     }
     if let (true, Some(started), Some(runtime)) = (options.summary, started, run.eval.runtime.as_ref()) {
         let elapsed = runtime.now().since(started);
-        lines.push(format!("Execution Time: {:.3} ms", elapsed.as_secs_f64() * 1000.0));
+        report.execution_ms = Some(elapsed.as_secs_f64() * 1000.0);
     }
-    Ok(lines)
+    Ok(report)
 }
 
 /// The rows that it brought or changed.

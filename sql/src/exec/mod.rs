@@ -5,7 +5,7 @@
 //! after about a millisecond (`pace`), and what it keeps in memory is counted until it is gone (`memory`).
 //!
 //! Reading order: `operator` (the trait, rows on their way, from plan to operators), `pace`, `memory`, `spill` and `spool` (what is too
-//! much for memory), `scan` and `lookup` (rows from the cluster), `rows` (what is known of a table's keys and values), `recheck` (locked
+//! much for memory), `scan`, `hashed` and `lookup` (rows from the cluster), `rows` (what is known of a table's keys and values), `recheck` (locked
 //! rows that are newer), `earlier` (rows before a change behind WITH), `basic`, `project_set`, `pairs`, `join` and `parts`, `apply`, `aggregate` and `arguments`, `sorting`, `sorter` and
 //! `sort`, `seen` and `set`, `cte`, `recursive`, `window`, `partition` and `frame`, then `change`; `explain` and `measure` tell about the others.
 
@@ -19,6 +19,7 @@ mod cte;
 mod earlier;
 mod explain;
 mod frame;
+mod hashed;
 mod indexed;
 mod join;
 mod lock;
@@ -70,7 +71,7 @@ use self::{
 use crate::{
     catalog::Relation,
     error::{Result, SqlError},
-    expr::{EvalContext, advisory::Advisory},
+    expr::{EvalContext, advisory::Advisory, slots::SlotFunction},
     interrupt,
     plan::{Plan, Statement, size::Size},
     types::{Row, Value},
@@ -81,7 +82,13 @@ pub use self::{
     memory::MemoryPool,
     spill::{DiskQuota, Workspace},
 };
-pub(crate) use self::{indexed::IndexedRows, memory::Reservation, spill::FileBudget, spool::Spool};
+pub(crate) use self::{
+    indexed::IndexedRows,
+    memory::Reservation,
+    sorter::{Sorted, Sorter},
+    spill::{FileBudget, Item},
+    spool::Spool,
+};
 
 /// Rows handed on at a time, and their bytes, as soon as there is one row.
 const BATCH_ROWS: usize = 1024;
@@ -125,6 +132,7 @@ impl Context<'_> {
             draws_singly: false,
             is_limited: false,
             earlier: earlier::Earlier::default(),
+            hashes: hashed::Hashes::default(),
             postponed: Vec::new(),
             written: Written { before: self.txn.buffered_bytes(), memory: Reservation::new(self.memory, 0) },
         }
@@ -170,8 +178,12 @@ pub trait Sequences: Send + Sync {
     async fn last_value(&self) -> Result<i64>;
     /// `txid_current`: a number that no other transaction of the cluster has.
     async fn transaction_number(&self) -> Result<i64>;
+    /// Whether the open transaction has drawn that number.
+    fn has_transaction_number(&self) -> bool;
     /// `pg_advisory_lock` and its kin.
     async fn advisory(&self, function: Advisory, args: &[Value], txn: &mut Txn) -> Result<Value>;
+    /// `pg_drop_replication_slot` and its kin.
+    async fn slot(&self, function: SlotFunction, args: &[Value]) -> Result<Value>;
     /// `pg_notify`.
     fn notify(&self, channel: &str, payload: &str) -> Result<()>;
     /// `pg_table_size` and its kin.
@@ -212,6 +224,7 @@ pub(crate) struct StatementState {
     measuring: Option<measure::Measuring>,
     written: Written,
     earlier: earlier::Earlier,
+    hashes: hashed::Hashes,
     /// What the changes behind WITH have left for the end of the statement.
     postponed: Vec<change::Postponed>,
     /// Calls so far of functions and triggers of users, and others whose effects are not to run ahead ([`Run::ends_batch`]).

@@ -3,9 +3,9 @@
 use async_trait::async_trait;
 
 use super::{
-    BATCH_BYTES, BATCH_ROWS, Run, aggregate, apply, basic, change, cte, earlier::AsBefore, join, lock, lookup,
-    measure::Measured, memory::Reservation, project_set, recursive, scan, search, sequence, set, settled::SettledScan,
-    sort, window,
+    BATCH_BYTES, BATCH_ROWS, Run, aggregate, apply, basic, change, cte, earlier::AsBefore, hashed::HashedScan, join,
+    lock, lookup, measure::Measured, memory::Reservation, project_set, recursive, scan, search, sequence, set,
+    settled::SettledScan, sort, window,
 };
 use crate::{
     error::Result,
@@ -174,15 +174,21 @@ impl Run<'_> {
             Plan::Values { .. } => Box::new(basic::Values::default()),
             Plan::Scan(scan) if scan.access.calls_routine() => Box::new(SettledScan::default()),
             Plan::Scan(scan) => {
+                let has_changed = self.state.earlier.has_changed(scan.relation.id);
                 let operator: Box<dyn Operator> = match scan.access {
                     Access::Points(_) | Access::PointArray(_) => Box::new(lookup::Points::default()),
                     Access::Search(_) => Box::new(search::IndexSearch::default()),
                     Access::Range { .. } => Box::new(scan::RangeScan::default()),
                 };
-                let has_changed = self.state.earlier.has_changed(scan.relation.id);
-                if has_changed { Box::new(AsBefore::new(scan, operator)) } else { operator }
+                if has_changed {
+                    Box::new(AsBefore::new(scan, operator))
+                } else {
+                    HashedScan::around(operator, scan.hash_keys.as_ref())
+                }
             }
-            Plan::System { .. } => Box::new(basic::System::default()),
+            Plan::System { hash_keys, .. } => {
+                HashedScan::around(Box::new(basic::System::default()), hash_keys.as_ref())
+            }
             Plan::Filter { input, .. } => Box::new(basic::Filter { input: build(input) }),
             Plan::Project { input, .. } => Box::new(basic::Project { input: build(input) }),
             Plan::Limit { input, .. } => Box::new(basic::Limit::new(build(input))),

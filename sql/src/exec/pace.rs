@@ -59,6 +59,33 @@ impl Pace {
     }
 }
 
+/// What long work asks before each of its steps, within a plan or outside of one.
+pub(crate) trait Steps: Send {
+    fn step(&mut self) -> impl Future<Output = Result<()>> + Send;
+}
+
+/// The steps of work outside of plans.
+pub(crate) struct Paced<'r>(Pace, &'r dyn base::Runtime);
+
+impl<'r> Paced<'r> {
+    pub fn new(runtime: &'r dyn base::Runtime) -> Paced<'r> {
+        Paced(Pace::default(), runtime)
+    }
+}
+
+impl Steps for Paced<'_> {
+    async fn step(&mut self) -> Result<()> {
+        self.0.step(self.1).await;
+        Ok(())
+    }
+}
+
+impl Steps for Run<'_> {
+    fn step(&mut self) -> impl Future<Output = Result<()>> + Send {
+        Run::step(self)
+    }
+}
+
 impl Run<'_> {
     /// Stands before each step of work.
     pub async fn step(&mut self) -> Result<()> {

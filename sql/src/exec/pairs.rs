@@ -69,9 +69,20 @@ impl Table {
         let at = match &self.first {
             None if self.rows.is_empty() => END,
             None => 0,
-            Some(first) => key(&row)?.and_then(|key| first.get(&key).copied()).unwrap_or(END),
+            Some(_) => self.first_with(key(&row)?),
         };
         Ok(Probe { row, at, found: false })
+    }
+
+    /// Returns the rows of a keyed table that have this key, in their order.
+    pub fn with_key(&self, key: Option<Vec<Value>>) -> impl Iterator<Item = &Row> {
+        let known = |at: u32| (at != END).then_some(at);
+        std::iter::successors(known(self.first_with(key)), move |at| known(self.after(*at)))
+            .map(|at| &self.rows[at as usize])
+    }
+
+    fn first_with(&self, key: Option<Vec<Value>>) -> u32 {
+        self.first.as_ref().zip(key).and_then(|(first, key)| first.get(&key).copied()).unwrap_or(END)
     }
 
     fn after(&self, at: u32) -> u32 {

@@ -347,7 +347,11 @@ impl Partial {
         let Plan::Scan(scan) = input else { return Ok(None) };
         let Access::Range { prefix, lower, upper } = &scan.access else { return Ok(None) };
         let layout = &scan.layouts[scan.index];
-        if scan.limit.is_some() || scan.with_key || !scan.is_covered() {
+        if scan.limit.is_some()
+            || scan.with_key
+            || !scan.is_covered()
+            || scan.hash_keys.as_ref().is_some_and(|keys| run.state.hashes.is_due(keys))
+        {
             return Ok(None);
         }
         let memory = run.reservation();

@@ -75,7 +75,12 @@ async fn fresh_value(function: SequenceFunction, args: &[Value], run: &mut Run<'
         return Ok(Value::Null);
     }
     let value = match (function, args) {
-        (SequenceFunction::TransactionNumber, []) => run.sequences.transaction_number().await?,
+        (SequenceFunction::AssignedNumber, []) if run.txn.is_read_only() && !run.sequences.has_transaction_number() => {
+            return Ok(Value::Null);
+        }
+        (SequenceFunction::TransactionNumber | SequenceFunction::AssignedNumber, []) => {
+            run.sequences.transaction_number().await?
+        }
         (SequenceFunction::ExportSnapshot, []) => {
             return Ok(Value::text(format!("{:X}", run.txn.stamp().await?.timestamp.0)));
         }
@@ -91,6 +96,7 @@ async fn fresh_value(function: SequenceFunction, args: &[Value], run: &mut Run<'
         }
         (SequenceFunction::Sleep, [Value::Float8(seconds)]) => return sleep(*seconds, run).await,
         (SequenceFunction::Advisory(function), args) => return run.sequences.advisory(function, args, run.txn).await,
+        (SequenceFunction::Slot(function), args) => return run.sequences.slot(function, args).await,
         (SequenceFunction::Size(size), args) => return run.sequences.size(size, args, run.txn).await,
         _ => return Err(SqlError::internal("a sequence function with arguments of other types")),
     };

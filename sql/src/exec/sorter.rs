@@ -3,14 +3,15 @@
 use std::{cmp::Ordering, sync::Arc};
 
 use super::{
-    BATCH_ROWS, Run,
+    BATCH_ROWS,
     memory::Reservation,
+    pace::Steps,
     sorting::sort_by,
     spill::{File, Item, Tape, TapeReader, TapeWriter},
 };
 use crate::error::Result;
 
-pub(super) struct Sorter<T> {
+pub(crate) struct Sorter<T> {
     items: Vec<T>,
     memory: Reservation,
     /// Only so many are wanted: the first ones.
@@ -22,7 +23,7 @@ pub(super) struct Sorter<T> {
 
 /// How the items were sorted, as EXPLAIN ANALYZE tells it.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Method {
+pub(crate) enum Method {
     Memory { is_top: bool, bytes: usize },
     Disk { bytes: u64 },
 }
@@ -37,7 +38,7 @@ impl<T: Item> Sorter<T> {
         &mut self,
         item: T,
         compare: &(impl Fn(&T, &T) -> Ordering + Send + Sync),
-        run: &mut Run<'_>,
+        run: &mut impl Steps,
     ) -> Result<()> {
         self.memory.add_bytes(item.size_bytes())?;
         self.items.push(item);
@@ -55,15 +56,19 @@ impl<T: Item> Sorter<T> {
         Ok(())
     }
 
-    async fn sort(&mut self, compare: &(impl Fn(&T, &T) -> Ordering + Send + Sync), run: &mut Run<'_>) -> Result<()> {
-        self.items = sort_by(std::mem::take(&mut self.items), run, compare).await?;
+    async fn sort(
+        &mut self,
+        compare: &(impl Fn(&T, &T) -> Ordering + Send + Sync),
+        run: &mut impl Steps,
+    ) -> Result<()> {
+        self.items = sort_by(std::mem::take(&mut self.items), self.memory.another(), run, compare).await?;
         if self.most < self.items.len() {
             self.memory.free_bytes(self.items.drain(self.most..).map(|item| item.size_bytes()).sum());
         }
         Ok(())
     }
 
-    async fn write_run(&mut self, run: &mut Run<'_>) -> Result<()> {
+    async fn write_run(&mut self, run: &mut impl Steps) -> Result<()> {
         let file = match &mut self.file {
             Some(file) => file,
             None => self.file.insert(File::create(&self.memory).await?),
@@ -81,7 +86,7 @@ impl<T: Item> Sorter<T> {
     pub async fn finish(
         mut self,
         compare: &(impl Fn(&T, &T) -> Ordering + Send + Sync),
-        run: &mut Run<'_>,
+        run: &mut impl Steps,
     ) -> Result<(Sorted<T>, Method)> {
         self.sort(compare, run).await?;
         if self.runs.is_empty() {
@@ -112,7 +117,7 @@ impl<T: Item> Sorter<T> {
 }
 
 /// Items in order.
-pub(super) enum Sorted<T> {
+pub(crate) enum Sorted<T> {
     Memory(std::vec::IntoIter<T>, Reservation),
     /// And how many of them are still wanted.
     Disk(Merge<T>, usize),
@@ -122,7 +127,7 @@ impl<T: Item> Sorted<T> {
     pub async fn next(
         &mut self,
         compare: &(impl Fn(&T, &T) -> Ordering + Send + Sync),
-        run: &mut Run<'_>,
+        run: &mut impl Steps,
     ) -> Result<Option<T>> {
         run.step().await?;
         match self {
@@ -141,7 +146,7 @@ impl<T: Item> Sorted<T> {
 }
 
 /// Sorted tapes that are read side by side.
-pub(super) struct Merge<T> {
+pub(crate) struct Merge<T> {
     tapes: Vec<TapeReader<T>>,
     /// The next item of each tape with its number, as a heap: the least one first.
     heads: Vec<(T, usize)>,

@@ -2,24 +2,24 @@
 
 use std::cmp::Ordering;
 
-use super::Run;
+use super::{memory::Reservation, pace::Steps};
 use crate::error::Result;
 
 /// Items that are sorted in one go.
 const RUN_ITEMS: usize = 1024;
 
 /// As `slice::sort_by`: items that compare equal stay in their order. The caller accounts for the items; while they are merged the
-/// vectors that hold them are there twice.
+/// vectors that hold them are there twice, which `twice` is charged for.
 pub(super) async fn sort_by<T: Send>(
     mut items: Vec<T>,
-    run: &mut Run<'_>,
+    mut twice: Reservation,
+    run: &mut impl Steps,
     compare: impl Fn(&T, &T) -> Ordering + Send + Sync,
 ) -> Result<Vec<T>> {
     if items.len() <= RUN_ITEMS {
         items.sort_by(&compare);
         return Ok(items);
     }
-    let mut twice = run.reservation();
     twice.add_bytes(items.len() * std::mem::size_of::<T>())?;
     let mut runs = Vec::with_capacity(items.len().div_ceil(RUN_ITEMS));
     let mut items = items.into_iter();
@@ -46,7 +46,7 @@ pub(super) async fn sort_by<T: Send>(
 async fn merge<T: Send>(
     mut left: Vec<T>,
     right: Vec<T>,
-    run: &mut Run<'_>,
+    run: &mut impl Steps,
     compare: &(impl Fn(&T, &T) -> Ordering + Send + Sync),
 ) -> Result<Vec<T>> {
     let in_order = |a: Option<&T>, b: Option<&T>| a.zip(b).is_none_or(|(a, b)| compare(a, b).is_le());

@@ -487,6 +487,7 @@ const ORDERED: &[&str] = &[
     "inet",
     "timetz",
     "money",
+    "pg_lsn",
     "citext",
     "anyarray",
     "anyenum",

@@ -9,7 +9,7 @@ use std::{
 use super::{EvalContext, Expr, FunctionId, aggregate, cast, resolve};
 use crate::{
     error::{Result, SqlError, SqlState},
-    types::{DataType, Value, convert::CastContext, parse_type_name, user::Attribute},
+    types::{DataType, Value, convert::CastContext, parse_type_name, registry, user::Attribute},
 };
 
 /// One function or operator.
@@ -151,7 +151,7 @@ pub fn resolve_operator(name: &str, left: Option<DataType>, right: DataType) -> 
 }
 
 /// Builds the call of a function: resolves, coerces the arguments. A type's name with one argument is a cast, as in
-/// PostgreSQL.
+/// PostgreSQL, but not of a record: there the name may be that of a field.
 pub fn call(name: &str, schema: Option<&str>, args: Vec<Expr>) -> Result<Expr> {
     let types: Vec<DataType> = args.iter().map(Expr::ty).collect();
     let resolved = match (&types[..], parse_type_name(name)) {
@@ -167,6 +167,7 @@ pub fn call(name: &str, schema: Option<&str>, args: Vec<Expr>) -> Result<Expr> {
             if let ([from], Ok((to, typmod))) = (&types[..], parse_type_name(name))
                 && (*from == DataType::UNKNOWN
                     || error.state() == SqlState::UNDEFINED_FUNCTION
+                        && !from.is_record()
                         && cast::can_cast(*from, to, CastContext::Explicit))
             {
                 let arg = args.into_iter().next().unwrap_or(Expr::null(to));
@@ -179,14 +180,6 @@ pub fn call(name: &str, schema: Option<&str>, args: Vec<Expr>) -> Result<Expr> {
 
 /// Builds the call of an operator; `left` is `None` for a prefix operator.
 pub fn operator(name: &str, left: Option<Expr>, right: Expr) -> Result<Expr> {
-    // Names are compared as texts, but a literal beside one is a name, and so is truncated like it.
-    let is_comparison = matches!(name, "=" | "<>" | "!=" | "<" | "<=" | ">" | ">=");
-    let as_name = |literal| cast::coerce(literal, DataType::NAME, -1, CastContext::Implicit);
-    let (left, right) = match (left.as_ref().map(Expr::ty).filter(|_| is_comparison), right.ty()) {
-        (Some(DataType::NAME), DataType::UNKNOWN) => (left, as_name(right)?),
-        (Some(DataType::UNKNOWN), DataType::NAME) => (left.map(as_name).transpose()?, right),
-        _ => (left, right),
-    };
     let resolved = resolve_operator(name, left.as_ref().map(Expr::ty), right.ty())?;
     build(resolved, left.into_iter().chain([right]).collect())
 }
@@ -203,34 +196,35 @@ pub fn distinct_from(left: Expr, right: Expr, negated: bool) -> Result<Expr> {
     Ok(Expr::Call { function, args, ty: DataType::BOOL })
 }
 
-/// `left [NOT] IN (list)`.
+/// `left [NOT] IN (list)`. As in PostgreSQL, the items that read no column get the type that they have in common with `left`, if
+/// they are several and there is one. `left` keeps its type, and is compared with each item as by `=`.
 pub fn in_list(left: Expr, list: Vec<Expr>, negated: bool) -> Result<Expr> {
-    let mut all = vec![left];
-    all.extend(list);
-    let types: Vec<DataType> = all.iter().map(Expr::ty).collect();
-    // PostgreSQL unifies the list where there is a common type; else each comparison is resolved by itself.
-    let expr = match cast::common_type(&types) {
-        Ok(common) => {
-            let mut all = all
-                .into_iter()
-                .map(|expr| cast::coerce(expr, common, -1, CastContext::Implicit))
-                .collect::<Result<Vec<_>>>()?;
-            let left = all.remove(0);
-            let resolved = resolve_operator("=", Some(common), common)?;
-            let left = cast::coerce(left, resolved.arg_types[0], -1, CastContext::Implicit)?;
-            let list = all
-                .into_iter()
-                .map(|expr| cast::coerce(expr, resolved.arg_types[1], -1, CastContext::Implicit))
-                .collect::<Result<Vec<_>>>()?;
-            Expr::InList { function: resolved.id, left: Box::new(left), list }
+    let is_fixed = |item: &Expr| !item.any(&mut |part| matches!(part, Expr::Column { .. }));
+    let types: Vec<DataType> =
+        std::iter::once(&left).chain(list.iter().filter(|item| is_fixed(item))).map(Expr::ty).collect();
+    // A single date or time gets it too: the answer is the same, and an index on `left` can be used.
+    let is_shared = |common: &DataType| !common.is_array() && (types.len() > 2 || registry::category(*common) == 'D');
+    let common = cast::common_type(&types).ok().filter(is_shared);
+    // One list for each type of items.
+    let mut lists: Vec<(DataType, Vec<Expr>)> = Vec::new();
+    for item in list {
+        let item = match common.filter(|_| is_fixed(&item)) {
+            Some(common) => cast::coerce(item, common, -1, CastContext::Implicit)?,
+            None => item,
+        };
+        match lists.iter_mut().find(|(ty, _)| *ty == item.ty()) {
+            Some((_, items)) => items.push(item),
+            None => lists.push((item.ty(), vec![item])),
         }
-        Err(_) => {
-            let left = all.remove(0);
-            let parts: Result<Vec<Expr>> =
-                all.into_iter().map(|item| operator("=", Some(left.clone()), item)).collect();
-            Expr::Or(parts?)
-        }
+    }
+    let test = |(ty, items): (DataType, Vec<Expr>)| {
+        let Resolved { id, arg_types, .. } = resolve_operator("=", Some(left.ty()), ty)?;
+        let left = Box::new(cast::coerce(left.clone(), arg_types[0], -1, CastContext::Implicit)?);
+        let list = items.into_iter().map(|item| cast::coerce(item, arg_types[1], -1, CastContext::Implicit));
+        Ok(Expr::InList { function: id, left, list: list.collect::<Result<_>>()? })
     };
+    let tests = lists.into_iter().map(test).collect::<Result<Vec<Expr>>>()?;
+    let expr = <[Expr; 1]>::try_from(tests).map_or_else(Expr::Or, |[only]| only);
     Ok(if negated { Expr::Not(Box::new(expr)) } else { expr })
 }
 

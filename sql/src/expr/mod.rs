@@ -41,6 +41,7 @@ pub(crate) mod predicates;
 mod regression;
 pub mod resolve;
 mod seed;
+pub mod slots;
 mod spread;
 mod travel;
 

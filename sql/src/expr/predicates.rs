@@ -88,11 +88,7 @@ pub(crate) fn conjunction(parts: impl Iterator<Item = Expr>) -> Expr {
 
 /// `a = b` with `a` over the first `width` columns and `b` over the others (or the other way round), each in its own side's slots.
 pub(crate) fn equality_sides(condition: &Expr, width: usize) -> Option<(Expr, Expr)> {
-    let (a, b) = equality(condition)?;
-    let (a, b) = (&in_common_zone(a.clone(), b.ty()), &in_common_zone(b.clone(), a.ty()));
-    if condition.is_volatile() {
-        return None;
-    }
+    let (a, b) = &hashable_sides(condition)?;
     let (on_a, on_b) = (a.columns(), b.columns());
     let left = |slots: &[usize]| !slots.is_empty() && slots.iter().all(|slot| *slot < width);
     let right = |slots: &[usize]| !slots.is_empty() && slots.iter().all(|slot| *slot >= width);
@@ -111,8 +107,14 @@ pub(crate) fn equality_sides(condition: &Expr, width: usize) -> Option<(Expr, Ex
     }
 }
 
+/// Returns the sides of an equality that is not volatile, such that they have equal values where it holds.
+pub(crate) fn hashable_sides(condition: &Expr) -> Option<(Expr, Expr)> {
+    let (a, b) = equality(condition).filter(|_| !condition.is_volatile())?;
+    Some((in_common_zone(a.clone(), b.ty()), in_common_zone(b.clone(), a.ty())))
+}
+
 /// Casts a date or timestamp that is compared with a `timestamptz`, so that equal moments are equal values.
-pub(super) fn in_common_zone(operand: Expr, other: DataType) -> Expr {
+pub(crate) fn in_common_zone(operand: Expr, other: DataType) -> Expr {
     match (operand.ty(), other) {
         (DataType::DATE | DataType::TIMESTAMP, DataType::TIMESTAMPTZ) => {
             Expr::Cast { expr: Box::new(operand), to: other, typmod: -1, explicit: false }

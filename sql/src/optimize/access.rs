@@ -1,5 +1,7 @@
 //! Which index a scan uses, and how: by full unique key where the conditions give one, else by the longest prefix they fix.
 
+use std::ops::ControlFlow;
+
 use super::{bottom_up, estimate, push_filters::renumbered};
 use crate::{
     error::Result,
@@ -8,7 +10,7 @@ use crate::{
         cast::can_cast,
         function,
         implied::implied,
-        predicates::{combine, comparison, is_fixed_for_scan, split},
+        predicates::{combine, comparison, in_common_zone, is_fixed_for_scan, split},
     },
     plan::{Access, Bound, Plan, Probe, Scan},
     types::{DataType, Value, convert::CastContext, registry},
@@ -45,6 +47,28 @@ enum Fact {
     Upper(Bound),
 }
 
+impl Fact {
+    /// Breaks with a fact that follows from either of the two; continues with `self` if there is none.
+    fn or(self, other: &Fact) -> ControlFlow<Fact, Fact> {
+        let inclusive = |value| Bound { value, inclusive: true };
+        ControlFlow::Break(match (self, other) {
+            (Fact::Equal(a), Fact::Equal(b)) if a == *b => Fact::Equal(a),
+            (Fact::Equal(a), Fact::Equal(b)) if a.ty() == b.ty() => Fact::In(vec![a, b.clone()]),
+            (Fact::In(mut list), Fact::Equal(b)) if list.first().is_some_and(|a| a.ty() == b.ty()) => {
+                list.push(b.clone());
+                Fact::In(list)
+            }
+            (Fact::Lower(a), Fact::Equal(b) | Fact::Lower(Bound { value: b, .. })) if a.value == *b => {
+                Fact::Lower(inclusive(a.value))
+            }
+            (Fact::Upper(a), Fact::Equal(b) | Fact::Upper(Bound { value: b, .. })) if a.value == *b => {
+                Fact::Upper(inclusive(a.value))
+            }
+            (known, _) => return ControlFlow::Continue(known),
+        })
+    }
+}
+
 /// A way to reach the rows, and the conditions it has used up.
 struct Candidate {
     index: usize,
@@ -58,8 +82,7 @@ const FETCH: f64 = 5.0;
 
 /// `above`: conditions that are applied to the rows of the scan in any case.
 fn choose(mut scan: Scan, above: Vec<Expr>) -> Scan {
-    let free = matches!(&scan.access, Access::Range { prefix, lower: None, upper: None } if prefix.is_empty());
-    if !free || scan.index != 0 || scan.filter.is_none() && above.is_empty() {
+    if !scan.access.is_whole() || scan.index != 0 || scan.filter.is_none() && above.is_empty() {
         return scan;
     }
     let mut conditions: Vec<Expr> = scan.filter.take().into_iter().flat_map(split).collect();
@@ -68,6 +91,7 @@ fn choose(mut scan: Scan, above: Vec<Expr>) -> Scan {
     let mut facts: Vec<Option<(usize, Fact)>> = conditions.iter().map(|condition| fact(condition, &scan)).collect();
     // These stand behind the facts of the conditions, and so use none of them up.
     facts.extend(conditions.iter().filter_map(|condition| prefix_bounds(condition, &scan)).flatten().map(Some));
+    facts.extend(conditions.iter().flat_map(|condition| common_facts(condition, &scan)).map(Some));
     let usable = (0..scan.layouts.len()).filter(|index| has_all_rows(&scan, *index, &conditions));
     let whole = usable.filter(|index| scan.table().indexes[*index].is_whole());
     let candidates = whole.filter_map(|index| match scan.layouts[index].inverted_parts() {
@@ -236,6 +260,12 @@ fn fact(condition: &Expr, scan: &Scan) -> Option<(usize, Fact)> {
                 (_, Some((slot, ty))) if is_fixed_for_scan(left) => (slot, ty, left, flipped(name)),
                 _ => return None,
             };
+            let value = match (in_common_zone(value.clone(), ty), ty) {
+                (date, DataType::TIMESTAMP) if date.ty() == DataType::DATE => {
+                    Expr::Cast { expr: Box::new(date), to: ty, typmod: -1, explicit: false }
+                }
+                (value, _) => value,
+            };
             if !comparable(ty, value.ty()) {
                 return None;
             }
@@ -250,6 +280,30 @@ fn fact(condition: &Expr, scan: &Scan) -> Option<(usize, Fact)> {
             ))
         }
     }
+}
+
+/// Returns what all alternatives of an OR say about a column: that it is among some values, as in `(a, b) IN ((1, 2), (3, 4))`, or does
+/// not pass one, as in `(a, b) < (1, 2)`.
+fn common_facts(condition: &Expr, scan: &Scan) -> Vec<(usize, Fact)> {
+    let facts_of = |alternative: &Expr| {
+        let parts = split(alternative.clone());
+        let mut facts: Vec<(usize, Fact)> = parts.iter().filter_map(|part| fact(part, scan)).collect();
+        facts.extend(parts.iter().flat_map(|part| common_facts(part, scan)));
+        facts
+    };
+    let Expr::Or(alternatives) = condition else { return Vec::new() };
+    let mut each = alternatives.iter().map(facts_of);
+    let mut common = each.next().unwrap_or_default();
+    while !common.is_empty()
+        && let Some(other) = each.next()
+    {
+        let widened = |(slot, known): (usize, Fact)| {
+            let mut about = other.iter().filter(|(at, _)| *at == slot);
+            Some((slot, about.try_fold(known, |known, (_, other)| known.or(other)).break_value()?))
+        };
+        common = common.into_iter().filter_map(widened).collect();
+    }
+    common
 }
 
 /// Reads `column LIKE 'abc%'` as the bounds between which all texts with that beginning lie.

@@ -70,7 +70,10 @@ fn join(
     };
     // EXISTS of something independent is evaluated once: no join is better than that.
     let correlated = subplan.refers_to_outer(1);
-    if !usable || subplan.is_volatile() || (comparison.is_none() && !correlated) {
+    // A join reads its other side once, which is right for an uncorrelated query that locks rows: the usual way to take jobs from a queue.
+    let locks_once = !correlated && subplan.any(&|node| matches!(node, Plan::Lock { .. }));
+    let is_volatile = if locks_once { subplan.any_expr(Expr::is_volatile) } else { subplan.is_volatile() };
+    if !usable || is_volatile || (comparison.is_none() && !correlated) {
         return Err((input, subplan, kind));
     }
     let Some((right, on)) = pulled_up(subplan.clone(), comparison, width) else {

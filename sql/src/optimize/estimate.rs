@@ -1,6 +1,10 @@
 //! Rough numbers of rows, as long as there are no statistics: enough to tell a lookup from a scan.
 
-use crate::plan::{Access, JoinKind, Plan, Scan};
+use crate::{
+    expr::Expr,
+    plan::{Access, JoinKind, Plan, Scan},
+    types::Value,
+};
 
 /// Rows of a table nobody has counted.
 const TABLE_ROWS: f64 = 10_000.0;
@@ -14,12 +18,15 @@ pub(super) fn range_rows(columns: usize, bounds: usize) -> f64 {
     TABLE_ROWS * EQUAL_SHARE.powi(columns as i32) * RANGE_SHARE.powi(bounds as i32)
 }
 
-pub(super) fn rows(plan: &Plan) -> f64 {
+pub(crate) fn rows(plan: &Plan) -> f64 {
     match plan {
         Plan::Values { rows, .. } => rows.len() as f64,
         Plan::Scan(scan) => scan_rows(scan),
         Plan::System { .. } => 300.0,
         Plan::Filter { input, .. } => rows(input) * FILTER_SHARE,
+        Plan::Limit { input, limit: Some(Expr::Const { value: Value::Int8(count), .. }), .. } => {
+            rows(input).min(*count as f64)
+        }
         Plan::Limit { input, .. } => rows(input).min(100.0),
         Plan::Aggregate { groups, .. } if groups.is_empty() => 1.0,
         Plan::Aggregate { input, .. } | Plan::Distinct { input, .. } => rows(input) * 0.1,

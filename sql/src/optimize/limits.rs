@@ -10,11 +10,11 @@ use crate::{
 pub(super) fn apply(plan: Plan) -> Result<Plan> {
     bottom_up(plan, &mut |plan| match plan {
         Plan::Sort { input, keys, limit: None } => Ok(sorted(*input, keys)),
-        Plan::Limit { mut input, limit, offset } => {
+        Plan::Limit { mut input, limit, offset, ties } if ties.is_empty() => {
             if let Some(most) = needed(limit.as_ref(), offset.as_ref()).filter(|most| !most.calls_routine()) {
                 reach(&mut input, &most);
             }
-            Ok(Plan::Limit { input, limit, offset })
+            Ok(Plan::Limit { input, limit, offset, ties })
         }
         other => Ok(other),
     })
@@ -30,6 +30,11 @@ fn needed(limit: Option<&Expr>, offset: Option<&Expr>) -> Option<Expr> {
 
 /// Tells the nodes below, as far as each row of theirs is a row of the limit's.
 fn reach(plan: &mut Plan, most: &Expr) {
+    if let Plan::Sort { input, keys, .. } = plan
+        && in_order(input, keys, order_by_index)
+    {
+        *plan = std::mem::replace(input, Plan::one_row());
+    }
     match plan {
         Plan::Project { input, .. } | Plan::Sequence { input, .. } => reach(input, most),
         Plan::Sort { limit, .. } | Plan::Lock { limit, .. } => *limit = Some(most.clone()),
@@ -41,7 +46,7 @@ fn reach(plan: &mut Plan, most: &Expr) {
 }
 
 fn sorted(mut input: Plan, keys: Vec<SortKey>) -> Plan {
-    if in_order(&mut input, &keys) {
+    if in_order(&mut input, &keys, scan_in_order) {
         return input;
     }
     match (keys_before_calls(&input, &keys), &mut input) {
@@ -90,8 +95,8 @@ fn has_effects(plan: &Plan) -> bool {
     }
 }
 
-/// Whether the rows come in this order, or do after turning the scan round.
-fn in_order(input: &mut Plan, keys: &[SortKey]) -> bool {
+/// Whether the rows come in this order, or do after `order` has changed the scan.
+fn in_order(input: &mut Plan, keys: &[SortKey], order: fn(&mut Scan, &[SortKey]) -> bool) -> bool {
     match input {
         Plan::Project { input, expressions } => {
             let below: Option<Vec<SortKey>> = keys
@@ -101,13 +106,32 @@ fn in_order(input: &mut Plan, keys: &[SortKey]) -> bool {
                     _ => None,
                 })
                 .collect();
-            below.is_some_and(|below| in_order(input, &below))
+            below.is_some_and(|below| in_order(input, &below, order))
         }
-        Plan::Scan(scan) => scan_in_order(scan, keys),
+        Plan::Scan(scan) => order(scan, keys),
         _ => false,
     }
 }
 
+/// As [`scan_in_order`], but a scan of the whole table may take another index. That pays where only the first rows are wanted.
+pub(super) fn order_by_index(scan: &mut Scan, keys: &[SortKey]) -> bool {
+    if scan.index != 0 || !scan.access.is_whole() {
+        return scan_in_order(scan, keys);
+    }
+    for index in 0..scan.layouts.len() {
+        let layout = &scan.layouts[index];
+        if scan.table().indexes[index].is_whole() && !layout.is_computed() && layout.inverted_parts().is_empty() {
+            scan.index = index;
+            if scan_in_order(scan, keys) {
+                return true;
+            }
+        }
+    }
+    scan.index = 0;
+    false
+}
+
+/// Whether the rows come in this order, or do after turning the scan round.
 fn scan_in_order(scan: &mut Scan, keys: &[SortKey]) -> bool {
     let Access::Range { prefix, .. } = &scan.access else { return false };
     if scan.table().indexes[scan.index].hidden_row_id {

@@ -5,7 +5,7 @@ use txn::{LockMode, WaitPolicy};
 use super::{bottom_up, change_of};
 use crate::{
     error::Result,
-    plan::{Change, Plan},
+    plan::{Access, Change, Plan},
 };
 
 pub(super) fn apply(plan: Plan) -> Result<Plan> {
@@ -24,7 +24,8 @@ pub(super) fn apply(plan: Plan) -> Result<Plan> {
             return Ok(plan);
         }
         match plan {
-            Plan::Lock { mut input, rows, limit: None } => {
+            // A limit cuts nothing off one row, and under `LIMIT 0` nobody asks for it.
+            Plan::Lock { mut input, rows, limit } if limit.is_none() || is_one_row(&input) => {
                 // With the weakest lock the transaction does not depend on the value that comes with it, but the reader does.
                 if let [row] = &rows[..]
                     && row.mode > LockMode::KeyShare
@@ -32,11 +33,18 @@ pub(super) fn apply(plan: Plan) -> Result<Plan> {
                 {
                     return Ok(*input);
                 }
-                Ok(Plan::Lock { input, rows, limit: None })
+                Ok(Plan::Lock { input, rows, limit })
             }
             other => Ok(other),
         }
     })
+}
+
+/// Whether a scan reads by one key. [`lock_scan`] sees to it that there is no other.
+fn is_one_row(plan: &Plan) -> bool {
+    plan.any(
+        &|node| matches!(node, Plan::Scan(scan) if matches!(&scan.access, Access::Points(keys) if keys.len() == 1)),
+    )
 }
 
 /// Makes the one scan below lock what it reads, where it reads by key and nothing between drops rows.

@@ -8,7 +8,7 @@ use crate::{
     bind::shift_columns,
     error::Result,
     expr::Expr,
-    plan::{Access, Join, JoinKind, LookupJoin, Plan, Scan},
+    plan::{Join, JoinKind, LookupJoin, Plan, Scan},
 };
 
 /// Up to so many rows are looked up by full key (in batches) …
@@ -33,6 +33,14 @@ pub(super) fn apply(plan: Plan) -> Result<Plan> {
         {
             return Ok(turned(*join, &choice));
         }
+        // So can a semi join, if each key comes once.
+        if join.kind == JoinKind::Semi
+            && join.on.is_none()
+            && let Some(choice) = choose(&join.right, &join.left, join.keys.iter().map(|(l, r)| (r, l)))
+            && choice.pairs.len() == join.keys.len()
+        {
+            return Ok(turned_semi(*join, &choice));
+        }
         Ok(Plan::Join(join))
     })
 }
@@ -45,8 +53,7 @@ struct Choice {
 
 fn choose<'e>(outer: &Plan, inner: &Plan, keys: impl Iterator<Item = (&'e Expr, &'e Expr)>) -> Option<Choice> {
     let Plan::Scan(scan) = inner else { return None };
-    let whole = matches!(&scan.access, Access::Range { prefix, lower: None, upper: None } if prefix.is_empty());
-    if !whole || scan.limit.is_some() || scan.lock.is_some() {
+    if !scan.access.is_whole() || scan.limit.is_some() || scan.lock.is_some() {
         return None;
     }
     let keys: Vec<(&Expr, &Expr)> = keys.collect();
@@ -142,4 +149,17 @@ fn turned(join: Join, choice: &Choice) -> Plan {
     let lefts = left_types.into_iter().enumerate().map(|(slot, ty)| Expr::Column { slot: slot + right_width, ty });
     let rights = right_types.into_iter().enumerate().map(|(slot, ty)| Expr::Column { slot, ty });
     Plan::Project { expressions: lefts.chain(rights).collect(), input: Box::new(plan) }
+}
+
+/// The lookup of the distinct keys of the right side in the left.
+fn turned_semi(join: Join, choice: &Choice) -> Plan {
+    let (own, expressions): (Vec<Expr>, Vec<Expr>) = join.keys.into_iter().unzip();
+    let right =
+        Plan::Distinct { input: Box::new(Plan::Project { input: Box::new(join.right), expressions }), on: None };
+    let (keys, width) = (own.into_iter().zip(right.columns()).collect(), join.left.width());
+    let mut plan = turned(Join { kind: JoinKind::Inner, right, keys, ..join }, choice);
+    if let Plan::Project { expressions, .. } = &mut plan {
+        expressions.truncate(width);
+    }
+    plan
 }

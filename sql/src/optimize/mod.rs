@@ -6,8 +6,11 @@ mod build_side;
 mod calls;
 mod ctes;
 mod decorrelate;
-mod estimate;
+pub(crate) mod estimate;
+mod extremes;
 mod fold;
+mod hashed_scans;
+mod init_plans;
 mod join_keys;
 mod join_order;
 mod lateral;
@@ -37,6 +40,7 @@ pub const RULES: &[Rule] = &[
     Rule { name: "ctes", apply: ctes::apply },
     Rule { name: "decorrelate", apply: decorrelate::apply },
     Rule { name: "push_filters", apply: push_filters::apply },
+    Rule { name: "init_plans", apply: init_plans::apply },
     Rule { name: "single_values", apply: single_values::apply },
     Rule { name: "lateral", apply: lateral::apply },
     Rule { name: "join_order", apply: join_order::apply },
@@ -46,9 +50,11 @@ pub const RULES: &[Rule] = &[
     Rule { name: "lookup_join", apply: lookup_join::apply },
     Rule { name: "build_side", apply: build_side::apply },
     Rule { name: "limits", apply: limits::apply },
+    Rule { name: "extremes", apply: extremes::apply },
     Rule { name: "locks", apply: locks::apply },
     Rule { name: "calls", apply: calls::apply },
     Rule { name: "unread", apply: unread::apply },
+    Rule { name: "hashed_scans", apply: hashed_scans::apply },
 ];
 
 /// Applies all rules in order.

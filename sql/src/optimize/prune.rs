@@ -57,9 +57,10 @@ fn narrow(plan: Plan, wanted: &BTreeSet<usize>) -> Result<(Plan, Slots)> {
             remap(&mut predicate, &slots);
             Ok((Plan::Filter { input: Box::new(input), predicate }, slots))
         }
-        Plan::Limit { input, limit, offset } => {
-            let (input, slots) = narrow(*input, wanted)?;
-            Ok((Plan::Limit { input: Box::new(input), limit, offset }, slots))
+        Plan::Limit { input, limit, offset, mut ties } => {
+            let (input, slots) = narrow(*input, &with(wanted, ties.iter().map(|key| &key.expr)))?;
+            ties.iter_mut().for_each(|key| remap(&mut key.expr, &slots));
+            Ok((Plan::Limit { input: Box::new(input), limit, offset, ties }, slots))
         }
         Plan::Sort { input, mut keys, limit } => {
             let (input, slots) = narrow(*input, &with(wanted, keys.iter().map(|key| &key.expr)))?;

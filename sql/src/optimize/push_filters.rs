@@ -20,12 +20,12 @@ pub(super) fn apply(plan: Plan) -> Result<Plan> {
 }
 
 /// The plan with the conditions applied, as deep as they go.
-fn push(plan: Plan, mut conditions: Vec<Expr>) -> Result<Plan> {
+fn push(plan: Plan, conditions: Vec<Expr>) -> Result<Plan> {
     match plan {
         Plan::Filter { input, predicate } => {
             let (fixed, movable) = split(predicate).into_iter().partition::<Vec<_>, _>(|part| stays(part, &[&input]));
-            conditions.extend(movable);
-            let input = push(*input, conditions)?;
+            // The inner ones come first: they may keep away rows for which the outer ones fail.
+            let input = push(*input, [movable, conditions].concat())?;
             Ok(filtered(input, fixed))
         }
         Plan::Scan(mut scan) => {

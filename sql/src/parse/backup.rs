@@ -10,11 +10,12 @@ use super::{
 };
 use crate::error::{SqlError, SqlState};
 
-/// `BACKUP DATABASE name TO 'location' [WITH (option ['value'], …)]`, or
+/// `BACKUP DATABASE name TO 'location' [WITH (option ['value'], …)]`, `BACKUP STOP 'location'`, or
 /// `RESTORE DATABASE name FROM 'location' [AS OF SYSTEM TIME time] [WITH (…)]`.
 #[derive(Clone, Debug)]
 pub struct Transfer {
-    pub restores: bool,
+    pub verb: Verb,
+    /// Of the database; empty for [`Verb::Stop`].
     pub name: String,
     /// Somebody may have put a key into it.
     pub location: Secret,
@@ -23,32 +24,54 @@ pub struct Transfer {
     pub options: Vec<(String, Option<Secret>)>,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Verb {
+    Backup,
+    /// Ends a continuous backup.
+    Stop,
+    Restore,
+}
+
 impl Transfer {
     pub fn tag(&self) -> &'static str {
-        if self.restores { "RESTORE" } else { "BACKUP" }
+        if self.verb == Verb::Restore { "RESTORE" } else { "BACKUP" }
     }
 
     /// The columns of the row that it returns.
     pub fn columns(&self) -> &'static [&'static str] {
-        if self.restores { &["as_of", "entries", "bytes"] } else { &["kind", "as_of", "entries", "bytes"] }
+        match self.verb {
+            Verb::Backup => &["kind", "as_of", "entries", "bytes"],
+            Verb::Stop => &["as_of"],
+            Verb::Restore => &["as_of", "entries", "bytes"],
+        }
     }
 }
 
 pub(super) fn read(parser: &mut Parser<'_>) -> Parse<Read> {
-    let restores = !word(parser, "BACKUP") && word(parser, "RESTORE");
-    expect(parser, "DATABASE")?;
-    let name = identifier(parser)?;
-    expect(parser, if restores { "FROM" } else { "TO" })?;
+    let verb = if words(parser, &["BACKUP", "STOP"]) {
+        Verb::Stop
+    } else if word(parser, "BACKUP") {
+        Verb::Backup
+    } else {
+        expect(parser, "RESTORE")?;
+        Verb::Restore
+    };
+    let mut name = String::new();
+    if verb != Verb::Stop {
+        expect(parser, "DATABASE")?;
+        name = identifier(parser)?;
+        expect(parser, if verb == Verb::Restore { "FROM" } else { "TO" })?;
+    }
     let Some(location) = text(parser) else { return parser.expected("a location", parser.peek_token()) };
-    let is_past = restores && words(parser, &["AS", "OF", "SYSTEM", "TIME"]);
+    let is_past = verb == Verb::Restore && words(parser, &["AS", "OF", "SYSTEM", "TIME"]);
     let as_of = is_past.then(|| parser.parse_expr().and_then(depth::checked)).transpose()?;
     let mut options = Vec::new();
-    if word(parser, "WITH") {
+    if verb != Verb::Stop && word(parser, "WITH") {
         parser.expect_token(&Token::LParen)?;
         options = list(parser, option)?;
         parser.expect_token(&Token::RParen)?;
     }
-    let transfer = Box::new(Transfer { restores, name, location, as_of, options });
+    let transfer = Box::new(Transfer { verb, name, location, as_of, options });
     Ok(Read::Own(OwnStatement::Database(Box::new(DatabaseStatement::Transfer(transfer)))))
 }
 

@@ -66,8 +66,9 @@ const RELATIONS: [(&[&str], &str); 5] = [
     (&["INDEX"], "index"),
 ];
 
-const BUILT_IN: [(&[&str], &str); 7] = [
+const BUILT_IN: [(&[&str], &str); 8] = [
     (&["EXTENSION"], "extension"),
+    (&["PUBLICATION"], "publication"),
     (&["LANGUAGE"], "language"),
     (&["PROCEDURAL", "LANGUAGE"], "language"),
     (&["TABLESPACE"], "tablespace"),
@@ -132,7 +133,7 @@ fn object(parser: &mut Parser<'_>) -> Result<Commented, ParserError> {
         }
         Ok(Commented::DomainConstraint { name, domain: parser.parse_object_name(false)? })
     } else {
-        const OTHERS: [&str; 14] = [
+        const OTHERS: [&str; 13] = [
             "AGGREGATE",
             "RULE",
             "POLICY",
@@ -140,7 +141,6 @@ fn object(parser: &mut Parser<'_>) -> Result<Commented, ParserError> {
             "CAST",
             "LARGE",
             "STATISTICS",
-            "PUBLICATION",
             "SUBSCRIPTION",
             "SERVER",
             "FOREIGN",

@@ -14,7 +14,7 @@ use sqlparser::{
 };
 
 use super::{
-    signs,
+    quantified, signs, strings,
     walk::{WalkerMut, walk_mut},
 };
 use crate::error::{Result, SqlError};
@@ -142,7 +142,9 @@ impl WalkerMut for Levels {
 
     fn pre_visit_expr(&mut self, expr: &mut Expr) -> ControlFlow<()> {
         flatten(expr);
+        quantified::restore(expr);
         signs::keep_apart(expr);
+        strings::keep_quotes(expr);
         if let Expr::Function(ast::Function { args: ast::FunctionArguments::List(list), .. }) = expr {
             name_arguments(&mut list.args);
         }

@@ -66,12 +66,10 @@ fn privileges(parser: &mut Parser<'_>, revoke: bool, defaults: bool) -> Parse<Pr
     expect(parser, if revoke { "FROM" } else { "TO" })?;
     let grantees = list(parser, role_name)?;
     option |= !revoke && words(parser, &["WITH", "GRANT", "OPTION"]);
-    if words(parser, &["GRANTED", "BY"]) {
-        role_name(parser)?;
-    }
+    let grantor = words(parser, &["GRANTED", "BY"]).then(|| role_name(parser)).transpose()?;
     let cascade = word(parser, "CASCADE");
     let _ = !cascade && word(parser, "RESTRICT");
-    Ok(PrivilegeStatement { revoke, privileges, all_columns, objects, grantees, option, cascade })
+    Ok(PrivilegeStatement { revoke, privileges, all_columns, objects, grantees, option, grantor, cascade })
 }
 
 fn columns(parser: &mut Parser<'_>) -> Parse<Vec<String>> {
@@ -89,13 +87,13 @@ fn objects(parser: &mut Parser<'_>) -> Parse<Objects> {
             return Ok(Objects::AllInSchemas(object, list(parser, identifier)?));
         }
     }
-    for plural in ["FUNCTIONS", "PROCEDURES", "ROUTINES"] {
-        if words(parser, &["ALL", plural, "IN", "SCHEMA"]) {
-            return Ok(Objects::AllInSchemas(Object::Routine, list(parser, identifier)?));
-        }
-    }
     let kinds =
         [("FUNCTION", RoutineKind::Function), ("PROCEDURE", RoutineKind::Procedure), ("ROUTINE", RoutineKind::Routine)];
+    for (name, kind) in kinds {
+        if words(parser, &["ALL", &format!("{name}S"), "IN", "SCHEMA"]) {
+            return Ok(Objects::RoutinesInSchemas(kind, list(parser, identifier)?));
+        }
+    }
     if let Some((_, kind)) = kinds.into_iter().find(|(kind, _)| word(parser, kind)) {
         return Ok(Objects::Routines(kind, list(parser, signature)?));
     }

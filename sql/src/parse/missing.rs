@@ -17,8 +17,6 @@ const OBJECTS: &[&[&str]] = &[
     &["LANGUAGE"],
     &["OPERATOR"],
     &["POLICY"],
-    &["PUBLICATION"],
-    &["RECURSIVE", "VIEW"],
     &["RULE"],
     &["SERVER"],
     &["STATISTICS"],
@@ -31,8 +29,6 @@ const OBJECTS: &[&[&str]] = &[
 const CLAUSES: &[&[&str]] = &[
     &["ATTACH", "PARTITION"],
     &["DETACH", "PARTITION"],
-    &["SEARCH", "BREADTH", "FIRST"],
-    &["SEARCH", "DEPTH", "FIRST"],
     &["SECURITY", "LABEL"],
     &["ALL", "IN", "TABLESPACE"],
     &["PREPARE", "TRANSACTION"],
@@ -56,10 +52,15 @@ pub(super) fn refuse(statement: &[TokenWithSpan], error: SqlError) -> SqlError {
     if starts(statement, &["ALTER", "EXTENSION"]) && statement.get(3..).is_some_and(changes_members) {
         return SqlError::unsupported("a change of the members of an extension");
     }
-    let names_columns =
-        |tokens: &[TokenWithSpan]| starts(tokens, &["ON", "DELETE", "SET"]) && tokens[4].token == Token::LParen;
-    if statement.windows(5).any(names_columns) {
-        return SqlError::unsupported("ON DELETE SET with a list of columns in the definition of a column");
+    let is_of_hstore = |token: &TokenWithSpan| matches!(&token.token, Token::CustomBinaryOperator(name) if name == "%%" || name == "%#");
+    if let Some(operator) = statement.iter().find(|token| is_of_hstore(token)) {
+        return SqlError::unsupported(format!("the operator {}", operator.token))
+            .hint("Use hstore_to_array or hstore_to_matrix.");
+    }
+    let computes_ties =
+        |tokens: &[TokenWithSpan]| tokens[0].token == Token::RParen && starts(&tokens[2..], &["WITH", "TIES"]);
+    if statement.windows(4).any(computes_ties) {
+        return SqlError::unsupported("WITH TIES behind a count that is neither a number nor a parameter");
     }
     let clause = CLAUSES.iter().find(|clause| statement.windows(clause.len()).any(|tokens| starts(tokens, clause)));
     clause.map_or(error, |clause| SqlError::unsupported(clause.join(" ")))

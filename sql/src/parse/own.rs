@@ -10,10 +10,13 @@ use sqlparser::{
     tokenizer::{Token, TokenWithSpan},
 };
 
+use super::absent::{self, DropAbsent};
 use super::backup::{self, Transfer};
 use super::cursor;
 use super::databases::{self, DatabaseStatement};
 use super::identity::{self, AlterIdentity};
+use super::operation::{self, Operation};
+use super::publication::{self, PublicationStatement};
 use super::roles::{self, RoleStatement};
 use super::routine::{self, RoutineStatement};
 use super::transaction::{self, TransactionStatement};
@@ -34,6 +37,7 @@ pub enum OwnStatement {
         objects: Vec<Maintained>,
     },
     Materialized(MaterializedStatement),
+    DropAbsent(DropAbsent),
     AlterSequence(AlterSequence),
     /// `CREATE UNLOGGED SEQUENCE`, as the statement without that word.
     UnloggedSequence(Box<ast::Statement>),
@@ -53,8 +57,11 @@ pub enum OwnStatement {
         range: u64,
         node: u64,
     },
+    /// `ALTER RANGE id CHECK`: ours.
+    CheckRange(u64),
     Transaction(TransactionStatement),
     Comment(Box<Comment>),
+    Operation(Operation),
     /// As FETCH, without the rows.
     Move {
         name: ast::Ident,
@@ -64,6 +71,7 @@ pub enum OwnStatement {
     Role(Box<RoleStatement>),
     Type(TypeStatement),
     Database(Box<DatabaseStatement>),
+    Publication(Box<PublicationStatement>),
     /// Functions, procedures, triggers, and DO.
     Routine(Box<RoutineStatement>),
 }
@@ -72,6 +80,7 @@ impl OwnStatement {
     pub fn tag(&self) -> &'static str {
         match self {
             OwnStatement::Maintenance { tag, .. } => tag,
+            OwnStatement::DropAbsent(statement) => statement.tag,
             OwnStatement::UnloggedSequence(_) => "CREATE SEQUENCE",
             OwnStatement::AlterSequence(_) => "ALTER SEQUENCE",
             OwnStatement::AlterIdentity(alter) => alter.tag,
@@ -79,13 +88,15 @@ impl OwnStatement {
             OwnStatement::Materialized(statement) => statement.tag(),
             OwnStatement::AlterExtension { .. } => "ALTER EXTENSION",
             OwnStatement::Schema(_) => "CREATE SCHEMA",
-            OwnStatement::TransferLeader { .. } => "ALTER RANGE",
+            OwnStatement::TransferLeader { .. } | OwnStatement::CheckRange(_) => "ALTER RANGE",
             OwnStatement::Transaction(_) => "SET TRANSACTION",
             OwnStatement::Comment(_) => "COMMENT",
             OwnStatement::Move { .. } => "MOVE",
+            OwnStatement::Operation(operation) => operation.tag(),
             OwnStatement::Role(statement) => statement.tag(),
             OwnStatement::Type(statement) => statement.tag(),
             OwnStatement::Database(statement) => statement.tag(),
+            OwnStatement::Publication(statement) => statement.tag(),
             OwnStatement::Routine(statement) => statement.tag(),
         }
     }
@@ -104,7 +115,7 @@ impl OwnStatement {
     pub fn stands_alone(&self) -> bool {
         match self {
             OwnStatement::Database(statement) => statement.stands_alone(),
-            other => matches!(other, OwnStatement::ConcurrentDrop(_)),
+            other => matches!(other, OwnStatement::ConcurrentDrop(_) | OwnStatement::Operation(_)),
         }
     }
 
@@ -112,6 +123,7 @@ impl OwnStatement {
     pub fn columns(&self) -> Option<&'static [&'static str]> {
         match self {
             OwnStatement::Role(statement) => statement.columns(),
+            OwnStatement::CheckRange(_) => Some(&["outcome", "detail"]),
             _ => self.transfer().map(Transfer::columns),
         }
     }
@@ -164,15 +176,21 @@ pub(super) fn read(parser: &mut Parser<'_>, tokens: &[TokenWithSpan]) -> Option<
         ("ALTER", "SEQUENCE") => identity::read(parser, tokens).or_else(|| Some(alter_sequence(parser))),
         ("ALTER", "TABLE" | "INDEX" | "MATERIALIZED") => identity::read(parser, tokens),
         ("ALTER", "VIEW") => roles::read(parser).or_else(|| identity::read(parser, tokens)),
-        ("ALTER", "RANGE") => Some(transfer_leader(parser)),
+        ("ALTER", "RANGE") => Some(alter_range(parser)),
         (verb @ ("CREATE" | "ALTER" | "DROP"), what @ ("TYPE" | "DOMAIN")) => {
             Some(types::read(parser, verb, what == "DOMAIN"))
         }
         (verb @ ("CREATE" | "ALTER" | "DROP"), "DATABASE") => Some(databases::read(parser, verb)),
+        (verb @ ("CREATE" | "ALTER" | "DROP"), "PUBLICATION") => Some(publication::read(parser, verb)),
         ("BACKUP" | "RESTORE", _) => Some(backup::read(parser)),
         ("COMMENT", _) => Some(comment::read(parser)),
+        ("ALTER", "NODE") | ("CANCEL", "JOB") => Some(operation::read(parser)),
+        ("COPY", _) => super::copy::read(parser, tokens),
         ("FETCH" | "MOVE", _) => cursor::read(parser),
-        _ => transaction::read(parser).or_else(|| roles::read(parser)).or_else(|| routine::read(parser)),
+        _ => transaction::read(parser)
+            .or_else(|| roles::read(parser))
+            .or_else(|| routine::read(parser))
+            .or_else(|| absent::read(parser)),
     }
 }
 
@@ -188,10 +206,13 @@ fn alter_extension(parser: &mut Parser<'_>) -> Result<Read, ParserError> {
     Ok(Read::Own(OwnStatement::AlterExtension { name, schema, version }))
 }
 
-fn transfer_leader(parser: &mut Parser<'_>) -> Result<Read, ParserError> {
+fn alter_range(parser: &mut Parser<'_>) -> Result<Read, ParserError> {
     parser.next_token();
     parser.next_token();
     let range = parser.parse_literal_uint()?;
+    if parser.parse_keyword(Keyword::CHECK) {
+        return Ok(Read::Own(OwnStatement::CheckRange(range)));
+    }
     for word in ["TRANSFER", "LEADER", "TO"] {
         let token = parser.next_token();
         if !token.token.to_string().eq_ignore_ascii_case(word) {

@@ -5,9 +5,13 @@
 //! | locking clauses | see [`locking`] |
 //! | `ON CONFLICT (lower(a)) WHERE p DO` | see [`conflict`] |
 //! | `CREATE TABLE … (LIKE …)` | see [`like`] |
+//! | `a @> ANY (b)` | see [`super::quantified`] |
+//! | rare forms of `TRIM` and `SUBSTRING` | see [`super::calls`] |
 //! | `EXCLUDE` of frames | see [`exclusion`] |
 //! | `ISNULL`, `SELECT INTO` and others | see [`spellings`] |
 //! | `interval`, `top` and others as names | see [`unreserved`] |
+//! | `USING (a) AS j` and others | see [`queries`] |
+//! | `SEARCH` and `CYCLE` | see [`traversal`] |
 //! | `TABLE t` | `SELECT * FROM t` |
 //! | `DROP INDEX CONCURRENTLY` | `DROP INDEX` |
 //! | `INSERT INTO t … OVERRIDING USER VALUE` | `INSERT INTO TABLE t …` |
@@ -17,6 +21,7 @@
 //! | `FROM ONLY t` | `FROM t` |
 //! | `INTERVAL(2) '1 day'` | `'1 day'::INTERVAL(2)` |
 //! | `inet '10.0.0.1'` | `'10.0.0.1'::inet` |
+//! | `NATIONAL CHARACTER`, `NCHAR VARYING` | `CHARACTER`, `CHARACTER VARYING` |
 //! | `(expr).*` | `(expr)."*"`, a field of that name |
 //! | `$1.*` | `($1).*` |
 //! | `COPY … (FREEZE ON, HEADER OFF)` | `COPY … (FREEZE TRUE, HEADER FALSE)` |
@@ -29,7 +34,7 @@ use sqlparser::{
     tokenizer::{Token, TokenWithSpan, Word},
 };
 
-use super::{conflict, exclusion, like, locking, spellings, subscripts, unreserved};
+use super::{conflict, exclusion, like, locking, queries, spellings, subscripts, traversal, unreserved};
 use crate::types::{DataType, described, registry};
 
 /// Appends another form of the clause at the beginning of the input, if there is one, and returns how many tokens it stands for.
@@ -39,13 +44,14 @@ const CLAUSES: &[Rewrite] = &[
     conflict::rewrite,
     like::rewrite,
     exclusion::rewrite,
+    traversal::rewrite,
     table_query,
     all_quoted,
+    national_character,
     parameter_fields,
     spellings::null_test,
     spellings::extension_options,
     spellings::signature_length,
-    spellings::trim_spaces,
     spellings::rows_from,
     spellings::column_list,
     spellings::group_quantifier,
@@ -68,11 +74,22 @@ const CLAUSES: &[Rewrite] = &[
     spellings::as_execute,
     spellings::empty_select,
     spellings::first_operand,
+    queries::fetch_count,
+    queries::using_alias,
+    queries::whole_row_cast,
+    queries::qualified_literal,
 ];
 
 /// Rewrites that search backwards from every closing bracket or AND, and the word without which a statement is spared that.
-const CLOSINGS: [(&str, Rewrite); 3] =
-    [("VALUES", spellings::values_subquery), ("SETS", spellings::nested_sets), ("SYMMETRIC", spellings::symmetric_end)];
+const CLOSINGS: [(&str, Rewrite); 7] = [
+    ("ROLLUP", spellings::grouped_operand),
+    ("CUBE", spellings::grouped_operand),
+    ("VALUES", spellings::values_subquery),
+    ("SETS", spellings::nested_sets),
+    ("SYMMETRIC", spellings::symmetric_end),
+    ("TRIM", super::calls::trim),
+    ("SUBSTRING", super::calls::substring),
+];
 
 pub(super) fn rescue(tokens: Vec<TokenWithSpan>) -> Vec<TokenWithSpan> {
     let closings = CLOSINGS.map(|(word, rewrite)| tokens.iter().any(|token| is_word(token, word)).then_some(rewrite));
@@ -128,13 +145,17 @@ pub(super) fn rescue(tokens: Vec<TokenWithSpan>) -> Vec<TokenWithSpan> {
             rest = tail;
         }
     }
-    unreserved::as_names(subscripts::rewrite(output))
+    super::quantified::as_calls(unreserved::as_names(subscripts::rewrite(output)))
 }
 
 fn table_query(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
     const BEFORE: [&str; 8] = ["AS", "UNION", "ALL", "DISTINCT", "EXCEPT", "INTERSECT", "EXPLAIN", "FOR"];
     let [table, TokenWithSpan { token: Token::Word(name), .. }, ..] = rest else { return None };
-    if !is_word(table, "TABLE") || name.keyword == Keyword::FROM || starts(output, &["REINDEX"]) {
+    let has_no_query = || {
+        let heads: [&[&str]; 3] = [&["REINDEX"], &["CREATE", "PUBLICATION"], &["ALTER", "PUBLICATION"]];
+        heads.iter().any(|head| starts(output, head))
+    };
+    if !is_word(table, "TABLE") || name.keyword == Keyword::FROM || has_no_query() {
         return None;
     }
     let begins_query = match &output[..] {
@@ -149,6 +170,23 @@ fn table_query(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Optio
         output.extend(words.map(|token| TokenWithSpan { token, span: table.span }));
         1
     })
+}
+
+fn national_character(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let [first, second, ..] = rest else { return None };
+    let length = if starts(rest, &["NCHAR", "VARYING"]) {
+        1
+    } else {
+        // A column of type `char` may be called `national`.
+        let precedes_column = |last: &TokenWithSpan| {
+            matches!(last.token, Token::LParen | Token::Comma)
+                || spellings::is_one_of(last, &["ADD", "ATTRIBUTE", "COLUMN", "DOMAIN", "EXISTS"])
+        };
+        let is_type = is_word(first, "NATIONAL") && spellings::is_one_of(second, &["CHAR", "CHARACTER"]);
+        (is_type && !output.last().is_some_and(precedes_column)).then_some(2)?
+    };
+    output.push(TokenWithSpan { token: Token::make_keyword("CHARACTER"), span: first.span });
+    Some(length)
 }
 
 fn parameter_fields(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
@@ -174,7 +212,7 @@ fn identity_options(tokens: &[TokenWithSpan]) -> Option<(Vec<TokenWithSpan>, usi
     if is_list { super::identity::in_order(tokens) } else { None }
 }
 
-/// Whether this is `ALTER TABLE|INDEX name SPLIT AT …`; true for an index.
+/// Whether this is `ALTER TABLE|INDEX name SPLIT AT …` or `UNSPLIT …`; true for an index.
 pub(super) fn is_split_at(tokens: &[TokenWithSpan]) -> Option<bool> {
     let is_index = starts(tokens, &["ALTER", "INDEX"]);
     if !is_index && !starts(tokens, &["ALTER", "TABLE"]) {
@@ -184,7 +222,7 @@ pub(super) fn is_split_at(tokens: &[TokenWithSpan]) -> Option<bool> {
     while matches!(rest.first()?.token, Token::Period) {
         rest = rest.get(2..)?;
     }
-    starts(rest, &["SPLIT", "AT"]).then_some(is_index)
+    (starts(rest, &["SPLIT", "AT"]) || starts(rest, &["UNSPLIT"])).then_some(is_index)
 }
 
 /// `INTERVAL(n)` before a literal, and the literal.

@@ -3,7 +3,10 @@
 
 use std::ops::ControlFlow;
 
-use super::walk::{Walker, walk};
+use super::{
+    rescue::starts,
+    walk::{Walker, walk},
+};
 use sqlparser::{
     ast,
     tokenizer::{Location, Token, TokenWithSpan, Word},
@@ -34,8 +37,17 @@ const NEEDS_AS: &[&str] = &[
     "year",
 ];
 
+/// Whether a word without quotes can name an output column without AS.
+pub(crate) fn is_bare_label(word: &str) -> bool {
+    !NEEDS_AS.iter().any(|listed| word.eq_ignore_ascii_case(listed))
+}
+
 /// The first reserved word that stands where a table of FROM is expected.
 pub(super) fn after_from(tokens: &[TokenWithSpan]) -> Option<&TokenWithSpan> {
+    // Its FROM is followed by roles.
+    if tokens.first().is_some_and(|first| is_one_of(first, &["revoke"])) || starts(tokens, &["ALTER", "DEFAULT"]) {
+        return None;
+    }
     let label = |token: &TokenWithSpan| token.token == Token::Period || is_one_of(token, &["as"]);
     tokens.windows(2).enumerate().find_map(|(at, pair)| {
         let [from, next] = pair else { return None };
@@ -45,7 +57,7 @@ pub(super) fn after_from(tokens: &[TokenWithSpan]) -> Option<&TokenWithSpan> {
     })
 }
 
-/// The first reserved word that the parser took for the name of a table, or of an output column without AS.
+/// The first reserved word that the parser took for the name of a table.
 pub(super) fn taken_for_name<'t>(statement: &ast::Statement, tokens: &'t [TokenWithSpan]) -> Option<&'t TokenWithSpan> {
     let mut names = Names { tokens, names_new: true, found: None };
     // The visitor leaves the name of a new table out.
@@ -81,21 +93,6 @@ impl Walker for Names<'_> {
         {
             self.found = Some(&self.tokens[at]);
             return ControlFlow::Break(());
-        }
-        ControlFlow::Continue(())
-    }
-
-    fn pre_visit_select(&mut self, select: &ast::Select) -> ControlFlow<()> {
-        for item in &select.projection {
-            if let ast::SelectItem::ExprWithAlias { alias, .. } = item
-                && is_plain(alias, NEEDS_AS)
-                && let Some(at) = self.at(alias.span.start)
-                && at > 0
-                && !is_one_of(&self.tokens[at - 1], &["as"])
-            {
-                self.found = Some(&self.tokens[at]);
-                return ControlFlow::Break(());
-            }
         }
         ControlFlow::Continue(())
     }

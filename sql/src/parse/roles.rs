@@ -149,6 +149,8 @@ pub struct PrivilegeStatement {
     pub grantees: Vec<RoleName>,
     /// WITH GRANT OPTION, or GRANT OPTION FOR.
     pub option: bool,
+    /// GRANTED BY.
+    pub grantor: Option<RoleName>,
     pub cascade: bool,
 }
 
@@ -157,6 +159,7 @@ pub enum Objects {
     /// Tables, views, and sequences where they are not called so.
     Relations(Object, Vec<ast::ObjectName>),
     AllInSchemas(Object, Vec<String>),
+    RoutinesInSchemas(RoutineKind, Vec<String>),
     Schemas(Vec<String>),
     Databases(Vec<String>),
     Types(Vec<ast::ObjectName>),

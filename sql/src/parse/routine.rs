@@ -212,7 +212,8 @@ fn create(parser: &mut Parser<'_>, is_procedure: bool, or_replace: bool) -> Pars
     let name = parser.parse_object_name(false)?;
     let mut parameters = parameters(parser)?;
     let (mut returns, mut returns_set) = (None, false);
-    if !is_procedure && word(parser, "RETURNS") {
+    // `RETURNS NULL ON NULL INPUT` is an option.
+    if !is_procedure && !is_word(&parser.peek_nth_token(1), "NULL") && word(parser, "RETURNS") {
         if word(parser, "TABLE") {
             returns_set = true;
             parser.expect_token(&Token::LParen)?;
@@ -249,7 +250,8 @@ fn parameter(parser: &mut Parser<'_>) -> Parse<ParameterSyntax> {
     let ty = type_text(parser)?;
     let has_default =
         word(parser, "DEFAULT") || parser.consume_token(&Token::Eq) || parser.consume_token(&Token::Assignment);
-    let default = if has_default { Some(parser.parse_expr()?.to_string()) } else { None };
+    let default =
+        if has_default { Some(parser.parse_expr().and_then(super::depth::checked)?.to_string()) } else { None };
     Ok(ParameterSyntax { name, mode: mode.unwrap_or(Mode::In), ty, default })
 }
 
@@ -360,11 +362,11 @@ fn option(parser: &mut Parser<'_>, options: &mut RoutineOptions) -> Parse<bool> 
     } else if word(parser, "AS") {
         options.body = Some(quoted(parser)?);
     } else if word(parser, "RETURN") {
-        options.standard_body = Some(format!("RETURN {}", parser.parse_expr()?));
+        options.standard_body = Some(format!("RETURN {}", parser.parse_expr().and_then(super::depth::checked)?));
     } else if words(parser, &["BEGIN", "ATOMIC"]) {
         let mut body = "BEGIN ATOMIC\n".to_owned();
         while !word(parser, "END") {
-            body.push_str(&format!(" {};\n", parser.parse_statement()?));
+            body.push_str(&format!(" {};\n", parser.parse_statement().and_then(super::depth::checked)?));
             parser.expect_token(&Token::SemiColon)?;
         }
         options.standard_body = Some(body + "END");
@@ -391,8 +393,9 @@ pub(super) fn assignment(parser: &mut Parser<'_>) -> Parse<(String, SettingSynta
     if words(parser, &["FROM", "CURRENT"]) {
         return Ok((name, SettingSyntax::FromCurrent));
     }
-    if !is_time_zone && !word(parser, "TO") {
-        parser.expect_token(&Token::Eq)?;
+    let needs_sign = !is_time_zone && !name.eq_ignore_ascii_case("role");
+    if !word(parser, "TO") && !parser.consume_token(&Token::Eq) && needs_sign {
+        return parser.expected("TO", parser.peek_token());
     }
     let value = setting_value(parser, &name)?;
     Ok((name, value.map_or(SettingSyntax::Reset, SettingSyntax::Value)))

@@ -15,14 +15,11 @@ pub(super) fn separated(tokens: Vec<TokenWithSpan>) -> Vec<TokenWithSpan> {
     tokens.into_iter().flat_map(|token| parts(&token).unwrap_or_else(|| vec![token])).collect()
 }
 
-/// Puts parentheses between two prefix operators. They are printed without a space, and the kept text of `- -a` would be a comment.
+/// Puts parentheses where the printed text of a prefix operator could be read in another way: between two of them, which are printed
+/// without a space so that `- -a` would be a comment; and in `@(a + b)`, for `dialect::KEPT`.
 pub(super) fn keep_apart(expr: &mut Expr) {
     let Expr::UnaryOp { op, expr: operand } = expr else { return };
-    let mut first = &**operand;
-    while let Expr::BinaryOp { left, .. } = first {
-        first = left;
-    }
-    if *op != UnaryOperator::Not && matches!(first, Expr::UnaryOp { .. }) {
+    if *op != UnaryOperator::Not && matches!(**operand, Expr::UnaryOp { .. } | Expr::BinaryOp { .. }) {
         let inner = std::mem::replace(&mut **operand, Expr::Tuple(Vec::new()));
         **operand = Expr::Nested(Box::new(inner));
     }

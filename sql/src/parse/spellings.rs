@@ -3,7 +3,6 @@
 //! | PostgreSQL | parsed as |
 //! |---|---|
 //! | `a ISNULL`, `a NOTNULL` | `a IS NULL`, `a IS NOT NULL` |
-//! | `TRIM(BOTH FROM a)` | `TRIM(BOTH ' ' FROM a)` |
 //! | `ROWS FROM (f(), g())` | `"ROWS FROM"(f(), g())` |
 //! | `ROWS FROM (f() AS (a int))` | `"ROWS FROM"(f(), "COLUMN LIST"(a => "COLUMN TYPE"::int))` |
 //! | `GROUP BY ALL a`, `GROUP BY DISTINCT a` | `GROUP BY a`, `GROUP BY "DISTINCT SETS"(), a` |
@@ -18,10 +17,11 @@
 //! | `CREATE VIEW v AS … WITH CHECK OPTION` | `CREATE VIEW v WITH (check_option = cascaded) AS …` |
 //! | `'1 day'::interval PRECEDING`, `'1' PRECEDING` | `('1 day')::interval PRECEDING`, `('1') PRECEDING` |
 //! | `GROUPING SETS (a, GROUPING SETS (b, c))` | `GROUPING SETS (a, b, c)` |
+//! | `ROLLUP ((a)::text)` | `ROLLUP (((a)::text))`: the parser takes the first parentheses for those of a list |
 //! | `a OPERATOR(public.=) ANY (b)` | `a = ANY (b)` |
 //! | `CREATE EXTENSION e SCHEMA s` | `CREATE EXTENSION e WITH SCHEMA s` |
-//! | `gist_trgm_ops (siglen = 32)` | `gist_trgm_ops`: there are no signatures |
-//! | `FOREIGN KEY (a, b) … ON DELETE SET NULL (b)` | `FOREIGN KEY (a, b, "ON DELETE SET", b) … ON DELETE SET NULL` |
+//! | `gist_trgm_ops (siglen = 32)` | `"gist_trgm_ops siglen=32"` |
+//! | `REFERENCES t (x, y) ON DELETE SET NULL (b)` | `REFERENCES t (x, y, "ON DELETE SET", b) ON DELETE SET NULL` |
 //! | `a int UNIQUE NULLS NOT DISTINCT` | `a int UNIQUE COMMENT 'NULLS NOT DISTINCT'` |
 //! | `a BETWEEN SYMMETRIC b AND c`, `… ASYMMETRIC b …` | `a BETWEEN "SYMMETRIC"(b) AND c`, `… b …` |
 //! | `SELECT WHERE p` | `SELECT FROM (VALUES (1)) AS "*VALUES*" WHERE p` |
@@ -42,7 +42,7 @@ use super::{
     subscripts::position_outside,
 };
 
-fn keywords<'w>(words: &'w [&str], at: &'w TokenWithSpan) -> impl Iterator<Item = TokenWithSpan> {
+pub(super) fn keywords<'w>(words: &'w [&str], at: &'w TokenWithSpan) -> impl Iterator<Item = TokenWithSpan> {
     words.iter().map(|word| TokenWithSpan { token: Token::make_keyword(word), span: at.span })
 }
 
@@ -69,22 +69,22 @@ pub(super) fn extension_options(output: &mut Vec<TokenWithSpan>, rest: &[TokenWi
     })
 }
 
+const SIGNATURE_LENGTH: &str = " siglen=";
+
 pub(super) fn signature_length(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
-    let [class, open, name, _, _, close, ..] = rest else { return None };
+    let [class, open, name, _, length, close, ..] = rest else { return None };
+    let (Token::Number(length, _) | Token::SingleQuotedString(length)) = &length.token else { return None };
     let is_class = is_one_of(class, &["gist_trgm_ops", "gist_hstore_ops", "tsvector_ops"]);
     (is_class && open.token == Token::LParen && is_word(name, "siglen") && close.token == Token::RParen).then(|| {
-        output.push(class.clone());
+        let name = format!("{}{SIGNATURE_LENGTH}{length}", class.token.to_string().to_ascii_lowercase());
+        output.extend(placed([Token::make_word(&name, Some('"'))], class));
         6
     })
 }
 
-pub(super) fn trim_spaces(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
-    let [trim, _, side, from, ..] = rest else { return None };
-    (is_word(trim, "TRIM") && is_one_of(side, &["BOTH", "LEADING", "TRAILING"]) && is_word(from, "FROM")).then(|| {
-        output.extend_from_slice(&rest[..3]);
-        output.push(TokenWithSpan { token: Token::SingleQuotedString(" ".to_owned()), span: side.span });
-        3
-    })
+/// Returns the name of an operator class, and its `siglen` as it was written.
+pub(crate) fn operator_class(parsed: &str) -> (&str, Option<&str>) {
+    parsed.split_once(SIGNATURE_LENGTH).map_or((parsed, None), |(class, length)| (class, Some(length)))
 }
 
 /// The name of the function that stands for `ROWS FROM`, and of the argument that is marked `VARIADIC`.
@@ -98,7 +98,8 @@ pub(crate) const DISTINCT_SETS: &str = "DISTINCT SETS";
 
 /// Returns the text of a parsed query with these as PostgreSQL spells them.
 pub(crate) fn respelled(text: &str) -> String {
-    text.replace("\"ROWS FROM\"(", "ROWS FROM(")
+    super::queries::with_using_aliases(text)
+        .replace("\"ROWS FROM\"(", "ROWS FROM(")
         .replace("BETWEEN \"SYMMETRIC\"(", "BETWEEN SYMMETRIC (")
         .replace("\"VARIADIC\" => ", "VARIADIC ")
         .replace(", \"COLUMN LIST\"(", " AS (")
@@ -192,7 +193,7 @@ pub(super) fn beginning(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan])
     Some(written.len())
 }
 
-fn placed<const N: usize>(tokens: [Token; N], at: &TokenWithSpan) -> [TokenWithSpan; N] {
+pub(super) fn placed<const N: usize>(tokens: [Token; N], at: &TokenWithSpan) -> [TokenWithSpan; N] {
     tokens.map(|token| TokenWithSpan { token, span: at.span })
 }
 
@@ -221,7 +222,7 @@ pub(super) fn unique_nulls(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpa
     Some(length)
 }
 
-/// The name that stands between the columns of a foreign key and those that its action sets.
+/// The name that stands between the columns that a foreign key refers to and those that its action sets.
 pub(crate) const ON_DELETE_SET: &str = "ON DELETE SET";
 
 pub(super) fn delete_set_columns(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
@@ -229,13 +230,22 @@ pub(super) fn delete_set_columns(output: &mut Vec<TokenWithSpan>, rest: &[TokenW
         return None;
     }
     let end = rest.iter().position(|token| token.token == Token::RParen)?;
-    let close = output.iter().rposition(|token| is_word(token, "REFERENCES"))?.checked_sub(1)?;
-    let open = output[..close].iter().rposition(|token| token.token == Token::LParen)?;
-    if output[close].token != Token::RParen || !is_word(output.get(open.checked_sub(1)?)?, "KEY") {
-        return None;
+    let mut list = output.iter().rposition(|token| is_word(token, "REFERENCES"))? + 2;
+    while output.get(list).is_some_and(|token| token.token == Token::Period) {
+        list += 2;
     }
-    let mark = placed([Token::Comma, Token::make_word(ON_DELETE_SET, Some('"')), Token::Comma], &rest[0]);
-    output.splice(close..close, mark.into_iter().chain(rest.get(5..end)?.iter().cloned()));
+    let behind_table = output.get(list..)?;
+    let mut separator = Token::LParen;
+    if behind_table.first().is_some_and(|token| token.token == Token::LParen) {
+        list += behind_table.iter().position(|token| token.token == Token::RParen)?;
+        separator = Token::Comma;
+    }
+    let columns = rest.get(5..=end)?;
+    if separator == Token::Comma {
+        output.remove(list);
+    }
+    let mark = placed([separator, Token::make_word(ON_DELETE_SET, Some('"')), Token::Comma], &rest[0]);
+    output.splice(list..list, mark.into_iter().chain(columns.iter().cloned()));
     output.extend_from_slice(&rest[..4]);
     Some(end + 1)
 }
@@ -275,6 +285,9 @@ pub(super) fn collated_cast(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSp
     (cast.token == Token::DoubleColon && is_word(collate, "COLLATE") && is_bytewise()).then_some(2)
 }
 
+/// The name that a list of VALUES has as a table.
+pub(crate) const VALUES_ALIAS: &str = "*VALUES*";
+
 pub(super) fn values_subquery(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
     let close = rest.first().filter(|token| token.token == Token::RParen)?;
     let open = open_bracket(output)?;
@@ -288,17 +301,19 @@ pub(super) fn values_subquery(output: &mut Vec<TokenWithSpan>, rest: &[TokenWith
         placed([Token::LParen, Token::make_keyword("SELECT"), Token::Mul, Token::make_keyword("FROM")], close),
     );
     output.extend(placed(
-        [Token::RParen, Token::make_keyword("AS"), Token::make_word("*VALUES*", Some('"')), Token::RParen],
+        [Token::RParen, Token::make_keyword("AS"), Token::make_word(VALUES_ALIAS, Some('"')), Token::RParen],
         close,
     ));
     Some(1)
 }
 
 pub(super) fn qualified_quantifier(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
-    let [word, _, _, period, operator, _, quantifier, ..] = rest else { return None };
-    (is_word(word, "OPERATOR") && period.token == Token::Period && is_one_of(quantifier, &["ANY", "ALL"])).then(|| {
+    let inside = rest.get(2..).filter(|_| is_word(&rest[0], "OPERATOR") && rest[1].token == Token::LParen)?;
+    let schema = if inside.get(1)?.token == Token::Period { 2 } else { 0 };
+    let [operator, close, quantifier, ..] = &inside[schema..] else { return None };
+    (close.token == Token::RParen && is_one_of(quantifier, &["ANY", "SOME", "ALL"])).then(|| {
         output.push(operator.clone());
-        6
+        schema + 4
     })
 }
 
@@ -331,6 +346,23 @@ pub(super) fn nested_sets(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan
     let inner = clause(output).filter(|inner| clause(&output[..*inner]).is_some())?;
     output.drain(inner..inner + 3);
     Some(1)
+}
+
+pub(super) fn grouped_operand(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
+    let end = rest.first().filter(|token| matches!(token.token, Token::Comma | Token::RParen))?;
+    let mut depth = 0;
+    let before = output.iter().rposition(|token| {
+        depth += i32::from(token.token == Token::RParen) - i32::from(token.token == Token::LParen);
+        depth < 0 || depth == 0 && token.token == Token::Comma
+    })?;
+    if output.get(before + 1)?.token != Token::LParen || opening(output) == Some(before + 1) {
+        return None;
+    }
+    is_one_of(&output[open_bracket(output)?.checked_sub(1)?], &["ROLLUP", "CUBE"]).then(|| {
+        output.splice(before + 1..before + 1, placed([Token::LParen], end));
+        output.extend(placed([Token::RParen, end.token.clone()], end));
+        1
+    })
 }
 
 pub(super) fn check_option(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpan]) -> Option<usize> {
@@ -473,7 +505,7 @@ pub(super) fn empty_select(output: &mut Vec<TokenWithSpan>, rest: &[TokenWithSpa
     output.extend(keywords(&["SELECT", "FROM"], select));
     let (values, one) = (Token::make_keyword("VALUES"), Token::Number("1".to_owned(), false));
     output.extend(placed([Token::LParen, values, Token::LParen, one, Token::RParen, Token::RParen], select));
-    output.extend(placed([Token::make_keyword("AS"), Token::make_word("*VALUES*", Some('"'))], select));
+    output.extend(placed([Token::make_keyword("AS"), Token::make_word(VALUES_ALIAS, Some('"'))], select));
     Some(1)
 }
 
@@ -519,7 +551,7 @@ pub(crate) fn executed(query: &ast::Query) -> Option<(&ast::Ident, Vec<ast::Expr
 }
 
 /// Returns the arguments of a call of the function that stands for the word `mark`.
-fn marked_arguments<'e>(parsed: &'e ast::Expr, mark: &str) -> Option<Vec<&'e ast::Expr>> {
+pub(super) fn marked_arguments<'e>(parsed: &'e ast::Expr, mark: &str) -> Option<Vec<&'e ast::Expr>> {
     let ast::Expr::Function(ast::Function { name, args: ast::FunctionArguments::List(list), .. }) = parsed else {
         return None;
     };

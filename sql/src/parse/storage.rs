@@ -149,10 +149,13 @@ pub(crate) fn of_index(options: &[ast::Expr]) -> Vec<Parameter> {
 /// The same of a primary or unique key.
 pub(crate) fn of_key(options: &[ast::IndexOption]) -> Vec<Parameter> {
     let read = |option: &ast::IndexOption| match option {
-        ast::IndexOption::Comment(text) => {
-            text.split_once('=').map(|(name, value)| (name.to_owned(), Some(value.to_owned())))
-        }
+        ast::IndexOption::Comment(text) => of_comment(text),
         _ => None,
     };
     options.iter().filter_map(read).collect()
+}
+
+/// One parameter of a key, from the comment that it was rewritten to.
+pub(crate) fn of_comment(text: &str) -> Option<Parameter> {
+    text.split_once('=').map(|(name, value)| (name.to_owned(), Some(value.to_owned())))
 }

@@ -4,6 +4,7 @@
 //! line break. On one line, and wherever the second is more than a plain string, they are an error.
 
 use sqlparser::{
+    ast,
     dialect::PostgreSqlDialect,
     tokenizer::{Token, TokenWithSpan, Tokenizer, Whitespace},
 };
@@ -83,4 +84,15 @@ fn append(places: &Source<'_>, first: &mut TokenWithSpan, second: &TokenWithSpan
     value.push_str(&more);
     first.span.end = second.span.end;
     true
+}
+
+/// Makes a literal with `''` or `\'` in its value one with escapes. Trees are printed to be kept, and the printer of plain literals
+/// takes such quotes for escaped already: the value would lose one.
+pub(super) fn keep_quotes(expr: &mut ast::Expr) {
+    if let ast::Expr::Value(literal) | ast::Expr::TypedString(ast::TypedString { value: literal, .. }) = expr
+        && let ast::Value::SingleQuotedString(text) | ast::Value::NationalStringLiteral(text) = &mut literal.value
+        && (text.contains("''") || text.contains("\\'"))
+    {
+        literal.value = ast::Value::EscapedStringLiteral(std::mem::take(text));
+    }
 }

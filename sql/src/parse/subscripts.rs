@@ -16,7 +16,12 @@ const MARK: char = '\u{1}';
 pub(crate) fn indirection(target: &ast::ObjectName) -> Result<Vec<AccessExpr>> {
     let mut chain = Vec::new();
     for part in target.0.iter().skip(1).filter_map(ast::ObjectNamePart::as_ident) {
-        match part.value.strip_prefix(MARK).map(|text| super::parse_expression(&format!("(a){text}"))).transpose()? {
+        match part
+            .value
+            .strip_prefix(MARK)
+            .map(|text| super::parse_written_expression(&format!("(a){text}")))
+            .transpose()?
+        {
             Some(ast::Expr::CompoundFieldAccess { access_chain, .. }) => chain.extend(access_chain),
             Some(_) => return Err(SqlError::new(SqlState::SYNTAX_ERROR, "syntax error at or near \"[\"")),
             None => chain.push(AccessExpr::Dot(ast::Expr::Identifier(part.clone()))),

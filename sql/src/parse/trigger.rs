@@ -244,7 +244,7 @@ fn condition(parser: &mut Parser<'_>) -> Parse<String> {
         tokens.push(token);
     }
     let mut inner = super::parser(tokens);
-    let condition = inner.parse_expr()?.to_string();
+    let condition = inner.parse_expr().and_then(super::depth::checked)?.to_string();
     inner.expect_token(&Token::EOF)?;
     Ok(condition)
 }

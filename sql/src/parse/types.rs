@@ -316,7 +316,7 @@ fn new_domain(parser: &mut Parser<'_>) -> Parse<NewDomain> {
 
 /// An expression that a constraint may follow: `NOT NULL` is none of its operators.
 fn default(parser: &mut Parser<'_>) -> Parse<ast::Expr> {
-    parser.parse_subexpr(PostgreSqlDialect {}.prec_value(Precedence::Is))
+    parser.parse_subexpr(PostgreSqlDialect {}.prec_value(Precedence::Is)).and_then(super::depth::checked)
 }
 
 fn check(parser: &mut Parser<'_>, name: Option<String>) -> Parse<Option<DomainCheckSpec>> {
@@ -324,7 +324,7 @@ fn check(parser: &mut Parser<'_>, name: Option<String>) -> Parse<Option<DomainCh
         return Ok(None);
     }
     parser.expect_token(&Token::LParen)?;
-    let condition = parser.parse_expr()?;
+    let condition = parser.parse_expr().and_then(super::depth::checked)?;
     parser.expect_token(&Token::RParen)?;
     Ok(Some(DomainCheckSpec { name, condition, is_valid: !words(parser, &["NOT", "VALID"]) }))
 }

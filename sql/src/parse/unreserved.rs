@@ -19,6 +19,21 @@ const FOREIGN: &[Keyword] = &[
     Keyword::SETTINGS, Keyword::SORT, Keyword::STRUCT, Keyword::TOP, Keyword::UNPIVOT,
 ];
 
+/// Words that the parser takes for operators behind an expression.
+#[rustfmt::skip]
+const INFIX: &[Keyword] = &[
+    Keyword::AND, Keyword::AT, Keyword::BETWEEN, Keyword::COLLATE, Keyword::DIV, Keyword::GLOB, Keyword::ILIKE, Keyword::IN,
+    Keyword::IS, Keyword::LIKE, Keyword::MATCH, Keyword::MEMBER, Keyword::NOT, Keyword::OPERATOR, Keyword::OR, Keyword::REGEXP,
+    Keyword::RLIKE, Keyword::SIMILAR, Keyword::XOR,
+];
+
+/// Words that end a list of output columns.
+#[rustfmt::skip]
+const AFTER_OUTPUT: &[&str] = &[
+    "except", "fetch", "for", "from", "group", "having", "intersect", "into", "limit", "offset", "on", "order", "returning",
+    "union", "where", "window", "with",
+];
+
 /// Words behind which an expression begins.
 #[rustfmt::skip]
 const BEFORE_EXPRESSION: &[&str] = &[
@@ -47,6 +62,7 @@ fn is_name(keyword: Keyword, before: &[TokenWithSpan], after: &[TokenWithSpan]) 
     let opens = || after.first().is_some_and(|next| next.token == Token::LParen);
     match keyword {
         Keyword::TRIM | Keyword::CUBE | Keyword::ROLLUP => !opens(),
+        Keyword::REPLACE => follows(&["UPDATE"]),
         Keyword::INDEX => starts(before, &["ALTER", "TABLE"]) && follows(&["DROP"]),
         Keyword::EXISTS => {
             let leader = before.iter().rev().find(|token| !is_word(token, "NOT"));
@@ -54,6 +70,7 @@ fn is_name(keyword: Keyword, before: &[TokenWithSpan], after: &[TokenWithSpan]) 
         }
         Keyword::INTERVAL => before.last().is_none_or(begins_expression) && !goes_on_as_type(after),
         Keyword::EXCLUDE => !opens() && !precedes(&["USING"]),
+        Keyword::RECURSIVE => follows(&["WITH"]) && (opens() || precedes(&["AS"])),
         Keyword::GLOBAL => !precedes(&["TEMP", "TEMPORARY"]),
         Keyword::PARTITION => !precedes(&["BY", "OF"]) && !follows(&["ATTACH", "DETACH"]),
         Keyword::CONNECT => !before.first().is_some_and(|first| is_one_of(first, &["GRANT", "REVOKE", "ALTER"])),
@@ -61,8 +78,24 @@ fn is_name(keyword: Keyword, before: &[TokenWithSpan], after: &[TokenWithSpan]) 
             let is_listed = before.last().is_some_and(|last| matches!(last.token, Token::LParen | Token::Comma));
             !(starts(before, &["COPY"]) && is_listed)
         }
-        other => FOREIGN.contains(&other),
+        other => FOREIGN.contains(&other) || INFIX.contains(&other) && ends_output_column(before, after),
     }
+}
+
+/// Whether the word between these tokens is the last one of an output column, behind its expression.
+fn ends_output_column(before: &[TokenWithSpan], after: &[TokenWithSpan]) -> bool {
+    let ends =
+        |next: &TokenWithSpan| matches!(next.token, Token::Comma | Token::RParen) || is_one_of(next, AFTER_OUTPUT);
+    let expects_operand = |last: &TokenWithSpan| last.token == Token::Comma || is_one_of(last, BEFORE_EXPRESSION);
+    if !after.first().is_none_or(ends) || before.last().is_none_or(expects_operand) {
+        return false;
+    }
+    let mut depth = 0;
+    let clause = before.iter().rev().find(|token| {
+        depth += i32::from(token.token == Token::RParen) - i32::from(token.token == Token::LParen);
+        depth < 0 || depth == 0 && (is_word(token, "SELECT") || is_one_of(token, AFTER_OUTPUT))
+    });
+    clause.is_some_and(|clause| is_one_of(clause, &["SELECT", "RETURNING"]))
 }
 
 fn begins_expression(last: &TokenWithSpan) -> bool {

@@ -1,11 +1,15 @@
-//! EXPLAIN: a plan as an indented tree, one line a node and one for each of its conditions.
+//! EXPLAIN: what there is to say of each node of a plan. `report` writes it down.
 
 mod expression;
 mod labels;
+mod report;
+
+pub use self::report::Report;
 
 use self::{
     expression::Scope,
     labels::{Labels, sources},
+    report::Node,
 };
 use super::{
     Access, AggregateCall, ApplyKind, Bound, Change, ConflictAction, Join, JoinKind, LookupJoin, Plan, Probe, Scan,
@@ -17,15 +21,15 @@ use crate::{catalog::Relation, expr::function};
 
 /// The lines of a statement's plan.
 pub fn explain(statement: &Statement) -> Vec<String> {
-    show_statement(statement, Output::default())
+    report(statement, None, None).lines()
 }
 
-/// The same, and what each node took.
-pub fn explain_measured(statement: &Statement, figures: Figures) -> Vec<String> {
-    show_statement(statement, Output { figures: Some(figures), ..Output::default() })
-}
+/// Guesses how many rows a plan gives.
+pub type Estimate = fn(&Plan) -> f64;
 
-fn show_statement(statement: &Statement, mut output: Output) -> Vec<String> {
+/// Describes a statement's plan, with what each node took if it has run.
+pub fn report(statement: &Statement, figures: Option<Figures>, estimate: Option<Estimate>) -> Report {
+    let mut output = Output { figures, estimate, ..Output::default() };
     output.labels.is_qualified = match statement {
         Statement::Query(plan) => sources(plan) > 1,
         Statement::Change(change) => sources(change.source()) > 1,
@@ -34,44 +38,65 @@ fn show_statement(statement: &Statement, mut output: Output) -> Vec<String> {
     match statement {
         Statement::Query(plan) => output.plan(plan, 0, ""),
         Statement::Change(change) => output.change(change, 0, ""),
-        Statement::Explain { statement, .. } => return show_statement(statement, output),
+        Statement::Explain { statement, .. } => return report(statement, output.figures, estimate),
     }
-    output.lines
+    Report { nodes: output.nodes, ..Report::default() }
 }
 
 #[derive(Default)]
 struct Output {
-    lines: Vec<String>,
+    nodes: Vec<Node>,
     figures: Option<Figures>,
-    /// The node that is written next.
-    next: Option<NodeKey>,
+    estimate: Option<Estimate>,
+    /// The node that is described next, and the estimate of its rows.
+    next: Option<(NodeKey, Option<f64>)>,
     labels: Labels,
 }
 
 impl Output {
-    /// A node's own line.
-    fn node(&mut self, depth: usize, role: &str, text: &str) {
-        let indent = "  ".repeat(depth.saturating_sub(1) * 2 + usize::from(depth > 0));
-        let arrow = if depth == 0 { "" } else { "->  " };
-        let measured = self.figures.as_ref().zip(self.next.take());
-        let summary = measured.map(|(figures, key)| figures.summary(key)).unwrap_or_default();
+    /// Begins a node.
+    fn node(&mut self, depth: usize, role: &str, kind: &str) {
+        let (key, rows) = self.next.take().unzip();
+        let measured = self.figures.as_ref().zip(key);
+        let actual = measured.map(|(figures, key)| figures.actual(key));
         let ranges = measured.map(|(figures, key)| figures.ranges(key)).unwrap_or_default();
-        self.lines.push(format!("{indent}{arrow}{role}{text}{summary}"));
+        let (role, kind) = (role.to_owned(), kind.to_owned());
+        self.nodes.push(Node { depth, role, kind, rows: rows.flatten(), actual, ..Node::default() });
         for (range, work) in ranges {
-            self.note(depth, &range, work);
+            self.note(&range, work);
         }
     }
 
-    /// A property of the node above.
-    fn note(&mut self, depth: usize, name: &str, text: impl AsRef<str>) {
-        let indent = "  ".repeat(depth * 2 + 1);
-        self.lines.push(format!("{indent}{name}: {}", text.as_ref()));
+    /// What the node is about: as it follows its kind in a line of text, and by names.
+    fn subject(&mut self, text: &str, parts: &[(&'static str, &str)]) {
+        if let Some(node) = self.nodes.last_mut() {
+            node.subject.push_str(text);
+            node.parts.extend(parts.iter().map(|(name, value)| (*name, (*value).to_owned())));
+        }
+    }
+
+    /// The table that the node reads or writes, behind `word`.
+    fn table(&mut self, word: &str, relation: &Relation, alias: Option<&str>) {
+        let parts = [("Relation Name", &*relation.name), ("Alias", alias.unwrap_or(&relation.name))];
+        self.subject(&format!("{word}{}", named(relation, alias)), &parts);
+    }
+
+    /// A property of the node.
+    fn note(&mut self, name: &str, text: impl Into<String>) {
+        self.notes(name, vec![text.into()]);
+    }
+
+    /// A property that has several values.
+    fn notes(&mut self, name: &str, values: Vec<String>) {
+        if let Some(node) = self.nodes.last_mut() {
+            node.notes.push((name.to_owned(), values));
+        }
     }
 
     /// What the node had to say of its work.
-    fn told(&mut self, depth: usize, plan: NodeKey) {
+    fn told(&mut self, plan: NodeKey) {
         if let Some((name, text)) = self.figures.as_ref().and_then(|figures| figures.told(plan)) {
-            self.note(depth, name, text);
+            self.note(name, text);
         }
     }
 
@@ -88,32 +113,35 @@ impl Output {
 
     fn plan(&mut self, plan: &Plan, depth: usize, role: &str) {
         let inner = depth + 1;
-        self.next = Some(NodeKey::from(plan));
+        self.next = Some((NodeKey::from(plan), self.estimate.map(|estimate| estimate(plan))));
         match plan {
             Plan::Values { rows, types } if rows.len() == 1 && types.is_empty() => self.node(depth, role, "Result"),
-            Plan::Values { rows, .. } => self.node(depth, role, &format!("Values ({} rows)", rows.len())),
+            Plan::Values { rows, .. } => {
+                self.node(depth, role, "Values");
+                self.subject(&format!(" ({} rows)", rows.len()), &[]);
+            }
             Plan::Scan(scan) => self.scan(scan, depth, role),
             Plan::System { relation, .. } => {
-                self.node(depth, role, &format!("System View {}.{}", relation.schema, relation.name));
+                self.node(depth, role, "System View");
+                self.table(&format!(" {}.", relation.schema), relation, None);
             }
             Plan::Filter { input, predicate } => {
                 self.node(depth, role, "Filter");
                 let text = self.over(input, |scope| scope.show(predicate));
-                self.note(depth, "Condition", text);
+                self.note("Condition", text);
                 self.plan(input, inner, "");
             }
             Plan::Project { input, expressions } => {
                 self.node(depth, role, "Project");
-                let text = self.over(input, |scope| scope.list(expressions));
-                self.note(depth, "Output", text);
+                self.notes("Output", self.over(input, |scope| scope.each(expressions)));
                 self.plan(input, inner, "");
             }
-            Plan::Limit { input, limit, offset } => {
-                self.node(depth, role, "Limit");
+            Plan::Limit { input, limit, offset, ties } => {
+                self.node(depth, role, if ties.is_empty() { "Limit" } else { "Limit With Ties" });
                 for (name, count) in [("Count", limit), ("Offset", offset)] {
                     if let Some(count) = count {
                         let text = self.constant(|scope| scope.show(count));
-                        self.note(depth, name, text);
+                        self.note(name, text);
                     }
                 }
                 self.plan(input, inner, "");
@@ -124,35 +152,33 @@ impl Output {
             Plan::Aggregate { input, groups, aggregates } => {
                 self.node(depth, role, if groups.is_empty() { "Aggregate" } else { "Hash Aggregate" });
                 if !groups.is_empty() {
-                    let text = self.over(input, |scope| scope.list(groups));
-                    self.note(depth, "Group Key", text);
+                    self.notes("Group Key", self.over(input, |scope| scope.each(groups)));
                 }
                 if !aggregates.is_empty() {
                     let calls: Vec<String> =
                         self.over(input, |scope| aggregates.iter().map(|call| aggregate(call, scope)).collect());
-                    self.note(depth, "Aggregates", calls.join(", "));
+                    self.note("Aggregates", calls.join(", "));
                 }
-                self.told(depth, plan.into());
+                self.told(plan.into());
                 self.plan(input, inner, "");
             }
             Plan::Distinct { input, on } => {
                 self.node(depth, role, "Distinct");
                 if let Some(on) = on {
                     let text = self.over(input, |scope| scope.list(on));
-                    self.note(depth, "On", text);
+                    self.note("On", text);
                 }
-                self.told(depth, plan.into());
+                self.told(plan.into());
                 self.plan(input, inner, "");
             }
             Plan::Sort { input, keys, limit } => {
                 self.node(depth, role, if limit.is_some() { "Top-N Sort" } else { "Sort" });
-                let text = self.over(input, |scope| sort_keys(keys, scope));
-                self.note(depth, "Sort Key", text);
+                self.notes("Sort Key", self.over(input, |scope| sort_keys(keys, scope)));
                 if let Some(limit) = limit {
                     let text = self.constant(|scope| scope.show(limit));
-                    self.note(depth, "Rows", text);
+                    self.note("Rows", text);
                 }
-                self.told(depth, plan.into());
+                self.told(plan.into());
                 self.plan(input, inner, "");
             }
             other => self.rest(other, depth, role),
@@ -169,7 +195,7 @@ impl Output {
                     SetOp::Except => "Except",
                 };
                 self.node(depth, role, &format!("{name}{}", if *all { " All" } else { "" }));
-                self.told(depth, plan.into());
+                self.told(plan.into());
                 self.plan(left, inner, "");
                 self.plan(right, inner, "");
             }
@@ -177,17 +203,18 @@ impl Output {
                 self.node(depth, role, "ProjectSet");
                 let show = |scope: Scope<'_>| functions.iter().map(|function| scope.show(&function.call)).collect();
                 let calls: Vec<String> = self.over(input, show);
-                self.note(depth, "Functions", calls.join(", "));
+                self.note("Functions", calls.join(", "));
                 self.plan(input, inner, "");
             }
             Plan::Window { input, calls } => {
                 self.node(depth, role, "Window");
                 for call in calls {
                     let text = self.over(input, |scope| {
-                        let (partition, order) = (scope.list(&call.partition_by), sort_keys(&call.order_by, scope));
+                        let (partition, order) =
+                            (scope.list(&call.partition_by), sort_keys(&call.order_by, scope).join(", "));
                         format!("{} partition by ({partition}) order by ({order})", call_of_window(call, scope))
                     });
-                    self.note(depth, "Call", text);
+                    self.note("Call", text);
                 }
                 self.plan(input, inner, "");
             }
@@ -195,16 +222,17 @@ impl Output {
                 self.node(depth, role, "Sequence");
                 for call in calls {
                     let args = self.over(input, |scope| scope.list(&call.args));
-                    self.note(depth, "Call", format!("{}({args})", call.function.name()));
+                    self.note("Call", format!("{}({args})", call.function.name()));
                 }
                 self.plan(input, inner, "");
             }
             Plan::Lock { input, rows, limit } => {
                 let locks: Vec<String> = rows.iter().map(|row| format!("{:?}, {:?}", row.mode, row.wait)).collect();
-                self.node(depth, role, &format!("Lock Rows ({})", locks.join("; ")));
+                self.node(depth, role, "Lock Rows");
+                self.subject(&format!(" ({})", locks.join("; ")), &[("Locks", &locks.join("; "))]);
                 if let Some(limit) = limit {
                     let text = self.constant(|scope| scope.show(limit));
-                    self.note(depth, "Rows", text);
+                    self.note("Rows", text);
                 }
                 self.plan(input, inner, "");
             }
@@ -212,9 +240,13 @@ impl Output {
                 self.plan(input, depth, role);
                 self.plan(definition, inner, &format!("CTE {name} "));
             }
-            Plan::CteScan { name, .. } => self.node(depth, role, &format!("CTE Scan on {name}")),
+            Plan::CteScan { name, .. } => {
+                self.node(depth, role, "CTE Scan");
+                self.subject(&format!(" on {name}"), &[("CTE Name", name)]);
+            }
             Plan::Recursive { name, initial, step, .. } => {
-                self.node(depth, role, &format!("Recursive Union {name}"));
+                self.node(depth, role, "Recursive Union");
+                self.subject(&format!(" {name}"), &[("CTE Name", name)]);
                 self.plan(initial, inner, "");
                 self.plan(step, inner, "");
             }
@@ -224,34 +256,38 @@ impl Output {
     }
 
     fn change(&mut self, change: &Change, depth: usize, role: &str) {
-        let table = &change.target().relation.name;
-        self.next = Some(NodeKey::from(change));
+        let rows = self
+            .estimate
+            .map(|estimate| if change.returning_types().is_empty() { 0.0 } else { estimate(change.source()) });
+        self.next = Some((NodeKey::from(change), rows));
+        let (kind, is_locked) = match change {
+            Change::Insert(_) => ("Insert", false),
+            Change::Update(update) => ("Update", update.locked),
+            Change::Delete(delete) => ("Delete", delete.locked),
+            Change::Merge(_) => ("Merge", false),
+        };
+        self.node(depth, role, kind);
+        self.table(" on ", &change.target().relation, None);
+        self.subject(if is_locked { " (rows locked by the scan)" } else { "" }, &[]);
         match change {
             Change::Insert(insert) => {
-                self.node(depth, role, &format!("Insert on {table}"));
                 if let Some(conflict) = &insert.on_conflict {
                     let action = match conflict.action {
                         ConflictAction::Nothing => "NOTHING",
                         ConflictAction::Update { .. } => "UPDATE",
                     };
-                    self.note(depth, "Conflict Resolution", action);
+                    self.note("Conflict Resolution", action);
                 }
             }
             Change::Update(update) => {
-                let how = if update.locked { " (rows locked by the scan)" } else { "" };
-                self.node(depth, role, &format!("Update on {table}{how}"));
                 let columns = &table_of(&update.target.relation).columns;
                 let set: Vec<String> = self.over(&update.source, |scope| {
                     let set = update.assignments.iter();
                     set.map(|(slot, expr)| format!("{} = {}", columns[*slot].name, scope.show(expr))).collect()
                 });
-                self.note(depth, "Set", set.join(", "));
+                self.note("Set", set.join(", "));
             }
-            Change::Delete(delete) => {
-                let how = if delete.locked { " (rows locked by the scan)" } else { "" };
-                self.node(depth, role, &format!("Delete on {table}{how}"));
-            }
-            Change::Merge(_) => self.node(depth, role, &format!("Merge on {table}")),
+            Change::Delete(_) | Change::Merge(_) => {}
         }
         self.plan(change.source(), depth + 1, "");
     }
@@ -259,7 +295,6 @@ impl Output {
     fn scan(&mut self, scan: &Scan, depth: usize, role: &str) {
         let table = scan.table();
         let index = &table.indexes[scan.index];
-        let name = named(&scan.relation, scan.alias.as_deref());
         let covering = (scan.index == 0 || scan.is_covered()) && !matches!(scan.access, Access::Search(_));
         let method = match &scan.access {
             Access::Points(_) | Access::PointArray(_) if scan.lock.is_some() => "Point Lock",
@@ -270,9 +305,21 @@ impl Output {
             Access::Search(_) => "Index Search",
         };
         let method = if scan.index > 0 && covering { format!("Index Only {method}") } else { method.to_owned() };
-        let by = if method == "Scan" { String::new() } else { format!(" using {}", index.name) };
-        let reverse = if scan.reverse { " Backward" } else { "" };
-        self.node(depth, role, &format!("{method}{reverse} on {name}{by}"));
+        self.node(depth, role, &method);
+        if scan.reverse {
+            self.subject(" Backward", &[("Scan Direction", "Backward")]);
+        }
+        self.table(" on ", &scan.relation, scan.alias.as_deref());
+        if method != "Scan" {
+            self.subject(&format!(" using {}", index.name), &[("Index Name", &index.name)]);
+        }
+        self.conditions(scan);
+    }
+
+    /// Which rows a scan reaches, and which of them it keeps.
+    fn conditions(&mut self, scan: &Scan) {
+        let table = scan.table();
+        let index = &table.indexes[scan.index];
         let columns = |position: usize| -> String {
             let parts = table.key_parts(index, str::to_owned);
             table.key_order(index).get(position).map_or_else(|| "?".to_owned(), |at| parts[*at].clone())
@@ -322,7 +369,7 @@ impl Output {
         let limit = scan.limit.as_ref().map(|limit| scope.show(limit));
         for (name, text) in [access, ("Filter", filter.unwrap_or_default()), ("Limit", limit.unwrap_or_default())] {
             if !text.is_empty() {
-                self.note(depth, name, text);
+                self.note(name, text);
             }
         }
     }
@@ -335,47 +382,56 @@ impl Output {
 
     fn join(&mut self, join: &Join, node: NodeKey, depth: usize, role: &str) {
         let method = if join.keys.is_empty() { "Nested Loop" } else { "Hash Join" };
-        self.node(depth, role, &format!("{method} ({})", join_name(join.kind)));
+        self.node(depth, role, method);
+        self.join_type(join.kind);
         if !join.keys.is_empty() {
             let (left, right) = (self.labels.of(&join.left), self.labels.of(&join.right));
             let (left, right) = (self.labels.scope(&left), self.labels.scope(&right));
             let keys: Vec<String> =
                 join.keys.iter().map(|(a, b)| format!("({} = {})", left.show(a), right.show(b))).collect();
-            self.note(depth, "Hash Cond", keys.join(" AND "));
+            self.note("Hash Cond", keys.join(" AND "));
         }
         if let Some(on) = &join.on {
             let mut columns = self.labels.of(&join.left);
             columns.extend(self.labels.of(&join.right));
             let text = self.labels.scope(&columns).show(on);
-            self.note(depth, "Join Filter", text);
+            self.note("Join Filter", text);
         }
-        self.told(depth, node);
+        self.told(node);
         // The last one is held in memory.
         let inputs = if join.holds_left { [&join.right, &join.left] } else { [&join.left, &join.right] };
         inputs.into_iter().for_each(|input| self.plan(input, depth + 1, ""));
     }
 
+    fn join_type(&mut self, kind: JoinKind) {
+        let name = format!("{kind:?}");
+        self.subject(&format!(" ({})", name.to_lowercase()), &[("Join Type", &name)]);
+    }
+
     fn lookup_join(&mut self, join: &LookupJoin, depth: usize, role: &str) {
         let index = &table_of(&join.relation).indexes[join.index];
-        let name = named(&join.relation, join.alias.as_deref());
-        self.node(depth, role, &format!("Lookup Join ({}) {name} using {}", join_name(join.kind), index.name));
+        self.node(depth, role, "Lookup Join");
+        self.join_type(join.kind);
+        self.table(" ", &join.relation, join.alias.as_deref());
+        self.subject(&format!(" using {}", index.name), &[("Index Name", &index.name)]);
         let keys = self.over(&join.input, |scope| scope.list(&join.keys));
-        self.note(depth, "Keys", keys);
+        self.note("Keys", keys);
         if let Some(filter) = &join.filter {
             let text = self.over_table(&join.relation, |scope| scope.show(filter));
-            self.note(depth, "Filter", text);
+            self.note("Filter", text);
         }
         if let Some(on) = &join.on {
             let mut columns = self.labels.of(&join.input);
             columns.extend(self.labels.of_table(&join.relation, join.alias.as_deref(), &join.columns, join.with_key));
             let text = self.labels.scope(&columns).show(on);
-            self.note(depth, "Join Filter", text);
+            self.note("Join Filter", text);
         }
         self.plan(&join.input, depth + 1, "");
     }
 
     fn apply(&mut self, input: &Plan, subplan: &Plan, kind: &ApplyKind, depth: usize, role: &str) {
-        self.node(depth, role, &format!("Apply ({})", apply_name(kind)));
+        self.node(depth, role, "Apply");
+        self.subject(&format!(" ({})", apply_name(kind)), &[("Operation", apply_name(kind))]);
         let columns = self.labels.of(input);
         self.labels.outer.push(columns.clone());
         let of_subplan = self.labels.of(subplan);
@@ -388,7 +444,7 @@ impl Output {
         };
         if let Some((name, condition)) = condition {
             let text = self.labels.scope(&both).show(condition);
-            self.note(depth, name, text);
+            self.note(name, text);
         }
         self.plan(input, depth + 1, "");
         self.labels.outer.push(columns);
@@ -401,17 +457,6 @@ fn named(relation: &Relation, alias: Option<&str>) -> String {
     match alias {
         Some(alias) if alias != relation.name => format!("{} {alias}", relation.name),
         _ => relation.name.clone(),
-    }
-}
-
-fn join_name(kind: JoinKind) -> &'static str {
-    match kind {
-        JoinKind::Inner => "inner",
-        JoinKind::Left => "left",
-        JoinKind::Right => "right",
-        JoinKind::Full => "full",
-        JoinKind::Semi => "semi",
-        JoinKind::Anti => "anti",
     }
 }
 
@@ -428,9 +473,8 @@ fn apply_name(kind: &ApplyKind) -> &'static str {
     }
 }
 
-fn sort_keys(keys: &[SortKey], scope: Scope<'_>) -> String {
-    let shown: Vec<String> = keys
-        .iter()
+fn sort_keys(keys: &[SortKey], scope: Scope<'_>) -> Vec<String> {
+    keys.iter()
         .map(|key| {
             let mut text = scope.show(&key.expr);
             if key.descending {
@@ -441,8 +485,7 @@ fn sort_keys(keys: &[SortKey], scope: Scope<'_>) -> String {
             }
             text
         })
-        .collect();
-    shown.join(", ")
+        .collect()
 }
 
 fn aggregate(call: &AggregateCall, scope: Scope<'_>) -> String {

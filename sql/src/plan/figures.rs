@@ -44,6 +44,14 @@ pub struct Took {
     pub told: Option<(&'static str, String)>,
 }
 
+/// What PostgreSQL tells of a node that has run: one loop on the average.
+pub(super) struct Actual {
+    pub loops: u64,
+    pub rows: f64,
+    /// Until the first row, and until the last.
+    pub times_ms: Option<[f64; 2]>,
+}
+
 #[derive(Clone, Debug, Default)]
 pub struct Figures {
     nodes: BTreeMap<NodeKey, Took>,
@@ -60,19 +68,12 @@ impl Figures {
         self.nodes.entry(node).or_default()
     }
 
-    /// What PostgreSQL writes behind a node: times and rows of one loop on the average.
-    pub(super) fn summary(&self, node: NodeKey) -> String {
-        let Some(took) = self.nodes.get(&node).filter(|took| took.loops > 0) else {
-            return " (never executed)".to_owned();
-        };
-        let loops = took.loops as f64;
-        let rows = (took.rows as f64 / loops).round();
-        let time = |time: Duration| millis(time) / loops;
-        let times = match self.timing {
-            true => format!("time={:.3}..{:.3} ", time(took.startup), time(took.time)),
-            false => String::new(),
-        };
-        format!(" (actual {times}rows={rows} loops={})", took.loops)
+    pub(super) fn actual(&self, node: NodeKey) -> Actual {
+        let none = Took::default();
+        let took = self.nodes.get(&node).unwrap_or(&none);
+        let loops = took.loops.max(1) as f64;
+        let times_ms = self.timing.then(|| [took.startup, took.time].map(|time| millis(time) / loops));
+        Actual { loops: took.loops, rows: (took.rows as f64 / loops).round(), times_ms }
     }
 
     /// What the node itself has to say.

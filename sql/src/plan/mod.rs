@@ -5,6 +5,7 @@
 pub mod change;
 pub mod display;
 pub mod figures;
+mod scan;
 mod sequence;
 pub mod size;
 pub(crate) mod verify;
@@ -14,10 +15,9 @@ use std::{mem, sync::Arc};
 
 use txn::{LockMode, WaitPolicy};
 
+use self::scan::table_types;
 use crate::{
-    catalog::{Relation, Table},
-    encode::IndexLayout,
-    error::Result,
+    catalog::Relation,
     expr::Expr,
     parse::Exclusion,
     types::{DataType, Value},
@@ -28,6 +28,7 @@ pub use change::{
     Change, ConflictAction, Delete, IncomingKey, Insert, Merge, MergeAction, OnConflict, OutgoingKey, Returning,
     Target, Targets, TriggerCall, Update,
 };
+pub use scan::{Access, Bound, HashKeys, Layouts, Mark, Probe, Scan, guarded, layouts, table_of};
 pub use sequence::{SequenceCall, SequenceFunction};
 pub use visit::Writing;
 
@@ -60,6 +61,8 @@ pub struct ExplainOptions {
     pub timing: bool,
     /// Then tell the time of the whole.
     pub summary: bool,
+    /// One JSON document in place of lines of text.
+    pub is_json: bool,
 }
 
 impl Statement {
@@ -105,6 +108,8 @@ pub enum Plan {
     System {
         relation: Arc<Relation>,
         types: Vec<DataType>,
+        /// Of the filter above it: rows that do not match may be left out.
+        hash_keys: Option<Arc<HashKeys>>,
     },
     Filter {
         input: Box<Plan>,
@@ -118,6 +123,8 @@ pub enum Plan {
         input: Box<Plan>,
         limit: Option<Expr>,
         offset: Option<Expr>,
+        /// WITH TIES: the keys that the input is sorted by. Rows that equal the last one in them come out beyond the limit.
+        ties: Vec<SortKey>,
     },
     Join(Box<Join>),
     /// For each row of the input that reaches a table by index: batched point lookups instead of a scan of the table.
@@ -210,65 +217,6 @@ pub struct RowLock {
     pub layouts: Layouts,
     pub mode: LockMode,
     pub wait: WaitPolicy,
-}
-
-/// Names a scan whose rows are locked. When such a row turns out to be newer than what the statement reads (READ COMMITTED),
-/// the plan below is run again with the scan giving just this row: see `exec::recheck`.
-pub type Mark = u32;
-
-/// How the rows of a table are reached.
-#[derive(Clone, Debug)]
-pub struct Scan {
-    pub relation: Arc<Relation>,
-    pub layouts: Layouts,
-    /// Position in `Table::indexes`.
-    pub index: usize,
-    pub access: Access,
-    /// Evaluated where the rows lie; over all columns of the table (slots are positions in `Table::columns`).
-    pub filter: Option<Expr>,
-    /// What comes out: positions in `Table::columns`.
-    pub columns: Vec<usize>,
-    /// Those of `columns` that nobody looks at. They may come out as NULL.
-    pub unread: Vec<usize>,
-    /// A last output column with the encoded key of the row in the primary index (`bytea`), for locking and changing.
-    pub with_key: bool,
-    /// Set where rows are locked or changed.
-    pub mark: Option<Mark>,
-    pub reverse: bool,
-    /// At most so many rows are needed.
-    pub limit: Option<Expr>,
-    /// Point access only: rows are locked and read at their newest in one go.
-    pub lock: Option<(LockMode, WaitPolicy)>,
-    pub alias: Option<String>,
-    /// What indexes compute from a row (`Table::computed`), over the table's columns: conditions may be about it.
-    pub computed: Arc<[Expr]>,
-}
-
-#[derive(Clone, Debug)]
-pub enum Access {
-    /// All rows whose first index columns equal `prefix`, and whose next one lies between the bounds.
-    Range { prefix: Vec<Expr>, lower: Option<Bound>, upper: Option<Bound> },
-    /// All columns of a unique index (in index order) are given: at most one row each. The expressions do not look at any row.
-    Points(Vec<Vec<Expr>>),
-    /// As `Points` for an index of one column: the elements of an array.
-    PointArray(Expr),
-    /// Several spans of the index name the rows that may match. All conditions stay in the filter.
-    Search(Probe),
-}
-
-/// How an index is searched for candidates.
-#[derive(Clone, Debug)]
-pub enum Probe {
-    /// An ordered index whose first column is among the elements of `array`.
-    List { array: Expr },
-    /// An inverted index, for `column operator operand`; `part` is the column's position in the index.
-    Terms { part: usize, operator: &'static str, operand: Expr },
-}
-
-#[derive(Clone, Debug)]
-pub struct Bound {
-    pub value: Expr,
-    pub inclusive: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -521,71 +469,4 @@ impl Plan {
     pub fn width(&self) -> usize {
         self.types().len()
     }
-}
-
-impl Scan {
-    /// All rows of a table through its primary index, all columns.
-    pub fn full(relation: Arc<Relation>, alias: Option<String>) -> Result<Scan> {
-        let columns = (0..relation.columns().len()).collect();
-        Ok(Scan {
-            layouts: layouts(&relation)?,
-            relation,
-            index: 0,
-            access: Access::Range { prefix: Vec::new(), lower: None, upper: None },
-            filter: None,
-            columns,
-            unread: Vec::new(),
-            with_key: false,
-            mark: None,
-            reverse: false,
-            limit: None,
-            lock: None,
-            alias,
-            computed: Arc::from([]),
-        })
-    }
-
-    /// The table; a scan is never made of anything else.
-    pub fn table(&self) -> &Table {
-        table_of(&self.relation)
-    }
-
-    pub fn types(&self) -> Vec<DataType> {
-        table_types(&self.relation, &self.columns, self.with_key)
-    }
-
-    /// Whether the index alone has all that is asked for.
-    pub fn is_covered(&self) -> bool {
-        let layout = &self.layouts[self.index];
-        let filtered = self.filter.as_ref().map(Expr::columns).unwrap_or_default();
-        self.columns.iter().copied().chain(filtered).all(|slot| layout.provides(slot))
-    }
-
-    /// Whether every access is by full unique key.
-    pub fn is_point(&self) -> bool {
-        matches!(self.access, Access::Points(_) | Access::PointArray(_))
-    }
-}
-
-/// The layouts of a table's indexes, in order.
-pub type Layouts = Arc<[IndexLayout]>;
-
-/// Works out how a table is stored.
-pub fn layouts(relation: &Relation) -> Result<Layouts> {
-    let table = table_of(relation);
-    table.indexes.iter().map(|index| IndexLayout::new(relation.id, table, index)).collect()
-}
-
-/// The table behind a relation that the binder has checked to be one.
-pub fn table_of(relation: &Relation) -> &Table {
-    relation.table().expect("the binder scans tables only")
-}
-
-fn table_types(relation: &Relation, columns: &[usize], with_key: bool) -> Vec<DataType> {
-    let all = relation.columns();
-    let mut types: Vec<DataType> = columns.iter().map(|&position| all[position].ty).collect();
-    if with_key {
-        types.push(DataType::BYTEA);
-    }
-    types
 }

@@ -2,7 +2,7 @@
 
 use super::size::Size;
 use crate::{
-    expr::{Expr, advisory::Advisory},
+    expr::{Expr, advisory::Advisory, slots::SlotFunction},
     types::DataType,
 };
 
@@ -21,6 +21,8 @@ pub enum SequenceFunction {
     LastValue,
     /// `txid_current`, also called `pg_current_xact_id`.
     TransactionNumber,
+    /// The same, but NULL while the transaction has neither written nor been asked for its number.
+    AssignedNumber,
     ExportSnapshot,
     /// `pg_sleep`: no sequence, but like them a call that takes more than computing.
     Sleep,
@@ -29,12 +31,14 @@ pub enum SequenceFunction {
     /// As little a sequence.
     Advisory(Advisory),
     Size(Size),
+    Slot(SlotFunction),
 }
 
 impl SequenceFunction {
-    const ALL: [SequenceFunction; 8] = [
+    const ALL: [SequenceFunction; 9] = [
         SequenceFunction::ExportSnapshot,
         SequenceFunction::TransactionNumber,
+        SequenceFunction::AssignedNumber,
         SequenceFunction::NextValue,
         SequenceFunction::CurrentValue,
         SequenceFunction::SetValue,
@@ -44,9 +48,14 @@ impl SequenceFunction {
     ];
 
     pub fn by_name(name: &str) -> Option<SequenceFunction> {
-        let name = if name == "pg_current_xact_id" { "txid_current" } else { name };
+        let name = match name {
+            "pg_current_xact_id" => "txid_current",
+            "pg_current_xact_id_if_assigned" => "txid_current_if_assigned",
+            other => other,
+        };
         let found = Self::ALL.into_iter().find(|function| function.name() == name);
         let found = found.or_else(|| Advisory::by_name(name).map(SequenceFunction::Advisory));
+        let found = found.or_else(|| SlotFunction::by_name(name).map(SequenceFunction::Slot));
         found.or_else(|| Size::by_name(name).map(SequenceFunction::Size))
     }
 
@@ -57,11 +66,13 @@ impl SequenceFunction {
             SequenceFunction::SetValue => "setval",
             SequenceFunction::LastValue => "lastval",
             SequenceFunction::TransactionNumber => "txid_current",
+            SequenceFunction::AssignedNumber => "txid_current_if_assigned",
             SequenceFunction::ExportSnapshot => "pg_export_snapshot",
             SequenceFunction::Sleep => "pg_sleep",
             SequenceFunction::Notify => "pg_notify",
             SequenceFunction::Advisory(function) => function.name(),
             SequenceFunction::Size(size) => size.name(),
+            SequenceFunction::Slot(function) => function.name(),
         }
     }
 
@@ -78,6 +89,7 @@ impl SequenceFunction {
         match self {
             SequenceFunction::Sleep | SequenceFunction::Notify => DataType::VOID,
             SequenceFunction::Advisory(function) => function.returns(),
+            SequenceFunction::Slot(function) => function.returns(),
             SequenceFunction::ExportSnapshot => DataType::TEXT,
             _ => DataType::INT8,
         }

@@ -26,7 +26,10 @@ impl Rows {
             Plan::Scan(scan) => self.scan(scan)?,
             Plan::Filter { input, predicate } => self.expr("Filter", input.width(), predicate)?,
             Plan::Project { input, expressions } => self.exprs("Project", input.width(), expressions)?,
-            Plan::Limit { limit, offset, .. } => self.exprs("Limit", 0, limit.iter().chain(offset))?,
+            Plan::Limit { input, limit, offset, ties } => {
+                self.exprs("Limit", 0, limit.iter().chain(offset))?;
+                self.exprs("Limit", input.width(), ties.iter().map(|key| &key.expr))?;
+            }
             Plan::Join(join) => {
                 let (left, right) = (join.left.width(), join.right.width());
                 self.exprs("Join", left + right, &join.on)?;

@@ -97,7 +97,10 @@ macro_rules! expression_walks {
                     Plan::Cte { .. } | Plan::Recursive { .. } | Plan::SetOperation { .. } => {}
                     Plan::Filter { predicate, .. } => visit(predicate),
                     Plan::Project { expressions, .. } => expressions.$iter().for_each(visit),
-                    Plan::Limit { limit, offset, .. } => limit.$iter().chain(offset).for_each(visit),
+                    Plan::Limit { limit, offset, ties, .. } => {
+                        $keys(ties, visit);
+                        limit.$iter().chain(offset).for_each(visit);
+                    }
                     Plan::Join(join) => {
                         join.on.$iter().for_each(&mut *visit);
                         for (left, right) in &$($mutable)? join.keys {
@@ -288,7 +291,7 @@ impl Plan {
         self.any_expr(Expr::calls_volatile_routine)
     }
 
-    fn any_expr(&self, test: fn(&Expr) -> bool) -> bool {
+    pub(crate) fn any_expr(&self, test: fn(&Expr) -> bool) -> bool {
         let mut found = false;
         self.for_each_own_expr(&mut |expr| found = found || test(expr));
         self.for_each_child(&mut |child, _| found = found || child.any_expr(test));
@@ -318,10 +321,12 @@ impl Plan {
                 SequenceFunction::CurrentValue
                 | SequenceFunction::LastValue
                 | SequenceFunction::TransactionNumber
+                | SequenceFunction::AssignedNumber
                 | SequenceFunction::ExportSnapshot
                 | SequenceFunction::Sleep
                 | SequenceFunction::Notify
                 | SequenceFunction::Advisory(_)
+                | SequenceFunction::Slot(_)
                 | SequenceFunction::Size(_) => None,
             }),
             Plan::Lock { rows, .. } => rows.iter().map(|row| row.mode).max().map(locking_command),
@@ -355,14 +360,24 @@ impl Writing {
 impl Access {
     /// Whether a key or a bound calls a function of a user.
     pub fn calls_routine(&self) -> bool {
+        self.any_expr(&Expr::calls_routine)
+    }
+
+    /// Whether a key or a bound passes the test.
+    pub fn any_expr(&self, test: &dyn Fn(&Expr) -> bool) -> bool {
         match self {
             Access::Range { prefix, lower, upper } => {
-                prefix.iter().chain(lower.iter().chain(upper).map(|bound| &bound.value)).any(Expr::calls_routine)
+                prefix.iter().chain(lower.iter().chain(upper).map(|bound| &bound.value)).any(test)
             }
-            Access::Points(keys) => keys.iter().flatten().any(Expr::calls_routine),
+            Access::Points(keys) => keys.iter().flatten().any(test),
             Access::PointArray(operand)
-            | Access::Search(Probe::Terms { operand, .. } | Probe::List { array: operand }) => operand.calls_routine(),
+            | Access::Search(Probe::Terms { operand, .. } | Probe::List { array: operand }) => test(operand),
         }
+    }
+
+    /// Whether it reaches all entries of its index.
+    pub fn is_whole(&self) -> bool {
+        matches!(self, Access::Range { prefix, lower: None, upper: None } if prefix.is_empty())
     }
 }
 

@@ -6,14 +6,15 @@ use std::{
 };
 
 use super::{job::adopt_jobs, temporary::drop_orphans};
-use crate::shared::{Database, garbage::collect};
+use crate::shared::{Database, garbage::collect, placement::keep_telling};
 
 impl Database {
-    /// Starts the work that each gateway does in the background: clearing dropped key spaces, dropping old versions, and building indexes
-    /// that another gateway has left.
+    /// Starts the work that each gateway does in the background: clearing dropped key spaces, dropping old versions, the indexes and
+    /// continuous backups that another gateway has left, and telling storage where tables are to lie.
     pub fn start_background(self: &Arc<Database>) {
         let task = adopt_jobs(Arc::downgrade(self));
         self.client.runtime.spawn(Box::pin(task));
+        self.client.runtime.spawn(Box::pin(keep_telling(Arc::downgrade(self))));
         if let Some(interval) = self.options.garbage_interval {
             let task = sweep(Arc::downgrade(self), interval);
             self.client.runtime.spawn(Box::pin(task));
@@ -26,7 +27,6 @@ async fn sweep(database: Weak<Database>, interval: Duration) {
     loop {
         let Some(strong) = database.upgrade() else { return };
         let client = strong.client.clone();
-        let retention = strong.options.retention;
         if let Err(error) = strong.sweep_security().await {
             tracing::debug!(%error, "removing tickets that have ended: trying again later");
         }
@@ -37,7 +37,8 @@ async fn sweep(database: Weak<Database>, interval: Duration) {
         // Gateways that start together spread out.
         let jitter = Duration::from_millis(client.runtime.random_u64() % (interval.as_millis() as u64).max(1));
         client.runtime.sleep(interval / 2 + jitter).await;
-        if let Err(error) = collect(&client, retention).await {
+        let Some(strong) = database.upgrade() else { return };
+        if let Err(error) = collect(&strong).await {
             tracing::warn!(%error, "collecting garbage: trying again later");
         }
     }

@@ -137,7 +137,7 @@ async fn try_change(session: &mut Session, parsed: &Parsed, constants: Option<Ar
         // What it had to say of its failure counts as well.
         _ => {
             transaction.changes = changes;
-            session.notices.extend(notices);
+            session.notices.extend(notices, &session.variables.settings);
         }
     }
     if let Ok(Done::Yes(..)) = done {

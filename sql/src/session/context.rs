@@ -106,6 +106,7 @@ impl Session {
                 own,
                 role: view.role,
                 locks: Arc::clone(&self.resources.locks),
+                slots: Arc::clone(&self.resources.slots),
                 signals,
                 forbidden_writes,
                 sizes: Ranges::default(),

@@ -115,6 +115,7 @@ pub(super) async fn control(session: &mut Session, body: &Body) -> Result<String
             State::Open(transaction) => {
                 if transaction.release(&fold(name)) {
                     session.resources.portals.release(session.state.savepoints());
+                    mirror_characteristics(session);
                     session.note(|| Request::Release(fold(name)));
                     Ok("RELEASE".to_owned())
                 } else {

@@ -24,23 +24,24 @@ use crate::{
     exec,
     names::{always_quoted, fold, object_name},
     optimize,
+    parse::copy_condition,
     plan::Writing,
     shared::cache,
 };
 
 pub(super) async fn begin_copy(session: &mut Session, portal: &mut Portal, syntax: &Ast) -> Result<Advance> {
-    let Ast::Copy { source, to, target, options, legacy_options, .. } = syntax else {
+    let Ast::Copy { source, to, target, options, .. } = syntax else {
         return Err(SqlError::internal("not COPY"));
     };
     if matches!(target, CopyTarget::File { .. } | CopyTarget::Program { .. }) {
         return Err(SqlError::unsupported("COPY to or from a file of the server")
             .hint("Use psql's \\copy, or COPY … STDIN and STDOUT."));
     }
-    let options = Options::new(options, legacy_options)?;
+    let options = Options::new(options)?;
     session.ask(|| Request::Once("COPY"));
     match (source, to) {
         (CopySource::Table { table_name, columns }, false) => {
-            begin_copy_in(session, portal, table_name, columns, options).await
+            begin_copy_in(session, portal, table_name, columns, copy_condition(syntax), options).await
         }
         (CopySource::Query(_), false) => Err(SqlError::new(SqlState::SYNTAX_ERROR, "syntax error at or near \"FROM\"")),
         (source, true) => begin_copy_out(session, portal, source, options).await,
@@ -52,6 +53,7 @@ async fn begin_copy_in(
     portal: &mut Portal,
     name: &ast::ObjectName,
     columns: &[ast::Ident],
+    condition: Option<&str>,
     options: Options,
 ) -> Result<Advance> {
     // The data comes once only.
@@ -60,7 +62,8 @@ async fn begin_copy_in(
     let (view, catalog) = session.variables.view(&snapshot)?;
     let relation = find_table(&catalog, name)?;
     let columns = positions(&relation, columns)?;
-    let (insert, needs) = bind::bind_insert(&relation, &columns, &catalog)?;
+    options.check_columns(columns.iter().map(|position| &*relation.columns()[*position].name), false)?;
+    let (insert, needs) = bind::bind_insert(&relation, &columns, condition, &catalog)?;
     needs.check(&snapshot, view.role)?;
     finish_cursors_on(session, &[relation.id.0]).await?;
     let mut environment = session.environment().await?;
@@ -115,6 +118,7 @@ async fn begin_copy_out(
     let Some(columns) = bound.columns else {
         return Err(SqlError::new(SqlState::FEATURE_NOT_SUPPORTED, "COPY query must have a RETURNING clause"));
     };
+    options.check_columns(columns.iter().map(|column| &*column.name), true)?;
     let relations: Vec<u32> = bound.relations.keys().map(|id| id.0).filter(|oid| *oid >= FIRST_USER_OID).collect();
     let forbidden = session.transaction().and_then(|transaction| transaction.forbidden_writes());
     if let Some(command) = forbidden.and_then(|scope| bound.statement.writes(scope)) {

@@ -8,9 +8,10 @@ use base::TableId;
 use txn::{Txn, View};
 
 use crate::{
-    catalog::{RelationKind, SessionCatalog, snapshot::Named},
+    catalog::{ForeignKey, ForeignKeyAction, Relation, RelationKind, SessionCatalog, snapshot::Named},
     encode::table_span,
     expr::function::Volatility,
+    types::DataType,
 };
 
 /// Within a statement, no table is named before one of these.
@@ -22,7 +23,7 @@ pub(super) struct Foresight {
     stable: Reach,
 }
 
-/// What some functions name, also through other functions and views.
+/// What some functions name, also through other functions and views, and through what a change of a table sets off.
 #[derive(Clone, Debug, Default)]
 struct Reach {
     tables: BTreeSet<TableId>,
@@ -38,8 +39,8 @@ impl Foresight {
         let volatile = routines().filter(|routine| routine.volatility == Volatility::Volatile && !routine.is_trigger());
         let stable = routines().filter(|routine| routine.volatility == Volatility::Stable);
         Foresight {
-            volatile: Reach::of(volatile.map(|routine| routine.oid).collect(), catalog),
-            stable: Reach::of(stable.map(|routine| routine.oid).collect(), catalog),
+            volatile: Reach::of(volatile.map(|routine| routine.oid).collect(), true, catalog),
+            stable: Reach::of(stable.map(|routine| routine.oid).collect(), false, catalog),
         }
     }
 
@@ -59,8 +60,8 @@ impl Foresight {
 }
 
 impl Reach {
-    /// `due`: OIDs of functions and relations.
-    fn of(mut due: Vec<u32>, catalog: &SessionCatalog) -> Reach {
+    /// `due`: OIDs of functions and relations. `may_write`: the functions may change the relations that they name.
+    fn of(mut due: Vec<u32>, may_write: bool, catalog: &SessionCatalog) -> Reach {
         let (snapshot, mut reach, mut seen) = (&catalog.snapshot, Reach::default(), BTreeSet::new());
         while let Some(oid) = due.pop() {
             if !seen.insert(oid) {
@@ -69,6 +70,9 @@ impl Reach {
             if let Some(routine) = snapshot.routines.get(oid) {
                 reach.scan(&routine.body, &routine.schema, catalog, &mut due);
             } else if let Some(relation) = snapshot.get(TableId(oid)) {
+                if may_write {
+                    reach.follow_change(relation, catalog, &mut due);
+                }
                 match &relation.kind {
                     RelationKind::View(view) => reach.scan(&view.query, &relation.schema, catalog, &mut due),
                     RelationKind::Table(_) => reach.tables.extend([relation.id]),
@@ -77,6 +81,36 @@ impl Reach {
             }
         }
         reach
+    }
+
+    /// Adds to `found` what a change of the relation may call or change: by triggers, defaults, checks and the actions of foreign keys.
+    fn follow_change(&mut self, relation: &Relation, catalog: &SessionCatalog, found: &mut Vec<u32>) {
+        let snapshot = &catalog.snapshot;
+        let triggers = snapshot.routines.triggers_of(relation.id);
+        found.extend(triggers.iter().map(|trigger| trigger.function));
+        let mut texts = Vec::from_iter(triggers.iter().filter_map(|trigger| trigger.condition.as_ref()));
+        texts.extend(relation.table().into_iter().flat_map(|table| &table.checks).map(|check| &check.expression));
+        for column in relation.columns() {
+            texts.extend(&column.default);
+            let definition = |ty: DataType| snapshot.user_type(ty.element().unwrap_or(ty))?.domain();
+            let domains = std::iter::successors(relation.domain_of(column.id).and_then(definition), |domain| {
+                definition(domain.over?)
+            });
+            for domain in domains {
+                texts.extend(domain.checks.iter().map(|check| &check.expression).chain(&domain.default));
+            }
+        }
+        texts.into_iter().for_each(|text| self.scan(text, &relation.schema, catalog, found));
+        let acts = |key: &ForeignKey| {
+            let changes = |action| !matches!(action, ForeignKeyAction::NoAction | ForeignKeyAction::Restrict);
+            key.referenced_table == relation.id && (changes(key.on_delete) || changes(key.on_update))
+        };
+        let children = snapshot.referencing(relation.id).into_iter();
+        found.extend(
+            children
+                .filter(|child| child.table().is_some_and(|table| table.foreign_keys.iter().any(acts)))
+                .map(|child| child.id.0),
+        );
     }
 
     /// Adds the functions and relations to `found` that a word of the text may stand for, by the search path or in the schema `home`.

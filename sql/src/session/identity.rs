@@ -21,12 +21,13 @@ use crate::{
 
 pub(super) const ROLE: &str = "role";
 pub(super) const SESSION: &str = "session_authorization";
+const NONE: &str = "none";
 
 /// Runs the statement if it is one of these; its tag.
 pub(super) async fn identity_statement(session: &mut Session, syntax: &Ast) -> Result<Option<&'static str>> {
     match syntax {
         Ast::Set(Set::SetRole { context_modifier, role_name }) => {
-            let name = role_name.as_ref().map(fold).filter(|name| name != "none");
+            let name = Some(role_name.as_ref().map_or(NONE.to_owned(), fold));
             let local = matches!(context_modifier, Some(ContextModifier::Local));
             set_role(session, name, local).await?;
             Ok(Some("SET"))
@@ -52,10 +53,10 @@ pub(super) async fn identity_statement(session: &mut Session, syntax: &Ast) -> R
                 },
                 _ => return Err(SqlError::new(SqlState::SYNTAX_ERROR, format!("syntax error in \"{syntax}\""))),
             };
-            let none = value == "none" || value == "default";
+            let (is_default, none) = (value == "default", value == NONE || value == "default");
             let local = matches!(scope, Some(ContextModifier::Local));
             match name.as_str() {
-                ROLE => set_role(session, (!none).then_some(value), local).await?,
+                ROLE => set_role(session, (!is_default).then_some(value), local).await?,
                 _ => set_session_user(session, (!none).then_some(value), local).await?,
             }
             Ok(Some("SET"))
@@ -105,25 +106,29 @@ pub(super) fn set_identity_by_name(
     };
     must_be_unrestricted(session, name)?;
     let snapshot = session.variables.last_catalog().cloned().ok_or_else(|| SqlError::internal("no catalog"))?;
-    change(session, &snapshot, value.filter(|value| *value != "none"), local).map(|()| true)
+    change(session, &snapshot, value.filter(|value| name == ROLE || *value != NONE), local).map(|()| true)
 }
 
 fn change_role(session: &mut Session, snapshot: &Snapshot, name: Option<&str>, local: bool) -> Result<()> {
     let user = session.variables.settings.identity().session;
     let role = match name {
-        None => None,
-        Some(name) => {
-            let role = named(&snapshot.roles, name)?;
-            let facts = snapshot.roles.facts();
-            let member = privilege::membership(facts, user, false).contains(&role);
-            if !member && !privilege::is_superuser(facts, user) {
-                return Err(SqlError::new(DENIED, format!("permission denied to set role \"{name}\"")));
-            }
-            Some(role)
-        }
+        None => session.variables.first_role(&snapshot.roles, user),
+        Some(name) => allowed_role(&snapshot.roles, user, name)?,
     };
     session.variables.set_identity(Identity { session: user, role }, local, &snapshot.roles);
     Ok(())
+}
+
+/// Returns the role that a value of the setting `role` names; `None` for `none`. 42501 unless `user` may take it.
+pub(super) fn allowed_role(roles: &RoleSet, user: RoleId, name: &str) -> Result<Option<RoleId>> {
+    if name == NONE {
+        return Ok(None);
+    }
+    let (role, facts) = (named(roles, name)?, roles.facts());
+    if !privilege::membership(facts, user, false).contains(&role) && !privilege::is_superuser(facts, user) {
+        return Err(SqlError::new(DENIED, format!("permission denied to set role \"{name}\"")));
+    }
+    Ok(Some(role))
 }
 
 async fn set_session_user(session: &mut Session, name: Option<String>, local: bool) -> Result<()> {
@@ -138,7 +143,8 @@ fn change_session_user(session: &mut Session, snapshot: &Snapshot, name: Option<
     if user != own && !privilege::is_superuser(snapshot.roles.facts(), own) {
         return Err(SqlError::new(DENIED, "permission denied to set session authorization"));
     }
-    session.variables.set_identity(Identity { session: user, role: None }, local, &snapshot.roles);
+    let role = session.variables.first_role(&snapshot.roles, user).filter(|_| name.is_none());
+    session.variables.set_identity(Identity { session: user, role }, local, &snapshot.roles);
     Ok(())
 }
 

@@ -11,15 +11,14 @@ use sqlparser::ast;
 
 use super::{Ending, Portal, Session, Startup, Step, program::Lent, run::run_transactional, state::failed_block};
 use crate::{
+    backup::Adopter,
     catalog::store::BuildId,
     ddl::job::{self, Job},
     error::{Result, SqlError, SqlState},
     shared::{Database, database::may_succeed_later},
 };
 
-/// How often each gateway looks for jobs whose gateway is gone.
-const LOOK_EVERY: Duration = Duration::from_secs(10);
-/// Such jobs that a gateway does at the same time.
+/// Jobs of other gateways that a gateway does at the same time.
 const ADOPTED_MAX: usize = 8;
 
 /// Whether a statement leaves a job to be done after its transaction.
@@ -76,16 +75,20 @@ async fn run_job(session: &mut Session, job: &Job) -> Result<()> {
 pub(super) async fn adopt_jobs(database: Weak<Database>) {
     // Each job that runs has a reference.
     let running = Arc::new(());
+    let mut backups = Adopter::default();
     loop {
         let Some(strong) = database.upgrade() else { return };
-        let runtime = Arc::clone(&strong.client.runtime);
+        let (runtime, interval) = (Arc::clone(&strong.client.runtime), strong.options.adopt_interval);
         if let Err(error) = resume_all(&strong, &running).await {
             tracing::warn!(%error, "looking for jobs that other gateways have left: trying again later");
         }
+        if let Err(error) = backups.look(&strong).await {
+            tracing::warn!(%error, "looking for continuous backups that no gateway is at: trying again later");
+        }
         drop(strong);
         // Gateways that start together spread out.
-        let jitter = Duration::from_millis(runtime.random_u64() % LOOK_EVERY.as_millis() as u64);
-        runtime.sleep(LOOK_EVERY / 2 + jitter).await;
+        let jitter = Duration::from_millis(runtime.random_u64() % (interval.as_millis() as u64).max(1));
+        runtime.sleep(interval / 2 + jitter).await;
     }
 }
 
@@ -110,25 +113,21 @@ async fn resume(database: &Arc<Database>, id: BuildId) -> Result<()> {
     let home = database.catalog.latest().and_then(|all| all.databases.get(all.home_of(id.table.0)?).cloned());
     let mut session = Session::new(Arc::clone(database), Startup::of_system(home.unwrap_or_default()))?;
     let job = Job { id, eval: session.environment().await?.eval };
-    let done = match select(pin!(run_job(&mut session, &job)), pin!(until_unwanted(database, &job))).await {
-        Either::Left((done, _)) => Some(done),
-        Either::Right(_) => None,
-    };
-    match done {
-        Some(Err(error)) if !may_succeed_later(&error) => {
+    match select(pin!(run_job(&mut session, &job)), pin!(until_unwanted(database, &job))).await {
+        Either::Left((Err(error), _)) if !may_succeed_later(&error) => {
             // Whoever wanted it is not there to be told.
             tracing::warn!(%error, table = id.table.0, index = id.index, "the job has failed");
-            job.give_up(database).await
         }
-        Some(done) => done,
-        None => job.give_up(database).await,
+        Either::Left((done, _)) => return done,
+        Either::Right(_) => {}
     }
+    job.give_up(database).await
 }
 
 /// No client is there to cancel an adopted job whose function does not return: dropping what it builds does.
 async fn until_unwanted(database: &Database, job: &Job) {
     loop {
-        database.client.runtime.sleep(LOOK_EVERY).await;
+        database.client.runtime.sleep(database.options.adopt_interval).await;
         if let Ok(false) = job.is_wanted(database).await {
             return;
         }

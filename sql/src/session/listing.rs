@@ -40,7 +40,8 @@ pub(crate) fn count_call(
     started: Monotonic,
     outcome: &Result<Step>,
 ) {
-    let runtime = &session.database.client.runtime;
+    let (runtime, retries) = (&session.database.client.runtime, session.repetitions.take_retries());
+    session.stopwatch.add_retries(retries);
     session.database.statistics.record(Call {
         caller: Caller { role: session.activity.role, database: session.activity.database.oid },
         text: &portal.prepared.statement.text,
@@ -52,7 +53,7 @@ pub(crate) fn count_call(
             _ => 0,
         },
         error: outcome.as_ref().err().map(SqlError::state),
-        retries: session.repetitions.take_retries(),
+        retries,
         plan: portal.prepared.plan(),
         at: runtime.wall_micros(),
     });

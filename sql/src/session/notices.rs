@@ -11,9 +11,16 @@ const NOTICE_BYTES_MAX: usize = 32 << 20;
 
 #[derive(Default)]
 pub(super) struct Notices {
-    queued: Vec<Notice>,
+    queued: Vec<Queued>,
     /// Bytes that RAISE has queued during the client's current statement.
     raised_bytes: usize,
+}
+
+enum Queued {
+    /// `client_min_messages` has let it through when it arose: a function may change that setting for a while.
+    Wanted(Notice),
+    /// It is about the client's statement itself, and the setting decides when that has ended.
+    Pending(Notice),
 }
 
 impl Notices {
@@ -22,28 +29,29 @@ impl Notices {
     }
 
     pub(super) fn warn(&mut self, state: SqlState, message: impl Into<String>) {
-        self.queued.push(Notice { severity: "WARNING", error: SqlError::new(state, message) });
+        self.queued.push(Queued::Pending(Notice { severity: "WARNING", error: SqlError::new(state, message) }));
     }
 
     /// Tells of identifiers that were too long.
     pub(super) fn tell_truncated(&mut self, identifiers: &[String]) {
         for name in identifiers {
             let message = format!("identifier \"{name}\" will be truncated to \"{}\"", truncate_name(name));
-            self.queued.push(Notice { severity: "NOTICE", error: SqlError::new(SqlState("42622"), message) });
+            let error = SqlError::new(SqlState("42622"), message);
+            self.queued.push(Queued::Pending(Notice { severity: "NOTICE", error }));
         }
     }
 
-    pub(super) fn extend(&mut self, notices: Vec<Notice>) {
-        self.queued.extend(notices);
+    pub(super) fn extend(&mut self, notices: Vec<Notice>, settings: &Settings) {
+        self.queued.extend(notices.into_iter().filter(|notice| is_wanted(notice, settings)).map(Queued::Wanted));
     }
 
     /// Queues a notice of RAISE, unless those of this statement already fill their buffer.
-    pub(super) fn raise(&mut self, notice: Notice) {
-        if self.raised_bytes > NOTICE_BYTES_MAX {
+    pub(super) fn raise(&mut self, notice: Notice, settings: &Settings) {
+        if self.raised_bytes > NOTICE_BYTES_MAX || !is_wanted(&notice, settings) {
             return;
         }
         self.raised_bytes += notice.size_bytes();
-        self.queued.push(notice);
+        self.queued.push(Queued::Wanted(notice));
         if self.raised_bytes > NOTICE_BYTES_MAX {
             self.warn(SqlState::PROGRAM_LIMIT_EXCEEDED, "further notices of this statement are dropped");
         }
@@ -61,10 +69,16 @@ impl Notices {
 
     /// Empties the queue, and returns the notices that `client_min_messages` lets through.
     pub(super) fn take(&mut self, settings: &Settings) -> Vec<Notice> {
-        let least = || severity_rank(settings.get("client_min_messages"));
-        self.queued.retain(|notice| severity_rank(&notice.severity.to_ascii_lowercase()) >= least());
-        std::mem::take(&mut self.queued)
+        let wanted = |queued| match queued {
+            Queued::Wanted(notice) => Some(notice),
+            Queued::Pending(notice) => is_wanted(&notice, settings).then_some(notice),
+        };
+        std::mem::take(&mut self.queued).into_iter().filter_map(wanted).collect()
     }
+}
+
+fn is_wanted(notice: &Notice, settings: &Settings) -> bool {
+    severity_rank(&notice.severity.to_ascii_lowercase()) >= severity_rank(settings.get("client_min_messages"))
 }
 
 /// The order of `client_min_messages`.

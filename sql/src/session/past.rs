@@ -41,11 +41,6 @@ pub(super) async fn begin_in_the_past(session: &mut Session, time: &ast::Expr) -
 
 /// Makes the current transaction, which has not looked at anything yet, one of the past.
 pub(super) async fn move_to_the_past(session: &mut Session, moment: Moment<'_>) -> Result<()> {
-    if matches!(moment, Moment::Snapshot(_))
-        && session.transaction().is_some_and(|transaction| !transaction.characteristics.read_only)
-    {
-        return Err(SqlError::unsupported("SET TRANSACTION SNAPSHOT in a transaction that is not READ ONLY"));
-    }
     let unused =
         session.transaction().is_some_and(|transaction| !transaction.used && transaction.savepoints.is_empty());
     if !unused {

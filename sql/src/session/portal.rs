@@ -62,6 +62,10 @@ pub struct Prepared {
 }
 
 impl Prepared {
+    pub fn statement(&self) -> &Statement {
+        &self.statement
+    }
+
     /// The plan of the last execution.
     pub(super) fn plan(&self) -> Option<Arc<plan::Statement>> {
         self.planned.lock().as_ref().map(|planned| Arc::clone(&planned.statement))
@@ -95,6 +99,7 @@ impl Planned {
             && self.snapshot.has_rights_of(&catalog.snapshot)
             // A new function may suit a call better than the one that was chosen.
             && Arc::ptr_eq(&self.snapshot.routines, &catalog.snapshot.routines)
+            && self.snapshot.publications.is_same(&catalog.snapshot.publications)
             && self.relations.iter().all(|oid| self.snapshot.shares(&catalog.snapshot, *oid))
             && self.mentions.iter().all(means_the_same);
         holds.then(|| Planned { snapshot: Arc::clone(&catalog.snapshot), foresight: OnceLock::new(), ..self.clone() })

@@ -18,6 +18,7 @@ use super::{
     job::change_with_job,
     listen::signal_statement,
     named::{execute_named, prepare_named},
+    operation::operate,
     portal::{Planned, Run, Running},
     prepare::current_plan,
     program::{Lent, call_procedure, do_statement, inherited_view},
@@ -31,7 +32,7 @@ use super::{
 use crate::{
     error::{Notice, Result, SqlError, SqlState},
     exec::{self, routine::Routines},
-    parse::Body,
+    parse::{Body, OwnStatement},
     plan::Writing,
     types::{DataType, Row, Value, row_bytes, to_text},
 };
@@ -113,6 +114,11 @@ pub(super) async fn execute_portal(
         (_, body) => {
             if let Some(statement) = body.transfer() {
                 return Box::pin(transfer(session, portal, statement)).await;
+            }
+            if let Body::Own(own) = body
+                && let OwnStatement::Operation(operation) = **own
+            {
+                return Box::pin(operate(session, portal, operation)).await;
             }
             if let Some(place) = Place::of(body) {
                 Box::pin(turn_into_cursor(session, &place.name())).await?;
@@ -351,7 +357,8 @@ pub(super) async fn advance_plan(session: &mut Session, portal: &mut Portal, max
         transaction.txn.resume_statement(current);
     }
     for warning in session.resources.locks.take_warnings() {
-        session.notices.raise(Notice { severity: "WARNING", error: SqlError::new(SqlState("01000"), warning) });
+        let error = SqlError::new(SqlState("01000"), warning);
+        session.notices.raise(Notice { severity: "WARNING", error }, &session.variables.settings);
     }
     let (rows, ended) = gathered?;
     let database = Arc::clone(&session.database);

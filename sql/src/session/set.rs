@@ -11,8 +11,8 @@ use crate::{
     error::{Result, SqlError, SqlState},
     names::{fold, quote_identifier},
     settings,
+    settings::PendingSetting,
     types::{DataType, FormatOptions, Row, Value, decode_text, timezone},
-    views::functions::PendingSetting,
 };
 
 pub(super) fn set_variable(session: &mut Session, set: &Set) -> Result<()> {

@@ -278,6 +278,8 @@ impl Transaction {
     pub(super) fn release(&mut self, name: &str) -> bool {
         let Some(position) = self.find_savepoint(name) else { return false };
         self.txn.release(self.savepoints[position].mark);
+        // Unlike other settings, READ ONLY ends with the subtransaction that has set it.
+        self.characteristics = self.savepoints[position].characteristics;
         self.savepoints.truncate(position);
         self.changes.release(position);
         self.cursors.values_mut().for_each(|cursor| cursor.depth = cursor.depth.min(position));

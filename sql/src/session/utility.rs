@@ -37,19 +37,23 @@ pub(super) fn classify(body: &Body) -> Class {
             return match &**own {
                 OwnStatement::Transaction(_) => Class::Control,
                 OwnStatement::Maintenance { .. }
+                | OwnStatement::DropAbsent(_)
                 | OwnStatement::AlterSequence(_)
                 | OwnStatement::UnloggedSequence(_)
                 | OwnStatement::AlterIdentity(_)
                 | OwnStatement::ConcurrentDrop(_)
                 | OwnStatement::Materialized(_)
                 | OwnStatement::TransferLeader { .. }
+                | OwnStatement::CheckRange(_)
                 | OwnStatement::AlterExtension { .. }
                 | OwnStatement::Comment(_)
                 | OwnStatement::Schema(_)
                 | OwnStatement::Move { .. }
+                | OwnStatement::Operation(_)
                 | OwnStatement::Role(_)
                 | OwnStatement::Type(_)
                 | OwnStatement::Database(_)
+                | OwnStatement::Publication(_)
                 | OwnStatement::Routine(_) => Class::Transactional,
             };
         }

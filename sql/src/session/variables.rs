@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use auth::privilege::{self, Privileges, RoleId};
 use parking_lot::Mutex;
 
-use super::identity::{ROLE, SESSION};
+use super::identity::{ROLE, SESSION, allowed_role};
 use crate::{
     access::schema_held,
     catalog::{RoleSet, SessionCatalog, Snapshot, snapshot::TEMPORARY, system::is_system_schema},
@@ -13,9 +13,10 @@ use crate::{
     expr::Seeded,
     parse::Level,
     settings::{Characteristics, Identity, Settings},
+    settings::{PendingSetting, SettingChanges},
     shared::{Database, activity::Activity},
     types::{FormatOptions, SessionView},
-    views::functions::{PendingSetting, SessionFunctions},
+    views::functions::SessionFunctions,
 };
 
 const INVALID_AUTHORIZATION: SqlState = SqlState("28000");
@@ -26,8 +27,10 @@ pub(super) struct Variables {
     pub settings: Settings,
     pub seeded: Arc<Seeded>,
     /// Settings changed by functions (`set_config`) of the running statement.
-    pending_settings: Arc<Mutex<Vec<PendingSetting>>>,
+    changes: Arc<Mutex<SettingChanges>>,
     temporary_schema: Option<String>,
+    /// The name of the role that the session began as, and that RESET ROLE returns to.
+    first_role: Option<String>,
     view: Option<View>,
     /// The result of `format_options`, and the generation of the settings that it was made from.
     formats: Mutex<Option<(u64, FormatOptions)>>,
@@ -48,8 +51,9 @@ impl Variables {
             activity,
             settings,
             seeded: Arc::default(),
-            pending_settings: Arc::default(),
+            changes: Arc::default(),
             temporary_schema: None,
+            first_role: None,
             view: None,
             formats: Mutex::default(),
         };
@@ -70,7 +74,7 @@ impl Variables {
     /// The functions that look into `catalog` or change settings.
     pub(super) fn functions(&self, catalog: SessionCatalog) -> SessionFunctions {
         let quotes_all = self.settings.is_on("quote_all_identifiers");
-        SessionFunctions::new(Arc::clone(&self.database), catalog, Arc::clone(&self.pending_settings), quotes_all)
+        SessionFunctions::new(Arc::clone(&self.database), catalog, Arc::clone(&self.changes), quotes_all)
     }
 
     fn bare_view(&self) -> SessionView {
@@ -89,6 +93,7 @@ impl Variables {
             backend_pid: self.activity.pid,
             time_zone: self.settings.get("TimeZone").to_owned(),
             settings: settings.collect(),
+            generation: self.settings.generation(),
         }
     }
 
@@ -175,11 +180,18 @@ impl Variables {
 
     /// What `set_config` has asked for since the last call.
     pub(super) fn take_pending_settings(&self) -> Vec<PendingSetting> {
-        std::mem::take(&mut *self.pending_settings.lock())
+        std::mem::take(&mut self.changes.lock().pending)
     }
 
     pub(super) fn forget_pending_settings(&self) {
-        self.pending_settings.lock().clear();
+        self.changes.lock().pending.clear();
+    }
+
+    /// Shows the statements that are under way what a function has set, which was called at this generation of the settings.
+    pub(super) fn publish_since(&self, generation: u64) {
+        if self.settings.generation() != generation {
+            self.changes.lock().after_call = Some(self.bare_view());
+        }
     }
 
     /// Changes the roles that the session works for; if `local`, until the transaction ends.
@@ -202,12 +214,31 @@ impl Variables {
         Ok(())
     }
 
-    /// Whoever has signed in is who the session works for again.
+    /// Takes the role that the setting `role` names at start-up. Errors are those of SET ROLE.
+    pub(super) fn begin_as(&mut self, name: String) -> Result<()> {
+        let snapshot = self.database.catalog.latest().ok_or_else(|| SqlError::internal("no catalog"))?;
+        let session = self.activity.role;
+        let role = allowed_role(&snapshot.roles, session, &name)?;
+        self.set_identity(Identity { session, role }, false, &snapshot.roles);
+        self.first_role = Some(name);
+        Ok(())
+    }
+
+    /// The role that RESET ROLE gives to `user`: the one that the session began as, if that is still allowed.
+    pub(super) fn first_role(&self, roles: &RoleSet, user: RoleId) -> Option<RoleId> {
+        allowed_role(roles, user, self.first_role.as_deref()?).ok()?
+    }
+
+    /// Whoever has signed in is who the session works for again, in the role that it began as.
     pub(super) fn reset_identity(&mut self) {
         let identity = Identity { session: self.activity.role, role: None };
         // By the name of the sign-in, until the next statement looks into the catalog.
         let (user, superuser) = (&self.activity.user, self.activity.client.superuser);
         self.settings.set_identity(identity, false, &|_| (user.clone(), superuser));
+        if let Some(snapshot) = self.first_role.as_ref().and_then(|_| self.database.catalog.latest()) {
+            let role = self.first_role(&snapshot.roles, identity.session);
+            self.set_identity(Identity { role, ..identity }, false, &snapshot.roles);
+        }
     }
 
     /// The name of the role that is acting, as it was seen last.

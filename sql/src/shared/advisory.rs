@@ -113,6 +113,9 @@ impl AdvisoryLocks {
             Act::Unlock => self.unlock(lock, function.shared).await,
             Act::UnlockAll => true,
         };
+        if done && matches!(function.act, Act::Lock { .. } | Act::LockInTransaction { .. }) {
+            txn.catch_up_for_next_statement();
+        }
         Ok(if function.returns() == DataType::VOID { Value::text("") } else { Value::Bool(done) })
     }
 

@@ -43,11 +43,18 @@ pub struct BackupOptions {
     pub file_bytes: usize,
     /// How often a backup writes down how far it has come.
     pub checkpoint_every: Duration,
+    /// So many incremental backups of a continuous one are compacted into one; at least two.
+    pub compaction_fan_in: usize,
 }
 
 impl Default for BackupOptions {
     fn default() -> BackupOptions {
-        BackupOptions { archives: None, file_bytes: 4 << 20, checkpoint_every: Duration::from_secs(5) }
+        BackupOptions {
+            archives: None,
+            file_bytes: 4 << 20,
+            checkpoint_every: Duration::from_secs(5),
+            compaction_fan_in: 32,
+        }
     }
 }
 

@@ -10,7 +10,7 @@ use std::{
 };
 
 use auth::{audit::Record, privilege::RoleId};
-use base::TxnId;
+use base::{TxnId, trace::Tracer};
 use parking_lot::Mutex;
 use txn::{LockMode, Txn, TxnClient, WaitPolicy};
 
@@ -19,6 +19,7 @@ use super::{
     archive::{BackupOptions, Transfers},
     cache::CatalogCache,
     conflict_statistics::ConflictStatistics,
+    history::History,
     notification::Listeners,
     presence::Presence,
     sequence::SequenceCache,
@@ -55,6 +56,10 @@ pub struct Options {
     pub temp_files_max: usize,
     /// How long versions of the past are kept; also how long the key space of a dropped table stays.
     pub retention: Duration,
+    /// How long they are kept at most for a replication slot, a backup or a restore that needs them.
+    pub retention_max: Duration,
+    /// How often each gateway looks for jobs whose gateway is gone; also how long the lease on a continuous backup lasts.
+    pub adopt_interval: Duration,
     /// How often each gateway looks for garbage. `None`: never.
     pub garbage_interval: Option<Duration>,
     /// Attempts of a request that meets serialization failures or deadlocks.
@@ -70,6 +75,8 @@ pub struct Options {
     pub security: Security,
     /// How views name this gateway; most often its address.
     pub gateway: String,
+    /// Without one no statement is traced.
+    pub tracer: Option<Arc<Tracer>>,
     pub faults: Faults,
 }
 
@@ -84,6 +91,10 @@ pub struct Faults {
     pub skip_comparison: bool,
     /// ROLLBACK TO keeps what was written since the savepoint.
     pub drop_savepoint_undo: bool,
+    /// Garbage is collected whoever still needs it.
+    pub ignore_holds: bool,
+    /// The compaction of incremental backups leaves out tombstones.
+    pub compact_away_deletions: bool,
     /// A statement that has the words "planted panic" in its text panics while it runs.
     pub panic_while_running: bool,
 }
@@ -96,6 +107,8 @@ impl Default for Options {
             scratch: Arc::new(InMemory::default()),
             temp_files_max: usize::MAX,
             retention: Duration::from_secs(4 * 3600),
+            retention_max: Duration::from_secs(24 * 3600),
+            adopt_interval: Duration::from_secs(10),
             garbage_interval: Some(Duration::from_secs(300)),
             attempts_max: 12,
             repeat_time_max: Duration::from_secs(10),
@@ -105,6 +118,7 @@ impl Default for Options {
             security: Security::default(),
             faults: Faults::default(),
             gateway: "gateway".into(),
+            tracer: None,
         }
     }
 }
@@ -123,6 +137,7 @@ pub struct Database {
     pub(crate) listeners: Arc<Listeners>,
     refusals: Arc<Backlog>,
     pub(crate) statistics: Statistics,
+    pub(crate) history: History,
     pub(crate) conflicts: ConflictStatistics,
     pub(crate) transfers: Transfers,
     sessions: Mutex<BTreeMap<i32, Arc<Activity>>>,
@@ -139,6 +154,7 @@ impl Database {
             sequences: Arc::new(SequenceCache::new(client.clone())),
             listeners: Listeners::new(client.clone()),
             statistics: Statistics::default(),
+            history: History::new(client.clone()),
             conflicts: ConflictStatistics::default(),
             transfers: Transfers::default(),
             memory: MemoryPool::new(options.memory_bytes_max),
@@ -180,7 +196,12 @@ impl Database {
 
     /// Clears away what is due, once; the background job does so all the time.
     pub async fn collect_garbage(&self) -> Result<()> {
-        crate::shared::garbage::collect(&self.client, self.options.retention).await
+        crate::shared::garbage::collect(self).await
+    }
+
+    /// Adds this gateway's latest statements to `locus.statement_history` for all others. Asks nothing of the cluster if there were none.
+    pub async fn save_history(&self) -> Result<()> {
+        self.history.save().await
     }
 
     pub(crate) fn register(&self, activity: Arc<Activity>) {

@@ -5,32 +5,28 @@
 //! cleared that were dropped before it; then versions are dropped. A transaction that is decided by its key in a table that was
 //! dropped since is thus decided before that key is gone.
 
-use std::{slice, time::Duration};
+use std::slice;
 
 use base::{IndexId, Span, TableId, Timestamp};
 use bytes::Bytes;
 use txn::{LockMode, Settled, Txn, TxnClient, WaitPolicy};
 
-use super::{cache::CHANGES_KEPT_MILLIS, notification};
+use super::{Database, cache::CHANGES_KEPT_MILLIS, holds, notification};
 use crate::{
     catalog::store::{self, Garbage},
     error::{Result, SqlError},
 };
 
-/// The least retention, in operations that take as long as they may. Who has lost the answer to a commit looks for its traces during two
-/// of them, and their timestamp may be older than the commit by a third.
-const OPERATIONS_MIN: u32 = 4;
-
 /// A build that has not ended after so long, and whose lock nobody holds, is one of a dead gateway.
 const BUILD_MILLIS_MAX: u64 = 600_000;
 
-/// Clears what was dropped, and drops what was replaced, before the retention.
-pub async fn collect(client: &TxnClient, retention: Duration) -> Result<()> {
-    let retention = retention.max(client.options.operation_timeout * OPERATIONS_MIN);
+/// Clears what was dropped, and drops what was replaced, before the retention and before all that is held (`holds`).
+pub async fn collect(database: &Database) -> Result<()> {
+    let client = &database.client;
     let mut txn = client.begin();
     let now = txn.stamp().await?.timestamp;
     txn.rollback().await;
-    let below = Timestamp::from_millis(now.millis().saturating_sub(retention.as_millis() as u64));
+    let below = holds::collectable_below(database, now).await?;
     if below == Timestamp::ZERO {
         return Ok(());
     }
@@ -90,7 +86,8 @@ async fn clear_space(client: &TxnClient, settled: &Settled, key: Bytes, space: S
         (txn, is_due) = (next, true);
     }
     if is_due {
-        client.clear_span(settled, space).await?;
+        client.clear_span(settled, space.clone()).await?;
+        client.unsplit(space).await?;
         txn.delete(key, false)?;
         txn.commit().await?;
     } else {

@@ -18,7 +18,7 @@ use futures::lock::Mutex as AsyncMutex;
 use parking_lot::Mutex;
 use txn::{LockMode, Stamp, Txn, TxnClient, WaitPolicy};
 
-use super::{advisory::AdvisoryLocks, signals::Signals, size::Ranges};
+use super::{advisory::AdvisoryLocks, signals::Signals, size::Ranges, slots::Slots};
 use crate::{
     access,
     catalog::{
@@ -27,7 +27,7 @@ use crate::{
     },
     error::{Result, SqlError, SqlState},
     exec::Sequences,
-    expr::advisory::Advisory,
+    expr::{advisory::Advisory, slots::SlotFunction},
     plan::{Writing, size::Size},
     types::Value,
 };
@@ -329,6 +329,7 @@ pub struct StatementSequences {
     pub role: RoleId,
     /// What else of the session outlives its transactions.
     pub locks: Arc<AdvisoryLocks>,
+    pub slots: Arc<Slots>,
     /// Of the transaction.
     pub signals: Signals,
     /// See `Transaction::forbidden_writes`.
@@ -442,6 +443,10 @@ impl Sequences for StatementSequences {
         Ok(*self.memory.lock().transaction_number.insert(number))
     }
 
+    fn has_transaction_number(&self) -> bool {
+        self.memory.lock().transaction_number.is_some()
+    }
+
     async fn last_value(&self) -> Result<i64> {
         let memory = self.memory.lock();
         let value = memory.last.and_then(|id| memory.values.get(&id).copied());
@@ -453,6 +458,10 @@ impl Sequences for StatementSequences {
 
     async fn advisory(&self, function: Advisory, args: &[Value], txn: &mut Txn) -> Result<Value> {
         self.locks.call(function, args, txn).await
+    }
+
+    async fn slot(&self, function: SlotFunction, args: &[Value]) -> Result<Value> {
+        self.slots.call(function, args, (&self.catalog.snapshot, self.role)).await
     }
 
     fn notify(&self, channel: &str, payload: &str) -> Result<()> {

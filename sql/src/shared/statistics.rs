@@ -196,7 +196,7 @@ pub fn without_secrets(text: &Arc<str>) -> Arc<str> {
 pub fn fingerprint(text: &str) -> String {
     let mut normal =
         Normal { output: String::with_capacity(text.len().min(FINGERPRINT_BYTES_MAX)), ..Normal::default() };
-    normal.next = greatest_parameter(text) + 1;
+    normal.next = greatest_parameter(text).saturating_add(1);
     let mut rest = text;
     while !rest.is_empty() && normal.output.len() < FINGERPRINT_BYTES_MAX {
         rest = normal.take(rest);
@@ -281,7 +281,7 @@ impl Normal {
             }
         } else {
             let parameter = format!("${}", self.next);
-            self.next += 1;
+            self.next = self.next.saturating_add(1);
             self.put(&parameter);
         }
         self.constant_at = Some(self.output.len());

@@ -15,6 +15,7 @@ fn fingerprints() {
         ("select 'open", "select $1"),
         ("/* open", ""),
         ("select größe, 'ü' from \"ä\"", "select größe, $1 from \"ä\""),
+        ("select '$4294967295'", "select $4294967295"),
         ("", ""),
     ] {
         assert_eq!(fingerprint(text), expected, "{text}");

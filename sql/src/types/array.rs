@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
 
-use super::{DataType, Value};
+use super::{DataType, StoredType, Value};
 use crate::error::{Result, SqlError, SqlState};
 
 mod assign;
@@ -185,11 +185,12 @@ const WITH_LOWER: u32 = 1 << 31;
 
 impl Serialize for Array {
     fn serialize<S: Serializer>(&self, serializer: S) -> std::result::Result<S::Ok, S::Error> {
+        let StoredType(element) = self.element.into();
         if self.lower == 1 {
-            return (self.element.0, &self.values).serialize(serializer);
+            return (element, &self.values).serialize(serializer);
         }
         let lower = Value::Int4(self.lower);
-        (self.element.0 | WITH_LOWER, self.values.iter().chain([&lower]).collect::<Vec<_>>()).serialize(serializer)
+        (element | WITH_LOWER, self.values.iter().chain([&lower]).collect::<Vec<_>>()).serialize(serializer)
     }
 }
 
@@ -197,10 +198,10 @@ impl<'de> Deserialize<'de> for Array {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> std::result::Result<Array, D::Error> {
         let (element, mut values) = <(u32, Vec<Value>)>::deserialize(deserializer)?;
         if element & WITH_LOWER == 0 {
-            return Ok(Array::new(DataType(element), values));
+            return Ok(Array::new(StoredType(element).into(), values));
         }
         match values.pop() {
-            Some(Value::Int4(lower)) => Ok(Array { element: DataType(element & !WITH_LOWER), lower, values }),
+            Some(Value::Int4(lower)) => Ok(Array { element: StoredType(element & !WITH_LOWER).into(), lower, values }),
             _ => Err(D::Error::custom("an array lacks its lower bound")),
         }
     }

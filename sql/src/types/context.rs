@@ -27,6 +27,8 @@ pub struct SessionView {
     pub time_zone: String,
     /// By lower-case name.
     pub settings: std::collections::BTreeMap<String, String>,
+    /// Grows with each change of the settings.
+    pub generation: u64,
 }
 
 impl SessionView {
@@ -57,8 +59,8 @@ pub trait CatalogFunctions: Send + Sync {
     /// Output of the `reg*` types: qualified and quoted where needed; `None`: unknown, print the number.
     fn object_name(&self, ty: DataType, oid: u32) -> Option<String>;
 
-    /// The value that `set_config` has given a setting within the running statement; `name` is in lower case.
-    fn pending_setting(&self, name: &str) -> Option<String>;
+    /// The value of a setting, if `set_config` or a function may have changed it since `session` was made; `name` is in lower case.
+    fn newer_setting(&self, name: &str, session: &SessionView) -> Option<String>;
 
     /// The types that users have made.
     fn types(&self) -> Arc<dyn UserTypes>;
@@ -69,16 +71,19 @@ pub trait CatalogFunctions: Send + Sync {
 pub struct ClientInfo {
     /// `None`: within this process.
     pub address: Option<std::net::IpAddr>,
+    pub port: Option<u16>,
     pub encrypted: bool,
     /// The gateway that it has reached. `None`: within this process.
     pub listener: Option<ListenerInfo>,
     pub factors: auth::Factors,
     pub superuser: bool,
+    /// It may send the commands of logical replication besides SQL.
+    pub is_replication: bool,
 }
 
-/// What the settings `port` and `ssl` show.
+/// What `inet_server_addr` and the settings `port` and `ssl` show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ListenerInfo {
-    pub port: u16,
+    pub address: std::net::SocketAddr,
     pub offers_tls: bool,
 }

@@ -52,7 +52,33 @@ pub use user::{UserType, UserTypes};
 
 /// A PostgreSQL type OID. Type modifiers (length, precision) are kept beside it where they matter.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, serde::Serialize, serde::Deserialize)]
+#[serde(from = "StoredType", into = "StoredType")]
 pub struct DataType(pub u32);
+
+/// The number of a type in rows, descriptors and backups. It is the OID, but for the types of extensions: they keep the numbers that
+/// were once their OIDs.
+#[derive(Clone, Copy, serde::Serialize, serde::Deserialize)]
+pub(crate) struct StoredType(pub u32);
+
+/// The stored number and the OID of each type of an extension, and of its array.
+const RENUMBERED: [(u32, u32); 4] = [
+    (9000, DataType::CITEXT.0),
+    (9001, DataType::CITEXT.0 + 1),
+    (9002, DataType::HSTORE.0),
+    (9003, DataType::HSTORE.0 + 1),
+];
+
+impl From<StoredType> for DataType {
+    fn from(StoredType(number): StoredType) -> DataType {
+        DataType(RENUMBERED.iter().find(|(stored, _)| *stored == number).map_or(number, |(_, oid)| *oid))
+    }
+}
+
+impl From<DataType> for StoredType {
+    fn from(DataType(number): DataType) -> StoredType {
+        StoredType(RENUMBERED.iter().find(|(_, oid)| *oid == number).map_or(number, |(stored, _)| *stored))
+    }
+}
 
 impl DataType {
     pub const BOOL: DataType = DataType(16);
@@ -95,13 +121,15 @@ impl DataType {
     pub const RECORD: DataType = DataType(2249);
     pub const VOID: DataType = DataType(2278);
     pub const UUID: DataType = DataType(2950);
+    pub const PG_LSN: DataType = DataType(3220);
     pub const JSONB: DataType = DataType(3802);
     pub const TSVECTOR: DataType = DataType(3614);
     pub const TSQUERY: DataType = DataType(3615);
     pub const REFCURSOR: DataType = DataType(1790);
-    /// Types of extensions. PostgreSQL numbers them as it creates them; clients ask `pg_type`.
-    pub const CITEXT: DataType = DataType(9000);
-    pub const HSTORE: DataType = DataType(9002);
+    /// Types of extensions. PostgreSQL numbers them as it creates them, and drivers ask `pg_type` only about OIDs in the range of
+    /// users. These are far above what the counter of OIDs reaches, and below those of `user`.
+    pub const CITEXT: DataType = DataType(1_000_000_000);
+    pub const HSTORE: DataType = DataType(1_000_000_002);
     pub const REGCONFIG: DataType = DataType(3734);
     pub const REGDICTIONARY: DataType = DataType(3769);
     pub const REGOPERATOR: DataType = DataType(2204);

@@ -35,6 +35,10 @@ pub fn find_type(text: &str, find_user_type: FindUserType<'_>) -> Result<(DataTy
     let (name, arguments) = split_arguments(rest).ok_or_else(unknown)?;
     let user_made = || user::parse_reference(&name).or_else(|| find_qualified(&name, find_user_type));
     let (ty, default_typmod) = by_sql_name(&name).or_else(|| Some((user_made()?, -1))).ok_or_else(unknown)?;
+    let (ty, arguments) = match arguments[..] {
+        [bits] if name.eq_ignore_ascii_case("float") => (float_type(bits)?, Vec::new()),
+        _ => (ty, arguments),
+    };
     let typmod = match (&arguments[..], interval_mask(default_typmod)) {
         ([], _) => default_typmod,
         // `interval day to second(2)`: both the fields and the precision are the modifier.
@@ -46,6 +50,17 @@ pub fn find_type(text: &str, find_user_type: FindUserType<'_>) -> Result<(DataTy
         return Ok((ty, typmod));
     }
     Ok((ty.array().ok_or_else(unknown)?, typmod))
+}
+
+/// `float(bits)`: the smaller of the types whose mantissa has so many bits.
+fn float_type(bits: i32) -> Result<DataType> {
+    let limit = match bits {
+        ..1 => "at least 1 bit",
+        1..=24 => return Ok(DataType::FLOAT4),
+        25..=53 => return Ok(DataType::FLOAT8),
+        _ => "less than 54 bits",
+    };
+    Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, format!("precision for type float must be {limit}")))
 }
 
 fn find_qualified(name: &str, find_user_type: FindUserType<'_>) -> Option<DataType> {
@@ -107,9 +122,12 @@ fn by_sql_name(name: &str) -> Option<(DataType, i32)> {
         "real" | "float4" => DataType::FLOAT4,
         "double precision" | "float8" | "float" => DataType::FLOAT8,
         "decimal" | "dec" | "numeric" => DataType::NUMERIC,
-        "character varying" | "char varying" | "varchar" | "national character varying" | "nchar varying" => {
-            DataType::VARCHAR
-        }
+        "character varying"
+        | "char varying"
+        | "varchar"
+        | "national character varying"
+        | "national char varying"
+        | "nchar varying" => DataType::VARCHAR,
         // Without a length, CHAR is one character long.
         "character" | "char" | "nchar" | "national character" | "national char" => return Some((DataType::BPCHAR, 5)),
         "time" | "time without time zone" => DataType::TIME,
@@ -197,8 +215,6 @@ pub fn type_modifier(ty: DataType, arguments: &[i32]) -> Result<i32> {
             Ok((*precision).min(6))
         }
         (DataType::INTERVAL, [precision]) => Ok(ANY_FIELDS << 16 | interval_precision(*precision)?),
-        // FLOAT(n) chooses the type by n; both have no modifier.
-        (DataType::FLOAT8, [_]) => Ok(-1),
         _ => Err(SqlError::new(SqlState::SYNTAX_ERROR, format!("type modifier is not allowed for type \"{ty}\""))),
     }
 }

@@ -68,6 +68,7 @@ const BASE: &[Line] = &[
     (4089, "regnamespace","regnamespace",                'N', false,  4, 4090),
     (4096, "regrole",     "regrole",                     'N', false,  4, 4097),
     (2950, "uuid",        "uuid",                        'U', false, 16, 2951),
+    (3220, "pg_lsn",      "pg_lsn",                      'U', false,  8, 3221),
     (3802, "jsonb",       "jsonb",                       'U', false, -1, 3807),
     (4072, "jsonpath",    "jsonpath",                    'U', false, -1, 4073),
     (3614, "tsvector",    "tsvector",                   'U', false, -1, 3643),
@@ -86,8 +87,8 @@ const BASE: &[Line] = &[
     (4534, "tstzmultirange","tstzmultirange",             'R', false, -1, 6153),
     (4535, "datemultirange","datemultirange",             'R', false, -1, 6155),
     (4536, "int8multirange","int8multirange",             'R', false, -1, 6157),
-    (9000, "citext",      "citext",                      'S', false, -1, 9001),
-    (9002, "hstore",      "hstore",                      'U', false, -1, 9003),
+    (DataType::CITEXT.0, "citext", "citext",             'S', false, -1, DataType::CITEXT.0 + 1),
+    (DataType::HSTORE.0, "hstore", "hstore",             'U', false, -1, DataType::HSTORE.0 + 1),
     // Pseudo-types.
     (2249, "record",      "record",                      'P', false, -1, 2287),
     (2278, "void",        "void",                        'P', false,  4, 0),

@@ -22,12 +22,6 @@ pub fn encode_text(value: &Value, ty: DataType, options: &FormatOptions, out: &m
         Value::Int4(value) => write_integer(i64::from(*value), out),
         Value::Int8(value) => write_integer(*value, out),
         Value::Bool(value) => out.put_u8(if *value { b't' } else { b'f' }),
-        // Any byte, even one that is no UTF-8 by itself, goes out as it is.
-        Value::Char(byte) => {
-            if *byte != 0 {
-                out.put_u8(*byte);
-            }
-        }
         other => {
             let mut text = String::new();
             write_text(other, ty, options, &mut text);
@@ -163,10 +157,12 @@ fn write_bytea(bytes: &[u8], escape: bool, out: &mut String) {
 
 fn write_oid(oid: u32, ty: DataType, options: &FormatOptions, out: &mut String) {
     if ty == DataType::REGTYPE {
-        let shown = options.types.as_ref().and_then(|types| types.type_name(DataType(oid)));
-        match (shown, registry::get(DataType(oid))) {
+        // A row may hold the OID that a type of an extension once had.
+        let named = DataType::from(super::StoredType(oid));
+        let shown = options.types.as_ref().and_then(|types| types.type_name(named));
+        match (shown, registry::get(named)) {
             (Some(name), _) => return out.push_str(&name),
-            (None, Some(_)) => return out.push_str(&format_type(DataType(oid), -1)),
+            (None, Some(_)) => return out.push_str(&format_type(named, -1)),
             (None, None) if oid == 0 => return out.push('-'),
             (None, None) => {}
         }
@@ -206,7 +202,7 @@ pub fn decode_text(text: &str, ty: DataType, typmod: i32, options: &FormatOption
         DataType::JSON => json::parse_json(text)?,
         DataType::JSONB => Value::Jsonb(json::parse_jsonb(text)?),
         DataType::JSONPATH => Value::JsonPath(json::path::Path::parse(text)?),
-        DataType::INTERNAL_CHAR => Value::Char(text.as_bytes().first().copied().unwrap_or(0)),
+        DataType::INTERNAL_CHAR => Value::Char(internal_char(text)),
         DataType::BYTEA => Value::Bytea(parse_bytea(text)?.into()),
         DataType::DATE => Value::Date(datetime::parse_date(text, options)?),
         DataType::TIME => Value::Time(datetime::parse_time(text, options)?),
@@ -429,5 +425,15 @@ pub fn check_utf8(bytes: &[u8]) -> Result<&str> {
             };
             Err(invalid(&bytes[start..(start + announced).min(bytes.len())]))
         }
+    }
+}
+
+/// Reads a `"char"`: the first byte, or the one that `\ooo` stands for.
+pub(crate) fn internal_char(text: &str) -> u8 {
+    match text.as_bytes() {
+        [b'\\', digits @ ..] if digits.len() == 3 && digits.iter().all(|digit| (b'0'..=b'7').contains(digit)) => {
+            digits.iter().fold(0, |byte, digit| byte << 3 | (digit - b'0'))
+        }
+        other => other.first().copied().unwrap_or(0),
     }
 }

@@ -50,10 +50,9 @@ fn posix(name: &str) -> Option<TimeZone> {
         Some(digits) => (1, digits),
         None => (-1, offset.strip_prefix('+').unwrap_or(offset)),
     };
-    let mut parts = digits.split(':').map(|part| {
-        let digits = part.bytes().all(|byte| byte.is_ascii_digit()) && (1..=3).contains(&part.len());
-        digits.then(|| part.parse::<i32>().ok()).flatten()
-    });
+    let mut parts = digits
+        .split(':')
+        .map(|part| part.bytes().all(|byte| byte.is_ascii_digit()).then(|| part.parse::<i32>().ok()).flatten());
     let hours = parts.next()??;
     let (minutes, seconds) = (parts.next().unwrap_or(Some(0))?, parts.next().unwrap_or(Some(0))?);
     let valid = hours < 168 && minutes < 60 && seconds < 60 && parts.next().is_none();

@@ -2,10 +2,14 @@
 
 use auth::privilege;
 use base::TableId;
+use txn::Hot;
 
 use super::{Output, SystemViews, array, flag, int4, int8, letter, observe::instant, oid, text};
 use crate::{
-    catalog::{role::BOOTSTRAP_ROLE, system::LOCUS},
+    catalog::{
+        role::BOOTSTRAP_ROLE,
+        system::{self, LOCUS},
+    },
     encode,
     error::Result,
     settings::{self, Kind},
@@ -124,6 +128,7 @@ impl SystemViews {
                     "client_addr",
                     own(activity.client.address.map_or(Value::Null, |address| Inet::host(address).into_value())),
                 ),
+                ("client_port", own(activity.client.port.map_or(Value::Null, |port| int4(port.into())))),
                 ("backend_type", text("client backend")),
                 ("wait_event_type", own(waits.map_or(Value::Null, |(kind, _)| text(kind)))),
                 ("wait_event", own(waits.map_or(Value::Null, |(_, event)| text(event)))),
@@ -175,6 +180,9 @@ impl SystemViews {
                 ("size_bytes", int8(range.size_bytes as i64)),
                 ("applied_index", int8(range.applied_index as i64)),
                 ("term", int8(range.term as i64)),
+                ("is_pinned", flag(range.is_pinned)),
+                ("hot_key", if let Some(Hot::Key(key)) = &range.hot { reader.key(key) } else { Value::Null }),
+                ("advice", range.hot.as_ref().map_or(Value::Null, |hot| text(advice(hot)))),
             ]);
         }
         Ok(())
@@ -201,5 +209,37 @@ impl SystemViews {
         let index = relation.table().and_then(|table| table.indexes.iter().find(|index| index.id == space));
         let table = format!("{}.{}", relation.schema, relation.name);
         (Some(table), index.map(|index| index.name.clone()).filter(|name| !name.is_empty()))
+    }
+}
+
+/// Says why a range is hot, and what to do.
+fn advice(hot: &Hot) -> &'static str {
+    match hot {
+        Hot::Spread(_) => "Hot on many keys. It is being split; nothing needs to be done.",
+        Hot::Key(_) => {
+            "Hot on one key, which no split can share out. Spread its value over several rows, or read it AS OF SYSTEM TIME."
+        }
+        Hot::Sequential => {
+            "Hot at a point that moves along the keys, so a split would not help. Begin the key with a column that does not \
+             ascend, such as a random UUID."
+        }
+        Hot::Wide => {
+            "Hot with requests that span much of it, which a split would make dearer. Narrow them with an index, or SPLIT AT \
+             a key that few of them cross."
+        }
+    }
+}
+
+/// The views of the schema `locus`, which PostgreSQL's catalogs do not list.
+pub(super) fn view_columns(output: &mut Output<'_>) {
+    for view in system::relations().filter(|relation| relation.schema == LOCUS) {
+        for (position, column) in (1..).zip(view.columns()) {
+            output.row([
+                ("view_name", text(view.name.as_str())),
+                ("position", int4(position)),
+                ("column_name", text(column.name.as_str())),
+                ("data_type", text(column.ty.to_string())),
+            ]);
+        }
     }
 }

@@ -6,21 +6,18 @@ use crate::catalog::{
     comment::{Subject, class},
     details::Method,
     extension::{self, Available},
-    system::{LOCUS, LOCUS_OID, PG_CATALOG, PG_CATALOG_OID},
+    system::{PG_CATALOG, PG_CATALOG_OID},
 };
 
 /// What is said of things that are built in, by catalog and OID.
 fn built_in() -> impl Iterator<Item = (u32, u32, &'static str)> {
-    let extensions = [(extension::LOCUS_OID, LOCUS), (extension::LANGUAGE_OID, "plpgsql")];
-    let extensions = extensions
-        .into_iter()
-        .filter_map(|(oid, name)| Available::named(name).map(|available| (extension::CLASS, oid, available.comment)));
+    let extensions =
+        Available::named("plpgsql").map(|available| (extension::CLASS, extension::LANGUAGE_OID, available.comment));
     let methods = Method::ALL.map(|(method, _, oid)| {
         (class::ACCESS_METHOD, oid, if method.is_inverted() { "inverted index" } else { "ordered index" })
     });
-    extensions.chain(methods).chain(super::text_search::descriptions()).chain([
+    extensions.into_iter().chain(methods).chain(super::text_search::descriptions()).chain([
         (class::ACCESS_METHOD, super::objects::HEAP_OID, "rows in the order of their primary key"),
-        (class::SCHEMA, LOCUS_OID, "views of the cluster"),
         (class::SCHEMA, PG_CATALOG_OID, "system catalog schema"),
         (class::LANGUAGE, super::PLPGSQL_OID, "PL/pgSQL procedural language"),
     ])

@@ -4,10 +4,12 @@ use std::sync::Arc;
 
 use base::TableId;
 
-use super::objects::REWRITE_OID;
+use super::{functions::with_relation_names, objects::REWRITE_OID};
 use crate::{
     bind::{self, Subject},
-    catalog::{ColumnId, Relation, RelationKind, SessionCatalog, definition::view_definition},
+    catalog::{ColumnId, Relation, RelationKind, SessionCatalog},
+    error::{Result, SqlError},
+    interrupt,
     names::quote_identifier,
     parse::{Event, respelled},
     types::{DataType, Value, user::with_names},
@@ -18,14 +20,22 @@ pub(super) fn expression(catalog: &SessionCatalog, text: &str, subject: Subject<
     with_names(&shown.unwrap_or_else(|| respelled(text)), catalog).into_owned()
 }
 
-/// Returns the query of a view; nothing for other relations.
-pub(super) fn view(catalog: &SessionCatalog, relation: &Arc<Relation>, is_pretty: bool) -> String {
-    match bind::show_view(relation, is_pretty, catalog) {
-        Some(shown) => format!("{};", with_names(&shown, catalog)),
-        None => relation
-            .query()
-            .map_or(String::new(), |(query, meanings)| format!(" {};", view_definition(catalog, query, meanings))),
-    }
+pub(super) fn domain_default(catalog: &SessionCatalog, text: &str) -> String {
+    expression(catalog, &with_relation_names(catalog, text), Subject::Nothing, false)
+}
+
+/// Returns the query of a view. Fails with 0A000 where it cannot be shown: in a dump the text as it is kept might mean something else.
+pub(super) fn view(catalog: &SessionCatalog, relation: &Arc<Relation>, is_pretty: bool) -> Result<String> {
+    let shown = bind::show_view(relation, is_pretty, catalog);
+    interrupt::check()?;
+    let shown =
+        shown.ok_or_else(|| SqlError::unsupported(format!("showing the query of view \"{}\"", relation.name)))?;
+    Ok(format!("{};", with_names(&shown, catalog)))
+}
+
+/// Returns the query of a view for a listing, which goes on without one that cannot be shown.
+pub(super) fn listed_view(catalog: &SessionCatalog, relation: &Arc<Relation>) -> Value {
+    view(catalog, relation, false).map_or(Value::Null, Value::text)
 }
 
 /// Returns a table with the expressions and the predicate of one index as they are shown.
@@ -64,7 +74,7 @@ pub(super) fn rule(catalog: &SessionCatalog, oid: u32, is_pretty: bool) -> Optio
     };
     Some(format!(
         "CREATE RULE \"_RETURN\" AS\n    ON SELECT TO {name} DO INSTEAD {}",
-        view(catalog, relation, is_pretty)
+        view(catalog, relation, is_pretty).ok()?
     ))
 }
 

@@ -15,7 +15,7 @@ use crate::{
     bind,
     catalog::{
         ColumnId, Relation, RelationKind, Sequence, SessionCatalog, Snapshot, Table, comment::class, extension,
-        footprint, types::row_type,
+        footprint, publication, types::row_type,
     },
     names::always_quoted,
     types::{DataType, registry},
@@ -37,6 +37,12 @@ pub(super) fn pg_depend(catalog: &SessionCatalog, output: &mut Output<'_>) {
         info.array
             .into_iter()
             .for_each(|array| found.add((class::TYPE, array.0, 0), (class::TYPE, info.oid.0, 0), 'i'));
+    }
+    for listed in snapshot.publications.iter() {
+        for (table, member) in &listed.tables {
+            found.add((publication::MEMBER_CLASS, *member, 0), (publication::CLASS, listed.oid, 0), 'a');
+            found.add((publication::MEMBER_CLASS, *member, 0), (class::RELATION, table.0, 0), 'a');
+        }
     }
     for trigger in key_triggers::all(snapshot) {
         found.add((class::TRIGGER, trigger.oid, 0), (class::CONSTRAINT, trigger.constraint, 0), 'i');

@@ -23,7 +23,7 @@ use crate::{
     error::{Result, SqlError, SqlState},
     names::{is_temporary, quote_all, quote_identifier},
     search::{DICTIONARIES, UNACCENT},
-    settings,
+    settings::{self, PendingSetting, SettingChanges},
     shared::Database,
     types::{
         CatalogFunctions, DataType, SessionView, UserTypes, Value, format_type, name::split_qualified, registry,
@@ -37,7 +37,7 @@ const REGROLE: DataType = DataType(4096);
 pub struct SessionFunctions {
     database: Arc<Database>,
     catalog: SessionCatalog,
-    pending: Arc<Mutex<Vec<PendingSetting>>>,
+    changes: Arc<Mutex<SettingChanges>>,
     /// `quote_all_identifiers`.
     quotes_all: bool,
 }
@@ -46,10 +46,10 @@ impl SessionFunctions {
     pub(crate) fn new(
         database: Arc<Database>,
         catalog: SessionCatalog,
-        pending: Arc<Mutex<Vec<PendingSetting>>>,
+        changes: Arc<Mutex<SettingChanges>>,
         quotes_all: bool,
     ) -> SessionFunctions {
-        SessionFunctions { database, catalog, pending, quotes_all }
+        SessionFunctions { database, catalog, changes, quotes_all }
     }
 
     fn snapshot(&self) -> &Snapshot {
@@ -188,7 +188,7 @@ impl SessionFunctions {
         Value::text(definition::expression(&self.catalog, shown.as_deref().unwrap_or(stored), subject, is_pretty(args)))
     }
 
-    fn view_def(&self, args: &[Value]) -> Value {
+    fn view_def(&self, args: &[Value]) -> Result<Value> {
         let relation = match args.first() {
             Some(Value::Text(name)) => self.relation_named(name),
             _ => oid_arg(args, 0).and_then(|oid| self.catalog.relation_by_id(TableId(oid))),
@@ -196,7 +196,7 @@ impl SessionFunctions {
         let is_pretty = matches!(args, [_, Value::Bool(true) | Value::Int4(_)]);
         relation
             .filter(|relation| relation.query().is_some())
-            .map_or(Value::Null, |view| Value::text(definition::view(&self.catalog, &view, is_pretty)))
+            .map_or(Ok(Value::Null), |view| definition::view(&self.catalog, &view, is_pretty).map(Value::text))
     }
 
     fn relation_named(&self, name: &str) -> Option<Arc<Relation>> {
@@ -273,7 +273,7 @@ impl SessionFunctions {
             return Err(SqlError::new(SqlState("22004"), "SET requires parameter name"));
         };
         let (name, local) = (name.to_ascii_lowercase(), matches!(args.get(2), Some(Value::Bool(true))));
-        let date_style = || self.pending_setting("datestyle").or(session.settings.get("datestyle").cloned());
+        let date_style = || self.newer_setting("datestyle", session).or(session.settings.get("datestyle").cloned());
         // NULL: back to the default.
         let value = match args.get(1) {
             // The session decides on these.
@@ -282,7 +282,7 @@ impl SessionFunctions {
             _ => None,
         };
         let pending = PendingSetting { name, value: value.clone(), local };
-        let mut all = self.pending.lock();
+        let all = &mut self.changes.lock().pending;
         all.retain(|earlier| (&earlier.name, earlier.local) != (&pending.name, pending.local));
         let size = |setting: &PendingSetting| setting.name.len() + setting.value.as_ref().map_or(0, String::len);
         settings::check_size(all.iter().chain([&pending]).map(size))?;
@@ -299,7 +299,7 @@ impl SessionFunctions {
             "pg_get_indexdef" => self.index_def(args),
             "pg_get_constraintdef" => self.constraint_def(args),
             "pg_get_expr" => self.expression_text(args),
-            "pg_get_viewdef" => self.view_def(args),
+            "pg_get_viewdef" => self.view_def(args)?,
             "pg_get_ruledef" => {
                 definition::rule(&self.catalog, oid.unwrap_or(0), is_pretty(args)).map_or(Value::Null, Value::text)
             }
@@ -320,8 +320,8 @@ impl SessionFunctions {
             "pg_relation_is_updatable" | "pg_column_is_updatable" => definition::updatable(&self.catalog, args),
             "row_security_active" => Value::Bool(false),
 
-            "pg_relation_is_publishable" => {
-                Value::Bool(oid.and_then(|oid| self.snapshot().get(TableId(oid))).is_some())
+            "pg_relation_is_publishable" | "pg_get_replica_identity_index" => {
+                super::replication::describe(name, oid.and_then(|oid| self.snapshot().get(TableId(oid))))
             }
             "pg_tablespace_location" => Value::text(""),
             "pg_postmaster_start_time" | "pg_conf_load_time" => {
@@ -466,8 +466,8 @@ impl CatalogFunctions for SessionFunctions {
         name.map(|name| if self.quotes_all { quote_all(&name) } else { name })
     }
 
-    fn pending_setting(&self, name: &str) -> Option<String> {
-        self.pending.lock().iter().rfind(|pending| pending.name == name)?.value.clone()
+    fn newer_setting(&self, name: &str, session: &SessionView) -> Option<String> {
+        self.changes.lock().value(name, session)
     }
 
     fn types(&self) -> Arc<dyn UserTypes> {
@@ -480,8 +480,9 @@ fn is_visible(catalog: &SessionCatalog, function: &str, oid: u32) -> bool {
     let extension = match function {
         "pg_type_is_visible" => {
             let ty = DataType(oid).element().filter(|_| DataType(oid).user_kind().is_some()).unwrap_or(DataType(oid));
-            let relation = ty.relation().and_then(|id| catalog.snapshot.get(id));
-            match catalog.snapshot.user_type(ty).map(|found| &found.name).or(relation.map(|found| &found.name)) {
+            let relation = ty.relation().and_then(|id| catalog.relation_by_id(id));
+            match catalog.snapshot.user_type(ty).map(|found| &found.name).or(relation.as_ref().map(|found| &found.name))
+            {
                 Some(name) => return catalog.type_named(None, name) == Some(ty),
                 None => registry::extension(ty),
             }
@@ -556,14 +557,6 @@ fn integer(value: &Value) -> Option<i64> {
         Value::Oid(number) => Some(i64::from(*number)),
         _ => None,
     }
-}
-
-/// `set_config(name, value, is_local)`: applied after the evaluation that called it.
-#[derive(Clone, Debug)]
-pub(crate) struct PendingSetting {
-    pub name: String,
-    pub value: Option<String>,
-    pub local: bool,
 }
 
 fn is_pretty(args: &[Value]) -> bool {

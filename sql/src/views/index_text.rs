@@ -5,6 +5,7 @@ use crate::{
         ColumnId, Index, Relation, SessionCatalog, Table,
         remarks::{COLLATIONS, DEFAULT_COLLATION},
     },
+    encode::classes,
     names::quote_identifier,
     types::user::with_names,
 };
@@ -21,13 +22,7 @@ pub fn index_definition(catalog: &SessionCatalog, relation: &Relation, index: &I
         column.extend(
             other_collation(relation, index, columns.len()).map(|name| format!(" COLLATE {}", quote_identifier(name))),
         );
-        match options.classes.get(&columns.len()) {
-            Some(class) if class.ends_with("_trgm_ops") => {
-                column += &format!(" {}", catalog.extension_member("pg_trgm", class))
-            }
-            Some(class) => column += &format!(" {class}"),
-            None => {}
-        }
+        column.extend(class_clause(catalog, table, index, columns.len()));
         match (key.descending, key.nulls_first) {
             (false, false) => {}
             (false, true) => column.push_str(" NULLS FIRST"),
@@ -105,4 +100,18 @@ fn other_collation(relation: &Relation, index: &Index, position: usize) -> Optio
     let named = *relation.table()?.details.remarks.indexes.get(&index.oid)?.collations.get(&position)?;
     let own = relation.collation(index.columns.get(position)?.column).unwrap_or(DEFAULT_COLLATION);
     COLLATIONS.iter().find(|(oid, _)| *oid == named && named != own).map(|(_, name)| *name)
+}
+
+/// Returns the operator class of a part of an index's key behind a space, unless it is the default one without parameters.
+fn class_clause(catalog: &SessionCatalog, table: &Table, index: &Index, position: usize) -> Option<String> {
+    let options = table.index_options(index);
+    let length = table.details.remarks.indexes.get(&index.oid).and_then(|remarks| remarks.signature_length(position));
+    let known = classes::of_key(&options, position, table.index_columns(index).get(position)?.ty);
+    let name: &str = match options.classes.get(&position) {
+        Some(named) => named,
+        None => &length.and(known)?.name,
+    };
+    let extension = known.and_then(|class| class.extension);
+    let name = extension.map_or(name.to_owned(), |extension| catalog.extension_member(extension, name));
+    Some(length.map_or(format!(" {name}"), |bytes| format!(" {name} (siglen='{bytes}')")))
 }

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use super::{
     Output, SystemViews, definition,
-    functions::{shown_default, with_relation_names},
+    functions::shown_default,
     int4, members,
     objects::{collation_of, shown_indexes},
     standard, text, usage, yes_no,
@@ -39,7 +39,8 @@ impl SystemViews {
         match name {
             "information_schema_catalog_name" => output.row([("catalog_name", output.catalog())]),
             "schemata" => {
-                for schema in self.catalog.schemas().iter().filter(|schema| self.reader().may_use_schema(schema)) {
+                let listed = self.catalog.schemas().into_iter().filter(|schema| self.catalog.lists(&schema.name));
+                for schema in listed.filter(|schema| self.reader().may_use_schema(schema)) {
                     output.row([
                         ("catalog_name", output.catalog()),
                         ("schema_name", text(schema.name.as_str())),
@@ -195,7 +196,13 @@ impl SystemViews {
                     ("table_catalog", output.catalog()),
                     ("table_schema", text(relation.schema.as_str())),
                     ("table_name", text(relation.name.as_str())),
-                    ("view_definition", self.of_owner(relation, || definition::view(&self.catalog, relation, false))),
+                    (
+                        "view_definition",
+                        match self.reader().knows_owner(&relation.owner) {
+                            true => definition::listed_view(&self.catalog, relation),
+                            false => Value::Null,
+                        },
+                    ),
                     (
                         "check_option",
                         text(
@@ -384,7 +391,7 @@ impl SystemViews {
             let Some(domain) = ty.domain() else { continue };
             let column = Column::plain(ColumnId(1), String::new(), domain.over.unwrap_or(domain.base), domain.typmod);
             let length = type_figures(&column).into_iter().filter(|_| domain.over.is_none());
-            let default = domain.default.as_ref().map(|default| with_relation_names(&self.catalog, default));
+            let default = domain.default.as_ref().map(|default| definition::domain_default(&self.catalog, default));
             let own = [
                 ("domain_catalog", output.catalog()),
                 ("domain_schema", text(ty.schema.as_str())),

@@ -23,6 +23,7 @@ impl SystemViews {
             let Some(relation) = self.catalog.snapshot.get(id.table) else { continue };
             let Some((kind, name)) = relation.table().and_then(|table| job_subject(table, id.index)) else { continue };
             output.row([
+                ("job_id", int8(id.index.into())),
                 ("kind", text(kind)),
                 ("schema_name", text(relation.schema.as_str())),
                 ("table_name", text(relation.name.as_str())),
@@ -99,7 +100,7 @@ impl SystemViews {
                     ("viewowner", text(relation.owner.as_str())),
                     (
                         "definition",
-                        if is_system { Value::Null } else { text(definition::view(&self.catalog, relation, false)) },
+                        if is_system { Value::Null } else { definition::listed_view(&self.catalog, relation) },
                     ),
                 ]);
             }
@@ -115,7 +116,7 @@ impl SystemViews {
                 ("matviewowner", text(relation.owner.as_str())),
                 ("hasindexes", flag(shown_indexes(table).next().is_some())),
                 ("ispopulated", flag(view.is_populated)),
-                ("definition", text(definition::view(&self.catalog, relation, false))),
+                ("definition", definition::listed_view(&self.catalog, relation)),
             ]);
         }
     }

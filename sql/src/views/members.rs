@@ -1,8 +1,6 @@
 //! The members of extensions. All of them are built in: they are listed in `pg_catalog` until their extension is created, and
 //! from then on in its schema, where clients look for them.
 
-use base::TableId;
-
 use super::{PLPGSQL_OID, operators, support, types::function_oid};
 use crate::{
     bind::extension_of,
@@ -27,6 +25,15 @@ pub(super) fn created<'s>(snapshot: &'s Snapshot, extension: Option<&str>) -> Op
 /// Returns the OIDs of the schema and the owner of something built in, which may be a member of an extension.
 pub(super) fn home(snapshot: &Snapshot, extension: Option<&str>) -> (u32, u32) {
     created(snapshot, extension).map_or((PG_CATALOG_OID, BOOTSTRAP_OID), |found| (found.schema_oid, found.owner))
+}
+
+/// The same for any relation.
+pub(super) fn home_of_relation(snapshot: &Snapshot, relation: &Relation) -> (u32, u32) {
+    let extension = created(snapshot, extension_of_relation(relation));
+    extension.map_or_else(
+        || (relation.schema_oid, snapshot.roles.oid(&relation.owner)),
+        |found| (found.schema_oid, found.owner),
+    )
 }
 
 /// Whether the schema of such an object is in the search path.
@@ -63,12 +70,5 @@ pub(super) fn all(snapshot: &Snapshot) -> Vec<(u32, u32, u32)> {
     named.extend(system::relations().map(|view| (class::RELATION, view.id.0, extension_of_relation(view))));
     let of_created =
         named.into_iter().filter_map(|(class, oid, name)| Some((class, oid, created(snapshot, name)?.oid)));
-    let views = system::relations().filter(|relation| relation.schema == system::LOCUS).map(|relation| relation.id);
-    of_created
-        .chain(views.map(|TableId(view)| (class::RELATION, view, extension::LOCUS_OID)))
-        .chain([
-            (class::SCHEMA, system::LOCUS_OID, extension::LOCUS_OID),
-            (class::LANGUAGE, PLPGSQL_OID, extension::LANGUAGE_OID),
-        ])
-        .collect()
+    of_created.chain([(class::LANGUAGE, PLPGSQL_OID, extension::LANGUAGE_OID)]).collect()
 }

@@ -1,6 +1,8 @@
 //! The rows of the system views (`pg_catalog`, `information_schema`, `locus`) and the functions that describe the catalog. The
 //! gateway computes them from the catalog, the session and the cluster's own reports. Their columns: `catalog::system`.
 
+mod backups;
+mod checks;
 mod classes;
 mod cluster;
 mod comments;
@@ -19,9 +21,12 @@ mod members;
 mod named;
 mod objects;
 mod observe;
+mod operations;
 mod operators;
+mod placements;
 mod privileges;
 mod reader;
+mod replication;
 mod role_dependencies;
 mod roles;
 mod routine_text;
@@ -140,6 +145,9 @@ impl SystemViews {
             "pg_stat_activity" => self.pg_stat_activity(output),
             "pg_locks" => self.pg_locks(output),
             "pg_prepared_statements" => self.pg_prepared_statements(output),
+            "pg_publication" => replication::pg_publication(&self.catalog.snapshot, output),
+            "pg_publication_rel" => replication::pg_publication_rel(&self.catalog.snapshot, output),
+            "pg_publication_tables" => replication::pg_publication_tables(&self.catalog.snapshot, output),
             "pg_cursors" => self.pg_cursors(output),
             name => counters::list(self, name, output),
         }
@@ -196,23 +204,31 @@ impl SystemRows for SystemViews {
             (LOCUS, "jobs") => self.locus_jobs(&mut output, txn).await?,
             (LOCUS, "nodes") => self.locus_nodes(&mut output).await?,
             (LOCUS, "ranges") => self.locus_ranges(&mut output).await?,
+            (LOCUS, "placements") => placements::locus_placements(self, &mut output).await?,
             (LOCUS, "sessions") => self.locus_sessions(&mut output),
             (LOCUS, "latencies") => self.locus_latencies(&mut output).await?,
             (LOCUS, "stores") => self.locus_stores(&mut output).await?,
             (LOCUS, "replicas") => self.locus_replicas(&mut output).await?,
+            (LOCUS, "checks") => checks::locus_checks(self, &mut output).await?,
             (LOCUS, "range_heat") => self.locus_range_heat(&mut output).await?,
             (LOCUS, "events") => self.locus_events(&mut output).await?,
             (LOCUS, "metrics") => self.locus_metrics(&mut output).await?,
             (LOCUS, "statement_stats") | (PG_CATALOG, "pg_stat_statements") => self.locus_statement_stats(&mut output),
             (LOCUS, "lock_waits") => self.locus_lock_waits(&mut output, eval.format()),
             (LOCUS, "conflicts") => self.locus_conflicts(&mut output, eval.format()),
+            (LOCUS, "members") => operations::members(self, &mut output).await?,
+            (LOCUS, "moves") => operations::moves(self, &mut output).await?,
+            (LOCUS, "statement_history") => operations::statement_history(self, &mut output).await?,
+            (LOCUS, "view_columns") => cluster::view_columns(&mut output),
             (LOCUS, "settings") => self.locus_settings(&mut output),
             (LOCUS, "role_factors") => self.locus_factors(&mut output, txn).await?,
             (LOCUS, "tickets") => self.locus_tickets(&mut output, txn).await?,
             (LOCUS, "certificates") => self.locus_certificates(&mut output)?,
+            (LOCUS, "backups") => backups::locus_backups(self, &mut output, txn).await?,
             (LOCUS, "hba") => self.locus_hba(&mut output, txn).await?,
             (LOCUS, "audit") => self.locus_audit(&mut output, txn).await?,
             (LOCUS, "verify_audit") => self.verify_audit(&mut output, txn).await?,
+            (PG_CATALOG, "pg_replication_slots") => replication::pg_replication_slots(self, &mut output, txn).await?,
             (PG_CATALOG, "pg_sequences") => self.pg_sequences(&mut output, txn).await?,
             (PG_CATALOG, "pg_timezone_names") => zones::list_names(&mut output, eval.transaction_micros),
             (PG_CATALOG, "pg_timezone_abbrevs") => zones::list_abbreviations(&mut output),

@@ -75,5 +75,5 @@ impl SystemViews {
 }
 
 fn is_relocatable(extension: &str) -> bool {
-    !matches!(extension, "locus" | "plpgsql")
+    extension != "plpgsql"
 }

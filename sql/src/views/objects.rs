@@ -77,13 +77,14 @@ impl SystemViews {
             // Dropped columns keep their numbers.
             let columns = table.map_or(relation.columns().len() as i64, |table| i64::from(table.next_column_id) - 1);
             let kind = relation_letter(&relation);
+            let (schema, owner) = members::home_of_relation(&self.catalog.snapshot, &relation);
 
             let mut row = class_row(ClassRow {
                 oid: relation.id.0,
                 name: &relation.name,
-                schema: relation.schema_oid,
+                schema,
                 temporary: is_temporary(&relation.schema),
-                owner: self.catalog.snapshot.roles.oid(&relation.owner),
+                owner,
                 am,
                 kind,
                 columns: if kind == 'S' { 3 } else { columns },
@@ -92,10 +93,6 @@ impl SystemViews {
                 has_rules: matches!(kind, 'v' | 'm'),
                 has_triggers: self.has_triggers(&relation),
             });
-            if let Some(extension) = members::created(&self.catalog.snapshot, members::extension_of_relation(&relation))
-            {
-                row.extend([("relnamespace", oid(extension.schema_oid)), ("relowner", oid(extension.owner))]);
-            }
             row.extend(relation.materialized().map(|view| ("relispopulated", flag(view.is_populated))));
             row.push(("relacl", self.acl(relation.acl.as_ref())));
             row.extend(self.persistence(&relation));
@@ -309,7 +306,7 @@ impl SystemViews {
     }
 
     pub(super) fn pg_namespace(&self, output: &mut Output<'_>) {
-        for schema in self.catalog.schemas() {
+        for schema in self.catalog.schemas().iter().filter(|schema| self.catalog.lists(&schema.name)) {
             output.row([
                 ("oid", oid(schema.oid)),
                 ("nspname", text(schema.name.as_str())),

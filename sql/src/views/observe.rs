@@ -26,15 +26,15 @@ pub(super) fn instant(unix_micros: Option<i64>) -> Value {
     unix_micros.map_or(Value::Null, |micros| Value::TimestampTz(micros - EPOCH_MICROS))
 }
 
-fn float8(value: f64) -> Value {
+pub(super) fn float8(value: f64) -> Value {
     Value::Float8(value)
 }
 
-fn count(value: u64) -> Value {
+pub(super) fn count(value: u64) -> Value {
     int8(i64::try_from(value).unwrap_or(i64::MAX))
 }
 
-fn or_null<T>(value: Option<T>, show: impl FnOnce(T) -> Value) -> Value {
+pub(super) fn or_null<T>(value: Option<T>, show: impl FnOnce(T) -> Value) -> Value {
     value.map_or(Value::Null, show)
 }
 
@@ -54,13 +54,13 @@ struct Wait {
 }
 
 impl SystemViews {
-    async fn node_statuses(&self) -> Result<Vec<NodeStatus>> {
+    pub(super) async fn node_statuses(&self) -> Result<Vec<NodeStatus>> {
         let client = &self.database.client;
         let deadline = client.runtime.now() + client.options.operation_timeout;
         Ok(client.cluster.nodes(deadline).await.map_err(txn::Error::from)?)
     }
 
-    async fn range_statuses(&self) -> Result<Vec<RangeStatus>> {
+    pub(super) async fn range_statuses(&self) -> Result<Vec<RangeStatus>> {
         let client = &self.database.client;
         let deadline = client.runtime.now() + client.options.operation_timeout;
         Ok(client.cluster.ranges(deadline).await.map_err(txn::Error::from)?)
@@ -86,6 +86,10 @@ impl SystemViews {
                 ("network_received_bytes", gauge("network_received_bytes")),
                 ("network_sent_bytes", gauge("network_sent_bytes")),
                 ("locality", if node.live { text(node.locality.to_string()) } else { Value::Null }),
+                ("versions", or_null(node.versions, |versions| text(versions.binary.to_string()))),
+                ("ready_for_version", or_null(node.versions, |versions| Value::Int4(versions.ready_for.0.into()))),
+                ("cluster_version", or_null(node.versions, |versions| Value::Int4(versions.cluster.active.0.into()))),
+                ("is_version_held", or_null(node.versions, |versions| flag(versions.cluster.is_held))),
             ]);
         }
         Ok(())
@@ -195,7 +199,7 @@ impl SystemViews {
         all.sort_by_key(|(at_ms, node, serial, _)| (*at_ms, *node, *serial));
         for (at_ms, node, _, event) in all {
             let severity = match event.kind {
-                EventKind::PeerDown => "warning",
+                EventKind::PeerDown | EventKind::CheckFailed => "warning",
                 _ => "info",
             };
             output.row([

@@ -8,7 +8,7 @@ use super::{Output, int4, letter, oid};
 use crate::catalog::{
     Snapshot,
     comment::class,
-    extension,
+    extension, publication,
     role::{BOOTSTRAP_OID, predefined},
 };
 
@@ -38,6 +38,9 @@ fn within(snapshot: &Snapshot, output: &mut Output<'_>) {
     }
     for default in snapshot.default_acls() {
         add(output, [database, class::DEFAULT_PRIVILEGES, default.oid], 0, default.role, Some(&default.acl));
+    }
+    for listed in snapshot.publications.iter() {
+        add(output, [database, publication::CLASS, listed.oid], 0, listed.owner, None);
     }
     for created in snapshot.created_extensions.values() {
         add(output, [database, extension::CLASS, created.oid], 0, created.owner, None);

@@ -1,16 +1,18 @@
 //! Types; and functions, access methods, collations, which are the same in every cluster.
 
 use super::{
-    Output, SystemViews, flag, functions::with_relation_names, int2, int4, letter, members, objects::collation, oid,
+    Output, SystemViews, definition::domain_default, flag, int2, int4, letter, members, objects::collation, oid,
     support, text, type_functions,
 };
 use crate::{
     bind::extension_of,
     catalog::{
+        CatalogView,
         details::{IndexOptions, Method},
         remarks::COLLATIONS,
         role::BOOTSTRAP_OID,
         routine::Language,
+        standard_domains,
         system::PG_CATALOG_OID,
         types::row_type,
     },
@@ -116,7 +118,7 @@ impl SystemViews {
             output.row(type_row(info.oid, info.name, schema, owner));
         }
         self.row_types(output);
-        for ty in self.catalog.snapshot.types() {
+        for ty in standard_domains::all().chain(self.catalog.snapshot.types()) {
             let owner = self.catalog.snapshot.roles.oid(&ty.owner);
             let mut row = type_row(ty.oid, &ty.name, ty.schema_oid, owner);
             row.push(("typacl", self.acl(ty.acl.as_ref())));
@@ -129,7 +131,7 @@ impl SystemViews {
                 row.extend(ty.collation.map(|collation| ("typcollation", oid(collation))));
                 let default = domain.default.as_ref();
                 row.extend(default.map(|default| ("typdefaultbin", text(default.as_str()))));
-                row.extend(default.map(|text_| ("typdefault", text(with_relation_names(&self.catalog, text_)))));
+                row.extend(default.map(|default| ("typdefault", text(domain_default(&self.catalog, default)))));
             }
             output.row(row);
             if let Some(array) = ty.oid.array() {
@@ -140,14 +142,14 @@ impl SystemViews {
 
     /// The types of rows.
     fn row_types(&self, output: &mut Output<'_>) {
-        for relation in self.catalog.snapshot.relations() {
+        for relation in &self.catalog.relations() {
             let Some(ty) = row_type(relation) else { continue };
-            let owner = self.catalog.snapshot.roles.oid(&relation.owner);
-            let mut row = type_row(ty, &relation.name, relation.schema_oid, owner);
+            let (schema, owner) = members::home_of_relation(&self.catalog.snapshot, relation);
+            let mut row = type_row(ty, &relation.name, schema, owner);
             row.push(("typrelid", oid(relation.id.0)));
             output.row(row);
             if let Some(array) = ty.array() {
-                output.row(type_row(array, &format!("_{}", relation.name), relation.schema_oid, owner));
+                output.row(type_row(array, &format!("_{}", relation.name), schema, owner));
             }
         }
     }

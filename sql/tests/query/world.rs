@@ -64,6 +64,10 @@ struct Sequences {
 
 #[async_trait]
 impl exec::Sequences for Sequences {
+    fn has_transaction_number(&self) -> bool {
+        false
+    }
+
     async fn next_value(&self, sequence: TableId, _txn: &mut Txn) -> sql::Result<i64> {
         let mut values = self.values.lock().expect("lock");
         let value = values.entry(sequence.0).or_insert(0);
@@ -90,6 +94,10 @@ impl exec::Sequences for Sequences {
 
     async fn advisory(&self, _: sql::expr::advisory::Advisory, _: &[Value], _: &mut Txn) -> sql::Result<Value> {
         Err(SqlError::unsupported("advisory locks"))
+    }
+
+    async fn slot(&self, _: sql::expr::slots::SlotFunction, _: &[Value]) -> sql::Result<Value> {
+        Err(SqlError::unsupported("replication slots"))
     }
 
     fn notify(&self, _: &str, _: &str) -> sql::Result<()> {

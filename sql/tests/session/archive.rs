@@ -5,7 +5,9 @@
 //! | `flip`, `cut`, `remove` `LOCATION FILE` | damages a file |
 //! | `copy LOCATION FILE LOCATION FILE` | puts one in the place of another |
 //! | `keep`, `back` | remembers all files, and puts them back |
-//! | `fail N`, `slow`, `mend` | requests fail after so many more, take a second each, or are as they should be |
+//! | `forget LOCATION` | removes its last five manifests |
+//! | `fail N`, `slow [SECONDS]`, `mend` | requests fail after so many more, take a second or more each, or are as they should be |
+//! | `careless` | files are replaced though they are asked not to be |
 //! | `holds LOCATION TEXT` | whether any file has this text |
 
 use std::{collections::BTreeMap, fmt, io, sync::Arc, time::Duration};
@@ -29,6 +31,7 @@ struct State {
     kept: BTreeMap<String, Bytes>,
     requests_left: Option<u32>,
     delay: Duration,
+    is_careless: bool,
 }
 
 impl Shelves {
@@ -38,7 +41,12 @@ impl Shelves {
 
     /// Files are tiny, so that there are many.
     pub fn options(&self) -> BackupOptions {
-        BackupOptions { archives: Some(Arc::new(self.clone())), file_bytes: 512, checkpoint_every: Duration::ZERO }
+        BackupOptions {
+            archives: Some(Arc::new(self.clone())),
+            file_bytes: 512,
+            checkpoint_every: Duration::ZERO,
+            compaction_fan_in: 4,
+        }
     }
 
     pub fn at(&self, location: &str) -> Arc<dyn Archive> {
@@ -75,6 +83,13 @@ impl Shelves {
             ["back"] => state.files = state.kept.clone(),
             ["fail", count] => state.requests_left = Some(count.parse().expect("a number")),
             ["slow"] => state.delay = Duration::from_secs(1),
+            ["slow", seconds] => state.delay = Duration::from_secs(seconds.parse().expect("a number")),
+            ["careless"] => state.is_careless = true,
+            ["forget", location] => {
+                let names = state.files.keys().filter(|name| name.starts_with(&format!("{location}/manifests/")));
+                let last: Vec<String> = names.rev().take(5).cloned().collect();
+                state.files.retain(|name, _| !last.contains(name));
+            }
             ["mend"] => (state.requests_left, state.delay) = (None, Duration::ZERO),
             ["holds", location, text] => {
                 let mut files = state.files.iter().filter(|(name, _)| name.starts_with(&format!("{location}/")));
@@ -120,6 +135,7 @@ impl Archives for Shelves {
 
 impl Archive for Shelves {
     fn put<'a>(&'a self, name: &'a str, content: Bytes, replaces: bool) -> BoxFuture<'a, io::Result<()>> {
+        let replaces = replaces || self.state.lock().is_careless;
         self.request(name, move |files, name| {
             if !replaces && files.contains_key(&name) {
                 return Err(io::ErrorKind::AlreadyExists.into());
@@ -151,8 +167,8 @@ impl Archive for Shelves {
 /// Hides the times, sizes and names of files in what a backup or a restore says: any change of how things are stored would show in them.
 pub fn blurred(output: &str) -> String {
     let line = |line: &str| {
-        let is_told =
-            line.contains(" | ") && line.contains("+00") || line.contains("backup") || line.starts_with("DETAIL");
+        let has_moment = line.contains("+00") && (line.contains(" | ") || line.starts_with("20"));
+        let is_told = has_moment || line.contains("backup") || line.starts_with("DETAIL");
         let is_state = |word: &str| word.len() == 6 && word.ends_with(':');
         let blur = |word: &str| {
             is_told && word.contains(|c: char| c.is_ascii_digit()) && !is_state(word) && !word.contains("manifests/")

@@ -13,7 +13,7 @@ use sql::{
     catalog::{DatabaseInfo, role::BOOTSTRAP_OID},
     plan::OutputColumn,
     pushdown::Compiler,
-    session::{ClientInfo, Ending, Notice, Options, Portal, Startup, Step, TransactionStatus},
+    session::{ClientInfo, Ending, Notice, Options, Portal, Startup, Step, TransactionStatus, replication::Lsn},
     types::to_text,
 };
 use txn::testing::Group;
@@ -47,6 +47,7 @@ impl World {
         let archives = Shelves::new(inner.executor.runtime(Group(0)));
         let options = Options {
             retention: Duration::from_secs(1000),
+            retention_max: Duration::from_secs(3000),
             garbage_interval: None,
             backup: archives.options(),
             ..Options::default()
@@ -243,6 +244,11 @@ impl World {
     pub fn die(&mut self, name: &str) -> String {
         self.waiting.remove(name).expect("a session that waits");
         self.inner.executor.kill(self.groups[name]);
+        self.background()
+    }
+
+    /// Has gateway 1 look for jobs that nobody is at, from now on.
+    pub fn background(&mut self) -> String {
         self.gateways[0].start_background();
         String::new()
     }
@@ -293,6 +299,29 @@ impl World {
                 let kinds: Vec<&str> = verified.backups.iter().map(|backup| backup.kind).collect();
                 format!("{}{}\n", kinds.join(", "), if verified.strays.is_empty() { "" } else { "; stray files" })
             }
+            Err(error) => show_error(&error),
+        }
+    }
+
+    /// Reads a replication slot up to now.
+    pub fn changes(&mut self, name: &str, slot: String, publication: String) -> String {
+        let (mut session, until) = (self.take(name), Lsn::after(self.inner.timestamp()));
+        let (session, read) = self.inner.block_on(async move {
+            let read = crate::changes::read(&mut session, &slot, &publication, until).await;
+            (session, read)
+        });
+        self.sessions.insert(name.to_owned(), session);
+        // Its details name a position, which depends on how long everything took.
+        read.unwrap_or_else(|error| format!("ERROR {}: {}\n", error.state().0, error.fields().message))
+    }
+
+    /// Prints whether that has written anything.
+    pub fn save_history(&mut self, name: &str) -> String {
+        let (gateway, before) =
+            (Arc::clone(&self.gateways[usize::from(name.starts_with("g2"))]), self.inner.cell.proposals());
+        match self.inner.block_on(async move { gateway.save_history().await }) {
+            Ok(()) if self.inner.cell.proposals() == before => "nothing to save\n".to_owned(),
+            Ok(()) => "saved\n".to_owned(),
             Err(error) => show_error(&error),
         }
     }

@@ -221,6 +221,11 @@ pub trait Engine: Reader + 'static {
     /// A consistent view that stays as it is while writes go on.
     fn snapshot(&self) -> Box<dyn Reader>;
 
+    /// The same for one pass over much: what its cursors read displaces nothing in the engine's cache.
+    fn uncached_snapshot(&self) -> Box<dyn Reader> {
+        self.snapshot()
+    }
+
     /// A rough number of bytes of `start <= key < end`, cheap to compute.
     fn approximate_bytes(&self, cf: ColumnFamily, start: &[u8], end: &[u8]) -> Result<u64>;
 

@@ -70,6 +70,7 @@ pub struct RocksEngine {
     staged: AtomicU64,
     ingested_bytes: AtomicU64,
     deleted_intents: Mutex<Deleted>,
+    deleted_data: Mutex<Deleted>,
 }
 
 impl RocksEngine {
@@ -103,9 +104,18 @@ impl RocksEngine {
             options
         });
         let (db, staging) = (Arc::new(db), path.join(STAGING));
-        let (staged, ingested_bytes, deleted_intents) = Default::default();
-        let engine =
-            RocksEngine { db, plain_writes, hinted_writes, families, staging, staged, ingested_bytes, deleted_intents };
+        let (staged, ingested_bytes, deleted_intents, deleted_data) = Default::default();
+        let engine = RocksEngine {
+            db,
+            plain_writes,
+            hinted_writes,
+            families,
+            staging,
+            staged,
+            ingested_bytes,
+            deleted_intents,
+            deleted_data,
+        };
         stage::recover(&engine)?;
         Ok(engine)
     }
@@ -184,7 +194,10 @@ fn family_options(cf: ColumnFamily, cache: &Cache, write_buffer_bytes: usize) ->
 }
 
 fn failed(error: rocksdb::Error) -> Error {
-    Error::of_disk("rocksdb", error)
+    match Error::of_disk("rocksdb", error) {
+        Error::Corrupt(what) => Error::Damaged(what),
+        other => other,
+    }
 }
 
 fn family(db: &DB, cf: ColumnFamily) -> Result<&rocksdb::ColumnFamily> {
@@ -256,8 +269,10 @@ impl Engine for RocksEngine {
                     let end = if end.is_empty() { self.upper_bound(*cf, &batch.ops[..i])? } else { end.to_vec() };
                     if start[..] < end[..] {
                         rocks.delete_range_cf(family(&self.db, *cf)?, &start[..], &end[..]);
-                        if *cf == ColumnFamily::Intent {
-                            self.deleted_intents.lock().note(Span::new(start.clone(), end));
+                        match cf {
+                            ColumnFamily::Intent => self.deleted_intents.lock().note(Span::new(start.clone(), end)),
+                            ColumnFamily::Data => self.deleted_data.lock().note(Span::new(start.clone(), end)),
+                            ColumnFamily::Meta => {}
                         }
                     }
                 }
@@ -294,10 +309,24 @@ impl Engine for RocksEngine {
         {
             self.db.compact_range_cf(family, Some(&span.start), Some(&span.end));
         }
+        // What was dropped counts for the size of its range until it is compacted, and would have that split after a merge.
+        let (cf, deleted) = (ColumnFamily::Data, self.deleted_data.lock().take_if_calm());
+        for span in deleted {
+            if self.approximate_bytes(cf, &span.start, &span.end).is_ok_and(|bytes| bytes >= INGEST_BYTES_MIN as u64)
+                && self.few_entries(cf, &span, 16).is_ok_and(|left| left.is_some_and(|left| left.is_empty()))
+                && let Ok(family) = family(&self.db, cf)
+            {
+                self.db.compact_range_cf(family, Some(&span.start), Some(&span.end));
+            }
+        }
     }
 
     fn snapshot(&self) -> Box<dyn Reader> {
         Box::new(RocksSnapshot::new(self.db.clone(), |db| db.snapshot()))
+    }
+
+    fn uncached_snapshot(&self) -> Box<dyn Reader> {
+        Box::new(Uncached(RocksSnapshot::new(self.db.clone(), |db| db.snapshot())))
     }
 
     fn approximate_bytes(&self, cf: ColumnFamily, start: &[u8], end: &[u8]) -> Result<u64> {
@@ -346,6 +375,21 @@ impl Reader for RocksSnapshot {
 
     fn few_entries(&self, cf: ColumnFamily, span: &Span, steps_max: usize) -> Result<Option<Vec<(Bytes, Bytes)>>> {
         few_entries(self.borrow_owner(), cf, span, steps_max, Some(self.borrow_dependent()))
+    }
+}
+
+/// A snapshot whose cursors put nothing into the block cache. Blocks that are there already are still taken from it.
+struct Uncached(RocksSnapshot);
+
+impl Reader for Uncached {
+    fn get(&self, cf: ColumnFamily, key: &[u8]) -> Result<Option<Bytes>> {
+        self.0.get(cf, key)
+    }
+
+    fn cursor<'a>(&'a self, cf: ColumnFamily, start: &[u8], end: &[u8]) -> Result<Box<dyn Cursor + 'a>> {
+        let (family, mut options) = (family(self.0.borrow_owner(), cf)?, bounded(start, end));
+        options.fill_cache(false);
+        Ok(RocksCursor::boxed(start, end, || self.0.borrow_dependent().raw_iterator_cf_opt(family, options)))
     }
 }
 
@@ -450,5 +494,20 @@ mod tests {
         assert!(engine.property(cf, "rocksdb.live-sst-files-size") > 0, "more deletions may follow");
         engine.purge();
         assert_eq!(engine.property(cf, "rocksdb.live-sst-files-size"), 0);
+    }
+
+    #[test]
+    fn data_that_was_dropped_stops_counting() {
+        let directory = tempfile::tempdir().unwrap();
+        let engine = RocksEngine::open(directory.path(), &RocksOptions::default()).unwrap();
+        let (cf, mut rows, mut deletion) = (ColumnFamily::Data, WriteBatch::default(), WriteBatch::default());
+        let mut rng = base::Rng::new(1);
+        (0..50_000).for_each(|n| rows.put(cf, format!("k{n:05}"), rng.next_u64().to_string()));
+        deletion.delete_range(cf, "k", "l");
+        engine.write(&rows).unwrap();
+        engine.flush().unwrap();
+        engine.write(&deletion).unwrap();
+        (0..2).for_each(|_| engine.purge());
+        assert_eq!(engine.approximate_bytes(cf, b"k", b"l").unwrap(), 0);
     }
 }

@@ -34,16 +34,40 @@ pub fn split(range: &Descriptor, key: &Bytes, child: RangeId) -> Option<(Descrip
     Some((left, right))
 }
 
-/// The node that should lead, when it can: the active voters take turns by the id of the range.
+/// The node that should lead while placement has no reason for another: the active voters take turns by the id of the range.
 pub fn preferred_leader(range: &Descriptor, members: &Members) -> Option<NodeId> {
-    let active = || range.replicas.iter().copied().filter(|node| members.is_active(*node));
-    active().nth(range.id.0.checked_rem(active().count() as u64)? as usize)
+    in_turn(range, |node| members.is_active(node))
+}
+
+/// The voter whose turn it is by the id of the range, among those that are `able`.
+pub fn in_turn(range: &Descriptor, able: impl Fn(NodeId) -> bool) -> Option<NodeId> {
+    let voters = || range.replicas.iter().copied().filter(|node| able(*node));
+    voters().nth(range.id.0.checked_rem(voters().count() as u64)? as usize)
 }
 
 /// Bytes of a range in the families that grow.
 pub fn size_bytes(engine: &dyn Engine, span: &Span) -> Result<u64> {
     let data = engine.approximate_bytes(ColumnFamily::Data, &span.start, &span.end)?;
     Ok(data + engine.approximate_bytes(ColumnFamily::Intent, &span.start, &span.end)?)
+}
+
+/// As [`size_bytes`], but exact where there are few keys: the engine goes on counting deleted ones for a while. 0 only if there are
+/// none.
+pub fn live_bytes(engine: &dyn Engine, span: &Span) -> Result<u64> {
+    const STEPS_MAX: usize = 1024;
+    let bytes = |cf| match engine.few_entries(cf, span, STEPS_MAX)? {
+        Some(entries) => Ok(entries.iter().map(|(key, value)| (key.len() + value.len()) as u64).sum()),
+        None => engine.approximate_bytes(cf, &span.start, &span.end).map(|bytes| bytes.max(1)),
+    };
+    Ok(bytes(ColumnFamily::Data)? + bytes(ColumnFamily::Intent)?)
+}
+
+/// The first key of the data from `key` on, as [`Evaluate::split_key`] allows it. `None` unless that lies strictly inside.
+pub fn stored_key(engine: &dyn Engine, span: &Span, key: &[u8], evaluator: &dyn Evaluate) -> Result<Option<Bytes>> {
+    let mut cursor = engine.cursor(ColumnFamily::Data, &span.start, &span.end)?;
+    cursor.seek(key)?;
+    let found = cursor.key().map(|key| evaluator.split_key(ColumnFamily::Data, key, cursor.value()));
+    Ok(found.filter(|key| *key > span.start && span.contains(key)))
 }
 
 /// A key near the middle of the data, by bytes, that [`Evaluate::split_key`] allows. `None` when none lies

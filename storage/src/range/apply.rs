@@ -7,7 +7,7 @@
 
 use base::{NodeId, RangeId, Span};
 use bytes::Bytes;
-use raft::eraftpb::{Entry, EntryType};
+use raft::eraftpb::Entry;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -17,8 +17,11 @@ use crate::{
     oracle::SystemCommand,
     range::{
         Change, Descriptor,
+        border::{Border, Borders},
+        digest::CheckOrder,
         log::{INITIAL_INDEX, INITIAL_TERM},
         machine::Author,
+        merge::{self, Absorption},
         replica::Replica,
     },
     store::output::{Context, SplitApplied, Target, Upcall},
@@ -38,7 +41,7 @@ pub struct Proposal {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Body {
     Write(WriteBatch),
-    /// Keys from `key` on become the range `child`.
+    /// Keys from `key` on become the range `child`, whose border is pinned.
     Split {
         key: Bytes,
         child: RangeId,
@@ -46,6 +49,15 @@ pub enum Body {
     /// Only in the system range.
     System(SystemCommand),
     Change(Change),
+    /// As `Split`, with a loose border.
+    LooseSplit {
+        key: Bytes,
+        child: RangeId,
+    },
+    /// Changes the border at which the range begins.
+    Border(Border),
+    Absorb(Box<Absorption>),
+    Check(CheckOrder),
 }
 
 impl Proposal {
@@ -55,7 +67,7 @@ impl Proposal {
 
     /// The bytes of the proposal in an entry; empty in the first entry of a leader.
     pub(super) fn bytes_of(entry: &Entry) -> &Bytes {
-        if entry.get_entry_type() == EntryType::EntryNormal { &entry.data } else { &entry.context }
+        if entry.context.is_empty() { &entry.data } else { &entry.context }
     }
 
     /// The epoch from which an entry gives `node` a replica, if it is such an entry.
@@ -75,12 +87,20 @@ pub struct ReplicaState {
     pub descriptor: Descriptor,
     pub applied_index: u64,
     pub applied_term: u64,
+    /// Stored after the rest, so that states without it read as they are.
+    #[serde(skip)]
+    pub borders: Borders,
 }
 
 impl ReplicaState {
     /// A range before its first entry.
     pub fn initial(descriptor: Descriptor) -> ReplicaState {
-        ReplicaState { descriptor, applied_index: INITIAL_INDEX, applied_term: INITIAL_TERM }
+        ReplicaState {
+            descriptor,
+            applied_index: INITIAL_INDEX,
+            applied_term: INITIAL_TERM,
+            borders: Borders::default(),
+        }
     }
 
     pub(super) fn advance(&mut self, entry: &Entry) {
@@ -89,14 +109,21 @@ impl ReplicaState {
     }
 
     pub fn put(&self, batch: &mut WriteBatch) -> Result<()> {
-        let value = postcard::to_stdvec(self).map_err(|error| Error::Corrupt(format!("replica state: {error}")))?;
+        let value = postcard::to_stdvec(&(self, self.borders)).map_err(corrupt_state)?;
         batch.put(ColumnFamily::Meta, keys::replica_state(self.descriptor.id), value);
         Ok(())
     }
 
     pub fn decode(bytes: &[u8]) -> Result<ReplicaState> {
-        postcard::from_bytes(bytes).map_err(|error| Error::Corrupt(format!("replica state: {error}")))
+        let (state, rest): (ReplicaState, _) = postcard::take_from_bytes(bytes).map_err(corrupt_state)?;
+        let borders =
+            if rest.is_empty() { state.borders } else { postcard::from_bytes(rest).map_err(corrupt_state)? };
+        Ok(ReplicaState { borders, ..state })
     }
+}
+
+fn corrupt_state(error: postcard::Error) -> Error {
+    Error::Corrupt(format!("replica state: {error}"))
 }
 
 /// What came of an entry.
@@ -106,7 +133,10 @@ pub enum Applied {
     RangeId(RangeId),
     /// Proposed in another epoch: nothing was changed.
     Rejected(Span),
-    Split(Descriptor),
+    Split(ReplicaState),
+    Border,
+    /// This range is part of ours now.
+    Absorbed(Descriptor),
     /// A change of the replicas has begun `epoch`.
     Changed {
         change: Change,
@@ -141,10 +171,10 @@ impl Replica {
 
     /// The first entry of the backlog is in the engine.
     pub fn applied_by_job(&mut self, cx: &mut Context<'_>) -> Result<()> {
-        let author = self.machine.end_job()?;
+        let (author, applied) = self.machine.end_job()?;
         self.raft.advance_apply_to(self.applied_index());
         cx.out.count("entries_applied");
-        self.finish(author, Applied::Done, cx)?;
+        self.finish(author, applied, cx)?;
         self.work_off(cx)
     }
 
@@ -155,13 +185,18 @@ impl Replica {
         match applied {
             Applied::Split(child) => {
                 let target = id.and_then(|id| self.end_internal(id, cx)).unwrap_or(Target::Nobody);
-                let heritage = self.evaluator.split(&child.span.start).export();
+                let heritage = self.evaluator.split(&child.descriptor.span.start).export();
                 let campaign = self.leading_term().is_some();
                 // The sooner the others split, the sooner the new range has its quorum.
                 self.raft.broadcast_commit();
+                // A follower that has the new range already may refuse the entries before it (`store::replicas::overlap`), so a restart must
+                // not have to commit the split again.
+                self.raft.log_commit(cx);
                 cx.out.upcalls.push_back(Upcall::Split(Box::new(SplitApplied { child, heritage, campaign, target })));
                 self.resume(cx)
             }
+            Applied::Border => merge::finish_border(self, id, cx),
+            Applied::Absorbed(right) => merge::finish_absorption(self, id, right, cx),
             Applied::Changed { change, epoch } => self.finish_change(id, change, epoch, cx),
             Applied::Members { is_next } => {
                 if let Some(target) = id.and_then(|id| self.end_internal(id, cx)) {

@@ -58,6 +58,12 @@ impl Descriptor {
         self.replicas.iter().filter(|node| chosen(**node)).count() > self.replicas.len() / 2
     }
 
+    /// Returns true if this descriptor shows that `other` was merged away: a range keeps its first key as long as it lives, and that
+    /// key belongs to this one in a later epoch.
+    pub fn supersedes(&self, other: &Descriptor) -> bool {
+        self.id != other.id && self.epoch > other.epoch && self.span.contains(&other.span.start)
+    }
+
     /// The descriptor after a change; `None` if the change is no arrow of the diagram above, or leaves no voter.
     pub fn changed(&self, change: Change) -> Option<Descriptor> {
         let mut next = Descriptor { epoch: self.epoch + 1, learner: None, ..self.clone() };

@@ -7,7 +7,7 @@ use raft::eraftpb::{EntryType, Message, MessageType};
 
 use crate::{
     error::Result,
-    peer::Envelope,
+    peer::{Envelope, PeerMessage},
     range::{Descriptor, replica::Replica, snapshot::Restore, staging::Staging},
     store::output::Context,
 };
@@ -20,6 +20,10 @@ impl Replica {
             return Ok(());
         };
         if self.restore.is_some() || !self.may_step(&message, cx) {
+            return Ok(());
+        }
+        if self.machine.is_shed() && envelope.committed.is_some() && message.term >= self.term() {
+            self.raft.ask_for_snapshot(&message, cx);
             return Ok(());
         }
         if !self.machine.is_initialized() {
@@ -50,6 +54,7 @@ impl Replica {
             && self.raft.is_follower_of(from, term)
         {
             self.raft.note_stamp(term, stamp);
+            self.succession.promise(cx.now + cx.options.promise());
             self.voter.note_covered(envelope.committed, &mut self.raft);
             if let Some(promise) = envelope.closed {
                 self.closing.hear(promise);
@@ -62,8 +67,10 @@ impl Replica {
     fn may_step(&mut self, message: &Message, cx: &mut Context<'_>) -> bool {
         match message.get_msg_type() {
             _ if self.voter.is_silent() => false,
-            MessageType::MsgRequestVote | MessageType::MsgRequestPreVote => self.voter.may_vote(cx.now),
-            MessageType::MsgTimeoutNow => self.voter.may_vote(cx.now),
+            MessageType::MsgRequestPreVote => {
+                self.voter.may_vote(cx.now) && self.succession.weigh_bid(message, &self.raft)
+            }
+            MessageType::MsgRequestVote | MessageType::MsgTimeoutNow => self.voter.may_vote(cx.now),
             MessageType::MsgAppend | MessageType::MsgHeartbeat if !self.machine.is_initialized() => {
                 if message.term >= self.term() {
                     self.contact = Some((NodeId(message.from), message.term));
@@ -86,13 +93,13 @@ impl Replica {
             && !self.machine.has_backlog()
             && !self.is_leader()
             && !self.voter.is_silent()
-            && index > self.applied_index()
+            && (index > self.applied_index() || index == self.applied_index() && self.machine.is_shed())
             && leader_term >= self.term()
     }
 
     /// A snapshot was offered that this replica does not need.
     pub fn decline_snapshot(&mut self, leader: NodeId, index: u64, term: u64, cx: &mut Context<'_>) {
-        let may = self.restore.is_none() && !self.is_leader() && !self.voter.is_silent();
+        let may = self.restore.is_none() && !self.is_leader() && !self.voter.is_silent() && !self.machine.is_shed();
         if self.machine.is_initialized() && may && index <= self.applied_index() {
             self.raft.announce(leader, term, cx);
         }
@@ -135,6 +142,43 @@ impl Replica {
         }
         self.raft.announce(leader, term, cx);
         Ok(true)
+    }
+}
+
+/// The loss of a leader, by the decisions of `store::failover`.
+impl Replica {
+    /// Returns the leader that this replica follows.
+    pub fn followed(&self) -> Option<NodeId> {
+        self.leader_hint().filter(|_| !self.is_leader())
+    }
+
+    /// Gives up on the leader and begins a quick election among `heirs`, unless the promise still holds.
+    pub fn abandon_leader(&mut self, heirs: Vec<NodeId>, cx: &mut Context<'_>) {
+        let may_campaign = self.is_voter(cx.options.node) && self.voter.may_vote(cx.now) && self.restore.is_none();
+        if may_campaign && !self.is_leader() && self.succession.vacate(heirs, &mut self.raft, cx.now) {
+            cx.out.count("leaders_abandoned");
+        }
+    }
+
+    /// Ends this leadership, and with it the lease, and releases the other voters from their promises.
+    pub fn resign(&mut self, stands_again: bool, cx: &mut Context<'_>) -> Result<()> {
+        let (range, term) = (self.id, self.term());
+        self.step_down(cx)?;
+        cx.out.count("leaders_resigned");
+        let voters = self.descriptor().into_iter().flat_map(|descriptor| &descriptor.replicas);
+        for voter in voters.filter(|voter| **voter != cx.options.node) {
+            cx.out.messages.push((*voter, PeerMessage::Resigned { range, term, stands_again }));
+        }
+        Ok(())
+    }
+
+    /// Takes up [`PeerMessage::Resigned`]. Returns true if it came from the leader that this replica follows.
+    pub fn release_promise(&mut self, leader: NodeId, term: u64) -> bool {
+        let is_current = self.raft.is_follower_of(leader, term);
+        if is_current {
+            self.succession.release();
+        }
+        is_current
     }
 }
 

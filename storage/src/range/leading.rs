@@ -8,7 +8,7 @@ use bytes::Bytes;
 use crate::{
     evaluate::{Access, Token},
     oracle::SystemCommand,
-    range::{Change, latch::Latches, lease::Lease},
+    range::{Change, border::Border, latch::Latches, lease::Lease, load::Load, merge::Offer},
     store::output::Target,
 };
 
@@ -25,10 +25,11 @@ pub struct Leading {
     /// Hold their latches and are to be evaluated.
     pub(super) runnable: VecDeque<Token>,
     pub(super) proposed: usize,
-    /// The request of the last change of the replicas.
+    /// The request of the last change of the replicas, or step of a merge.
     change: Option<Token>,
     /// The epoch and the commit index at the last look at the learner.
     pub(super) learner_goal: Option<(u64, u64)>,
+    pub(super) load: Load,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,6 +54,7 @@ pub(super) enum Work {
     Split {
         key: Bytes,
         child: RangeId,
+        is_pinned: bool,
     },
     System(SystemCommand),
     /// Decided on in `epoch`.
@@ -60,6 +62,11 @@ pub(super) enum Work {
         change: Change,
         epoch: u64,
     },
+    Border {
+        border: Border,
+        epoch: u64,
+    },
+    Absorb(Box<Offer>),
 }
 
 pub(super) enum Stage {
@@ -87,6 +94,7 @@ impl Leading {
             proposed: 0,
             change: None,
             learner_goal: None,
+            load: Load::new(now),
         }
     }
 
@@ -107,7 +115,7 @@ impl Leading {
     /// which it ends.
     pub(super) fn queue_exclusive(&mut self, target: Target, work: Work, span: Span) {
         let (token, accesses) = (self.token(), vec![Access { span, exclusive: true }]);
-        if matches!(work, Work::Change { .. }) {
+        if matches!(work, Work::Change { .. } | Work::Border { border: Border::Frozen, .. } | Work::Absorb(_)) {
             self.change = Some(token);
         }
         let deadline = Monotonic(u64::MAX);

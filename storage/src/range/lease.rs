@@ -3,14 +3,15 @@
 //!
 //! ```text
 //! leader    ──stamp 10──►                       lease holds until 10 + lease (on the leader's clock)
-//! follower             ◄─ steps it: refuses votes for at least election_ticks - 2 ticks from here on
+//! follower             ◄─ steps it: refuses votes for `Options::promise` from here on (on its own clock)
 //!           ◄──echo 10───
 //! ```
 //!
 //! Followers echo the leader's own clock, so no two clocks are ever compared; they only must not drift apart by more than
-//! the margin between `lease` and the election timeout within that time. So they must not stand still either while a machine is
-//! suspended (`shell::runtime`). The rest of the argument: `Options::validate`, `Voter::may_vote` (restarts), `Lease::forfeit`
-//! (leader transfer, where `raft` lets followers vote at once).
+//! the margin between `lease` and the promise within that time. So they must not stand still either while a machine is
+//! suspended (`shell::runtime`). The rest of the argument: `Succession::vacate` (quick elections), `Options::validate` (those
+//! by Raft's timeout), `Voter::may_vote` (restarts), `Lease::forfeit` (leader transfer, where `raft` lets followers vote at once);
+//! all of it in `docs/decisions/2026-12-26-failover.md`.
 
 use std::{collections::BTreeMap, time::Duration};
 

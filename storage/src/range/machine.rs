@@ -4,21 +4,26 @@
 use std::{collections::VecDeque, sync::Arc};
 
 use base::{NodeId, RangeId, Rng};
+use bytes::Bytes;
 use raft::eraftpb::Entry;
 use serde::Deserialize;
 
 use crate::{
+    check::CheckId,
     engine::{Engine, WriteBatch},
     error::{Error, Result},
     job::{Finished, Priority},
     keys,
     oracle::SystemState,
     range::{
-        admin,
+        Descriptor, admin,
         apply::{Applied, Body, Proposal, ReplicaState},
+        border::Border,
+        digest::{Capture, Hashing},
+        merge::Absorption,
         tombstone::Tombstone,
     },
-    store::output::Context,
+    store::output::{Context, Upcall},
 };
 
 /// A follower with more than this to apply takes no further entries.
@@ -30,8 +35,13 @@ pub(super) struct StateMachine {
     state: Option<ReplicaState>,
     /// Range 1 only.
     system: Option<SystemState>,
-    /// Committed entries that are not applied yet. Between two steps there are any only while a job is at work on the first.
+    /// Committed entries that are not applied yet. Between two steps there are any only while a job is at work on the first,
+    /// or it waits for room.
     backlog: VecDeque<Entry>,
+    /// The first entry of the backlog, while it waits for other replicas on this node to leave its keys.
+    awaiting: Option<Absorption>,
+    /// Its data is bad: see `range::shed`.
+    is_shed: bool,
     /// The batches and the dice of [`crate::store::Faults::apply_twice`].
     planted: Vec<(u64, WriteBatch)>,
     rng: Rng,
@@ -46,7 +56,16 @@ pub(super) struct Author {
 
 impl StateMachine {
     pub(super) fn new(id: RangeId, state: Option<ReplicaState>, system: Option<SystemState>, rng: Rng) -> StateMachine {
-        StateMachine { id, state, system, backlog: VecDeque::new(), planted: Vec::new(), rng }
+        StateMachine {
+            id,
+            state,
+            system,
+            backlog: VecDeque::new(),
+            awaiting: None,
+            is_shed: false,
+            planted: Vec::new(),
+            rng,
+        }
     }
 
     pub(super) fn state(&self) -> Option<&ReplicaState> {
@@ -73,9 +92,17 @@ impl StateMachine {
         self.backlog.iter().map(|entry| entry.data.len()).sum::<usize>() > BACKLOG_BYTES_MAX
     }
 
+    pub(super) fn is_shed(&self) -> bool {
+        self.is_shed
+    }
+
+    pub(super) fn shed(&mut self) {
+        self.is_shed = true;
+    }
+
     /// Goes on from a state that a split or a snapshot has put into the engine.
     pub(super) fn reset(&mut self, state: ReplicaState) {
-        self.state = Some(state);
+        (self.state, self.is_shed) = (Some(state), false);
     }
 
     pub(super) fn reload_system(&mut self, engine: &dyn Engine) -> Result<()> {
@@ -92,10 +119,17 @@ impl StateMachine {
     /// Takes the entries for the next write out of the backlog. A large write at its front is left to a job instead.
     pub(super) fn take_or_start_job(&mut self, cx: &mut Context<'_>) -> Option<Vec<Entry>> {
         let first = self.backlog.front()?;
-        let small = self.backlog.iter().take_while(|entry| entry.data.len() < cx.options.apply_job_bytes).count();
+        self.awaiting = Absorption::of(first)
+            .filter(|absorption| self.state.as_ref().is_some_and(|state| state.may_absorb(&absorption.right)));
+        if self.awaiting.is_some() {
+            return None;
+        }
+        let is_small = |entry: &&Entry| entry.data.len() < cx.options.apply_job_bytes && !Absorption::is_in(entry);
+        let small = self.backlog.iter().take_while(is_small).count();
         if small == 0
             && let Some((head, state)) = WriteHead::of(first).zip(self.state.as_ref())
             && head.epoch == state.descriptor.epoch
+            && state.borders.start != Border::Frozen
         {
             start_job(first, state.clone(), cx);
             return None;
@@ -103,11 +137,31 @@ impl StateMachine {
         Some(self.backlog.drain(..small.max(1)).collect())
     }
 
+    /// The range that the first entry of the backlog waits to absorb.
+    pub(super) fn awaited(&self) -> Option<&Descriptor> {
+        self.awaiting.as_ref().map(|absorption| &absorption.right)
+    }
+
+    /// Starts the job of the entry that was waiting.
+    pub(super) fn absorb(&mut self, cx: &mut Context<'_>) {
+        if let (Some(absorption), Some(entry), Some(state)) = (self.awaiting.take(), self.backlog.front(), &self.state)
+        {
+            absorption.start_job(entry, state.clone(), cx);
+        }
+    }
+
     /// Notes that a job has written the first entry of the backlog.
-    pub(super) fn end_job(&mut self) -> Result<Option<Author>> {
+    pub(super) fn end_job(&mut self) -> Result<(Option<Author>, Applied)> {
         let entry = self.backlog.pop_front().expect("the entry of a job stays in the backlog");
-        self.initialized_state()?.advance(&entry);
-        Ok(WriteHead::of(&entry).map(|head| Author { node: head.proposer, term: entry.term, id: head.id }))
+        let state = self.initialized_state()?;
+        state.advance(&entry);
+        let author = |node, id| Author { node, term: entry.term, id };
+        let Some(absorption) = Absorption::of(&entry) else {
+            return Ok((WriteHead::of(&entry).map(|head| author(head.proposer, head.id)), Applied::Done));
+        };
+        absorption.extend(state);
+        let Proposal { proposer, id, .. } = Proposal::decode(&entry.context)?;
+        Ok((Some(author(proposer, id)), Applied::Absorbed(absorption.right)))
     }
 
     /// Applies committed entries in one write. Returns what came of each proposal.
@@ -139,9 +193,11 @@ impl StateMachine {
     ) -> Result<Applied> {
         let range = self.id;
         let state = self.initialized_state()?;
-        let stale = epoch != state.descriptor.epoch;
+        let stale = epoch != state.descriptor.epoch || state.borders.start == Border::Frozen;
         match body {
-            Body::Write(_) | Body::Split { .. } | Body::Change(_) if stale => {
+            Body::Write(_) | Body::Split { .. } | Body::LooseSplit { .. } | Body::Change(_) | Body::Border(_)
+                if stale =>
+            {
                 cx.out.count("entries_rejected");
                 Ok(Applied::Rejected(state.descriptor.span.clone()))
             }
@@ -152,25 +208,29 @@ impl StateMachine {
                 batch.ops.extend(write.ops);
                 Ok(Applied::Done)
             }
-            Body::Split { key, child } => {
-                let Some((left, right)) = admin::split(&state.descriptor, &key, child) else {
-                    return Ok(Applied::Rejected(state.descriptor.span.clone()));
-                };
-                state.descriptor = left;
-                // The child may have come and gone on this node while its parent lagged.
-                if Tombstone::exists(child, &**cx.engine)? {
-                    keys::clear(&right.span, batch);
-                } else {
-                    ReplicaState::initial(right.clone()).put(batch)?;
-                }
-                Ok(Applied::Split(right))
+            Body::Split { key, child } => split(state, &key, (child, Border::Pinned), batch, cx),
+            Body::LooseSplit { key, child } => split(state, &key, (child, Border::Loose), batch, cx),
+            Body::Border(border) if state.borders.start.may_become(border) => {
+                state.borders.start = border;
+                Ok(Applied::Border)
             }
+            // An absorption that takes effect is applied by a job.
+            Body::Border(_) | Body::Absorb(_) => Ok(Applied::Rejected(state.descriptor.span.clone())),
             Body::Change(change) => {
                 let Some(changed) = state.descriptor.changed(change) else {
                     return Ok(Applied::Rejected(state.descriptor.span.clone()));
                 };
                 state.descriptor = changed;
                 Ok(Applied::Changed { change, epoch: state.descriptor.epoch })
+            }
+            Body::Check(order) => {
+                // The view must show this entry's state exactly: all before it, and nothing of the rest of this write.
+                state.put(batch)?;
+                cx.engine.write(&std::mem::take(batch))?;
+                let id = CheckId { range, term: state.applied_term, index };
+                let hashing = Hashing::new(&state.descriptor.span, &**cx.engine);
+                cx.out.upcalls.push_back(Upcall::Captured(Capture { id, order, hashing }));
+                Ok(Applied::Done)
             }
             Body::System(command) => {
                 let misplaced = || Error::Corrupt(format!("a command of the system range in the log of {range}"));
@@ -198,6 +258,29 @@ impl StateMachine {
         let id = self.id;
         self.state.as_mut().ok_or_else(|| Error::Corrupt(format!("{id} applies an entry without knowing its span")))
     }
+}
+
+/// Gives the keys from `key` on to a new range.
+fn split(
+    state: &mut ReplicaState,
+    key: &Bytes,
+    (child, border): (RangeId, Border),
+    batch: &mut WriteBatch,
+    cx: &Context<'_>,
+) -> Result<Applied> {
+    let Some((left, right)) = admin::split(&state.descriptor, key, child) else {
+        return Ok(Applied::Rejected(state.descriptor.span.clone()));
+    };
+    let mut right = ReplicaState::initial(right);
+    state.descriptor = left;
+    (state.borders, right.borders) = state.borders.split(child, border);
+    // The child may have come and gone on this node while its parent lagged.
+    if Tombstone::exists(child, &**cx.engine)? {
+        keys::clear(&right.descriptor.span, batch);
+    } else {
+        right.put(batch)?;
+    }
+    Ok(Applied::Split(right))
 }
 
 /// Has a job write the batch of an entry, together with the state that follows `state`.

@@ -24,7 +24,7 @@ use crate::{
         apply::{Body, Proposal},
         closed::FollowerRead,
         leading::{Pending, Phase, Stage, Work},
-        panics,
+        merge, panics,
         replica::Replica,
     },
     store::{
@@ -41,6 +41,7 @@ impl Replica {
     pub fn leads_until(&self, now: Monotonic, options: &Options) -> Option<Monotonic> {
         let leading = self.leading.as_ref()?;
         let current = self.is_leader() && leading.term == self.term() && leading.phase != Phase::Electing;
+        let current = current && !self.machine.is_shed();
         if current && options.faults.serve_after_lease {
             return Some(Monotonic(u64::MAX));
         }
@@ -52,10 +53,16 @@ impl Replica {
     pub fn serves_until(&self, now: Monotonic, options: &Options) -> Option<Monotonic> {
         self.leads_until(now, options)
             .filter(|_| self.leading.as_ref().is_some_and(|leading| leading.phase == Phase::Serving))
+            .filter(|_| !self.is_frozen())
     }
 
     pub fn leading_since(&self) -> Option<Monotonic> {
         self.leading.as_ref().map(|leading| leading.since)
+    }
+
+    /// Returns true for a leader that has applied nothing of its term yet.
+    pub fn is_electing(&self) -> bool {
+        self.leading.as_ref().is_some_and(|leading| leading.phase == Phase::Electing)
     }
 
     /// Requests in any stage.
@@ -109,6 +116,7 @@ impl Replica {
         }
         cx.out.count("requests_evaluated");
         self.closing.note_use(cx.now);
+        leading.load.note(&accesses);
         let token = leading.token();
         let free = leading.latches.is_free(&accesses);
         let pending = Pending { target, deadline, work: Work::Command(command), accesses, stage: Stage::Latching };
@@ -135,18 +143,19 @@ impl Replica {
             return self.evaluate(target, deadline, epoch, command, cx);
         }
         let ask_leader = ResponseBody::NotLeader { hint: self.leader_hint(), maybe_applied: false };
-        let Some(state) = self.machine.state().filter(|_| self.restore.is_none()) else {
+        let Some(state) = self.machine.state().filter(|_| self.restore.is_none() && !self.machine.is_shed()) else {
             cx.out.reply(target, ask_leader, None);
             return Ok(());
         };
         self.closing.read(FollowerRead { target, epoch, command, ask_leader }, state, &*self.evaluator, cx)
     }
 
-    /// Splits the range at `key`; answered when applied. The caller has checked that the key lies inside.
+    /// Splits the range at `key`; answered when applied. The caller has checked that the key lies inside. A border that somebody
+    /// has asked for is pinned.
     pub fn split_at(&mut self, target: Target, key: Bytes, child: RangeId, cx: &mut Context<'_>) -> Result<bool> {
         let Some(span) = self.descriptor().map(|descriptor| descriptor.span.clone()) else { return Ok(false) };
         let Some(leading) = &mut self.leading else { return Ok(false) };
-        leading.queue_exclusive(target, Work::Split { key, child }, span);
+        leading.queue_exclusive(target, Work::Split { key, child, is_pinned: target != Target::Nobody }, span);
         self.resume(cx)?;
         Ok(true)
     }
@@ -199,8 +208,11 @@ impl Replica {
         };
         match &pending.work {
             Work::Command(_) => self.execute(token, pending, true, valid_until, cx),
-            Work::Split { key, child } => {
-                let body = Body::Split { key: key.clone(), child: *child };
+            Work::Split { key, child, is_pinned } => {
+                let body = match is_pinned {
+                    true => Body::Split { key: key.clone(), child: *child },
+                    false => Body::LooseSplit { key: key.clone(), child: *child },
+                };
                 if self.prepare_split(key, cx)? {
                     self.propose(token, pending, body, Bytes::new(), cx);
                 } else {
@@ -219,6 +231,11 @@ impl Replica {
                 }
                 Ok(())
             }
+            &Work::Border { border, epoch } => {
+                merge::run_border(self, token, pending, (border, epoch), cx);
+                Ok(())
+            }
+            Work::Absorb(_) => merge::run_absorption(self, token, pending, cx),
             Work::System(command) => {
                 let body = Body::System(command.clone());
                 self.propose(token, pending, body, Bytes::new(), cx);
@@ -253,6 +270,7 @@ impl Replica {
         let reader: &dyn Reader = &**cx.engine;
         let Some(outcome) = panics::attempt(|| self.evaluator.evaluate(token, command, context, reader)) else {
             self.release(token);
+            cx.out.count("evaluations_panicked");
             self.begin_anew(cx);
             return refuse(pending.target, panics::refusal(), cx);
         };
@@ -266,9 +284,8 @@ impl Replica {
         self.conclude(token, pending, outcome, valid_until, cx)
     }
 
-    /// The evaluator has panicked: its state is dropped, and until there is a new low-water mark nothing is served.
-    fn begin_anew(&mut self, cx: &mut Context<'_>) {
-        cx.out.count("evaluations_panicked");
+    /// Drops the state of the evaluator, after a panic or a merge. Until there is a new low-water mark nothing is served.
+    pub(super) fn begin_anew(&mut self, cx: &mut Context<'_>) {
         self.evaluator.unlead();
         let hint = self.leader_hint();
         let Some(leading) = &mut self.leading else { return };
@@ -358,14 +375,14 @@ impl Replica {
         Ok(())
     }
 
-    fn release(&mut self, token: Token) {
+    pub(super) fn release(&mut self, token: Token) {
         if let Some(leading) = &mut self.leading {
             leading.release(token);
         }
     }
 
     /// Hands a body to Raft. Returns the target (answered already) when that was not possible.
-    fn propose(
+    pub(super) fn propose(
         &mut self,
         token: Token,
         mut pending: Pending,
@@ -464,7 +481,10 @@ impl Replica {
         if leading.phase != Phase::Serving {
             return Ok(());
         }
-        self.evaluator.tick(cx.now);
+        // Nobody can renew a lock in a frozen range, so none expires there.
+        if !self.is_frozen() {
+            self.evaluator.tick(cx.now);
+        }
         self.expire(cx);
         self.resume(cx)
     }
@@ -518,7 +538,7 @@ pub(super) fn refuse(target: Target, error: Error, cx: &mut Context<'_>) -> Resu
 /// The answer to a command that an error has ended. What is corrupt stops the node.
 pub(crate) fn refusal(error: Error) -> Result<ResponseBody> {
     match error {
-        Error::Corrupt(_) => Err(error),
+        Error::Corrupt(_) | Error::Damaged(_) => Err(error),
         Error::Refused(reason) => Ok(ResponseBody::Refused(reason)),
         Error::Overloaded(reason) => Ok(ResponseBody::Overloaded(reason)),
         other => Ok(ResponseBody::Refused(other.to_string())),

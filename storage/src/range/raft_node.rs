@@ -22,6 +22,7 @@ use crate::{
         apply::{Body, ReplicaState},
         lease::Echo,
         log::Log,
+        merge::Absorption,
         outbound::cut,
     },
     slog_adapter,
@@ -122,6 +123,16 @@ impl RaftNode {
         self.raw.raft.raft_log.last_index()
     }
 
+    /// The term and the index of the last entry.
+    pub(super) fn last_entry(&self) -> (u64, u64) {
+        (self.raw.raft.raft_log.last_term(), self.last_index())
+    }
+
+    /// Lets a follower vote: `raft` refuses for a whole election timeout as long as it knows a leader.
+    pub(super) fn forget_leader(&mut self) {
+        self.raw.raft.leader_id = raft::INVALID_ID;
+    }
+
     pub(super) fn knows_leader(&self) -> bool {
         self.raw.raft.leader_id != raft::INVALID_ID
     }
@@ -212,13 +223,28 @@ impl RaftNode {
         }
     }
 
+    /// Proposes the entry that [`Absorption`] describes.
+    pub(super) fn propose_absorption(&mut self, head: Vec<u8>, contents: &[u8]) -> raft::Result<()> {
+        self.raw.propose(head, contents.to_vec())
+    }
+
+    /// The entries after `index`, with those that `raft` has taken in this step. Some may be about to be replaced.
+    pub(super) fn entries_after(&self, index: u64) -> impl Iterator<Item = &Entry> {
+        self.log().after(index).chain(self.raw.raft.raft_log.unstable_entries())
+    }
+
     /// Switches to the configuration after a change, and logs the commit index. Else a restart could take a range back from three
     /// voters to two, of which one may be gone by then.
     pub(super) fn apply_change(&mut self, change: Change, cx: &mut Context<'_>) -> Result<()> {
-        let (hard_state, first_index) = (Some(self.log().hard_state()), self.log().last() + 1);
-        cx.out.log.push(LogRecord::Append { range: self.id, hard_state, first_index, entries: Vec::new() });
+        self.log_commit(cx);
         let applied = self.raw.apply_conf_change(&conf_change(change));
         applied.map(drop).map_err(|error| Error::Corrupt(format!("{}: {change:?}: {error}", self.id)))
+    }
+
+    /// Logs the commit index, which otherwise waits for the next entry.
+    pub(super) fn log_commit(&self, cx: &mut Context<'_>) {
+        let (hard_state, first_index) = (Some(self.log().hard_state()), self.log().last() + 1);
+        cx.out.log.push(LogRecord::Append { range: self.id, hard_state, first_index, entries: Vec::new() });
     }
 
     pub(super) fn vote(&self) -> u64 {
@@ -277,7 +303,11 @@ impl RaftNode {
         for message in ready.take_messages() {
             self.send(message, closed, cx);
         }
-        let held = ready.take_persisted_messages();
+        let mut held = ready.take_persisted_messages();
+        // The answer to a heartbeat says nothing about the log. If it waited for the disk, slow followers would cost the lease.
+        for message in held.extract_if(.., |message| message.get_msg_type() == MessageType::MsgHeartbeatResponse) {
+            self.send(message, closed, cx);
+        }
         if let Some(hard_state) = ready.hs() {
             // `raft` knows less than the log while the replica is uninitialised.
             let commit = hard_state.commit.max(self.log().hard_state().commit);
@@ -343,6 +373,7 @@ impl RaftNode {
             let response = matches!(kind, MessageType::MsgAppendResponse | MessageType::MsgHeartbeatResponse);
             let echo = if response { self.echo.of_term(message.term) } else { None };
             cx.out.count("raft_messages_sent");
+            let absorbs = message.entries.iter().filter_map(|entry| Some((entry.index, Absorption::of(entry)?.right)));
             cx.out.envelopes.entry(NodeId(message.to)).or_default().push(Envelope {
                 range: self.id,
                 stamp: from_leader.then_some(cx.now.0),
@@ -350,6 +381,7 @@ impl RaftNode {
                 message: Bytes::from(bytes),
                 closed: if kind == MessageType::MsgHeartbeat { closed } else { None },
                 committed: if from_leader { self.committed_in_term() } else { None },
+                absorbs: absorbs.collect(),
             });
         }
     }

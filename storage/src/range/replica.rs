@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `RaftNode` | `raft`, the log, messages that wait for the disk |
 //! | `Voter` | the right to vote and to campaign |
+//! | `Succession` | the promise to the leader, and the quick election when it is lost |
 //! | `StateMachine` | the applied state, committed entries that come next |
 //! | `Restore` | a snapshot on its way to the disk |
 //! | `Leading` | the lease, latches and requests of one term of leadership |
@@ -32,16 +33,20 @@ use crate::{
         Change, Descriptor, SYSTEM_RANGE,
         amnesia::Voter,
         apply::{Proposal, ReplicaState},
+        border::Border,
         closed::Closing,
         heat::{Heat, HeatCounter},
         heritage::Heritage,
         leading::{Leading, Phase, Work},
+        load::Hot,
         log::Log,
         machine::StateMachine,
         membership,
+        merge::Absorption,
         raft_node::RaftNode,
         snapshot::{Outgoing, Restore},
-        tombstone::Tombstone,
+        succession::Succession,
+        tombstone::{MERGED, Tombstone},
     },
     store::{
         Options,
@@ -53,6 +58,7 @@ pub struct Replica {
     pub(super) id: RangeId,
     pub(super) raft: RaftNode,
     pub(super) voter: Voter,
+    pub(super) succession: Succession,
     pub(super) machine: StateMachine,
     /// Uninitialised: the leader that was told to send a snapshot, and its term.
     pub(super) contact: Option<(NodeId, u64)>,
@@ -97,6 +103,7 @@ impl Replica {
             id: origin.id,
             raft,
             voter: Voter::new(origin.amnesia, is_buried, options, now),
+            succession: Succession::default(),
             machine: StateMachine::new(origin.id, origin.state, origin.system, origin.rng),
             contact: None,
             restore: None,
@@ -159,6 +166,9 @@ impl Replica {
             self.raft.tick(cx.options);
         }
         self.observe_role(cx)?;
+        if self.succession.tick(cx.options.node, &self.raft) {
+            self.campaign(cx)?;
+        }
         self.tick_leader(cx)
     }
 
@@ -206,6 +216,7 @@ impl Replica {
             && self.applied_index() == self.raft.last_index()
             && self.requests_len() == 0
             && self.voter.remembers()
+            && !self.machine.is_shed()
             && !self.waits_for_disk()
     }
 
@@ -247,6 +258,8 @@ impl Replica {
     /// in spite of the lease, and nobody knows when the order arrives.
     pub fn transfer_leader(&mut self, to: NodeId, target: Target, cx: &mut Context<'_>) {
         let known = self.descriptor().is_none_or(|descriptor| descriptor.replicas.contains(&to));
+        // The locks of a range that is being absorbed are not in the evaluator yet. Without a bequest the heir grants a grace period.
+        let has_all_locks = self.claims().next().is_none();
         let body = match self.leading.as_mut() {
             _ if !known => ResponseBody::Refused(format!("{to} holds no replica of {}", self.id)),
             Some(_) if to == cx.options.node => ResponseBody::Done,
@@ -256,7 +269,7 @@ impl Replica {
             }
             Some(leading) if self.raft.is_leader() => {
                 leading.lease.forfeit();
-                if leading.phase == Phase::Serving {
+                if leading.phase == Phase::Serving && has_all_locks {
                     self.heritage.bequeath(self.id, leading.term, to, &*self.evaluator, cx);
                 }
                 self.raft.transfer_leader(to);
@@ -317,7 +330,7 @@ impl Replica {
     /// Whether this replica waits for somebody to take the lead and could do so itself. Not while another campaigns: a second
     /// election would depose the winner, whose followers then refuse their votes for a whole election timeout.
     pub fn is_leaderless(&self, now: Monotonic) -> bool {
-        let is_free = !self.voter.is_quiet(now) && !self.voter.is_contested(now);
+        let is_free = !self.voter.is_quiet(now) && !self.voter.is_contested(now) && !self.succession.is_vacant();
         self.machine.is_initialized() && !self.raft.knows_leader() && is_free
     }
 
@@ -361,6 +374,16 @@ impl Replica {
         self.heat.recent(wall_ms)
     }
 
+    /// Why the range is hot, if it is; leaders only.
+    pub fn hot(&self) -> Option<&Hot> {
+        self.leading.as_ref()?.load.hot()
+    }
+
+    /// Looks at the load; every few seconds. Returns a verdict whenever there were `per_second` requests for long enough.
+    pub fn review_load(&mut self, now: Monotonic, per_second: u64) -> Option<Hot> {
+        self.leading.as_mut()?.load.review(now, per_second).cloned()
+    }
+
     /// This replica has been left something by the leader of `term`, or (a new range) by the leader of the range that it
     /// was part of.
     pub fn inherit(&mut self, term: u64, state: Bytes) {
@@ -384,7 +407,8 @@ impl Replica {
 
     /// Freezes the range as it is now.
     pub fn snapshot(&self, id: u64, to: NodeId, cx: &Context<'_>) -> Option<Outgoing> {
-        let mut state = self.machine.state().filter(|_| self.is_leader() && !self.machine.has_backlog())?.clone();
+        let may_send = self.is_leader() && !self.machine.has_backlog() && !self.machine.is_shed();
+        let mut state = self.machine.state().filter(|_| may_send)?.clone();
         if let Some(next) = self.log().after(state.applied_index).next().filter(|_| cx.options.faults.short_snapshot) {
             state.advance(next);
         }
@@ -448,6 +472,11 @@ impl Replica {
         if self.is_leader() && self.removal(cx.options.node).is_some() { self.step_down(cx) } else { Ok(()) }
     }
 
+    /// Returns true if the range is known to be merged away.
+    pub fn is_merged(&self) -> bool {
+        self.removed_in == Some(MERGED)
+    }
+
     /// What is to stay of this replica, if it is removed and no job writes for it.
     pub fn tombstone(&self, me: NodeId) -> Option<Tombstone> {
         let epoch = self.removal(me).filter(|_| self.restore.is_none() && !self.machine.has_backlog())?;
@@ -478,5 +507,35 @@ impl Replica {
     /// The latest epoch from which an entry that is not applied yet gives `node` a replica.
     fn added(&self, node: NodeId) -> Option<u64> {
         self.log().after(self.applied_index()).filter_map(|entry| Proposal::adds(entry, node)).max()
+    }
+}
+
+/// The state of a merge, whose steps are in `range::merge`.
+impl Replica {
+    pub fn border(&self) -> Border {
+        self.machine.state().map_or(Border::Pinned, |state| state.borders.start)
+    }
+
+    pub fn is_frozen(&self) -> bool {
+        self.border() == Border::Frozen
+    }
+
+    pub fn may_absorb(&self, right: &Descriptor) -> bool {
+        self.machine.state().is_some_and(|state| state.may_absorb(right))
+    }
+
+    /// The ranges that entries of the log will absorb, which are not applied yet; committed or not.
+    pub fn claims(&self) -> impl Iterator<Item = Descriptor> {
+        self.raft.entries_after(self.applied_index()).filter_map(Absorption::of).map(|absorption| absorption.right)
+    }
+
+    /// The range that the next entry absorbs, while that waits for other replicas on this node to leave its keys.
+    pub fn awaited(&self) -> Option<&Descriptor> {
+        self.machine.awaited()
+    }
+
+    /// Applies the entry that was waiting: no other replica on this node has any of its keys.
+    pub fn absorb(&mut self, cx: &mut Context<'_>) {
+        self.machine.absorb(cx);
     }
 }

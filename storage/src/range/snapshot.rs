@@ -9,7 +9,7 @@
 
 use std::{collections::VecDeque, sync::Arc};
 
-use base::{Monotonic, NodeId, RangeId};
+use base::{Monotonic, NodeId, RangeId, Span};
 use bytes::Bytes;
 
 use crate::{
@@ -60,6 +60,7 @@ impl Outgoing {
                 leader_term,
                 index: state.applied_index,
                 term: state.applied_term,
+                borders: state.borders,
             },
             reader: engine.snapshot().into(),
             position: Some((ColumnFamily::ALL[0], keys::replicated(&state.descriptor.span).start)),
@@ -87,7 +88,10 @@ impl Outgoing {
         let (mut chunk, reader) =
             (SnapshotChunk { id, header, number, items: Vec::new(), last: false }, self.reader.clone());
         out.job(Priority::Low, move || {
-            let next = read_chunk(&*reader, from, chunk_bytes, &mut chunk)?;
+            let span = keys::replicated(&chunk.header.descriptor.span);
+            let next = read_slice(&*reader, &span, from, chunk_bytes, |cf, key, value| {
+                chunk.items.push((cf, Bytes::copy_from_slice(key), Bytes::copy_from_slice(value)));
+            })?;
             chunk.last = next.is_none();
             Ok(Finished::ChunkRead { chunk, next })
         });
@@ -121,25 +125,25 @@ pub(super) fn entry_bytes(key: &[u8], value: &[u8]) -> usize {
     key.len() + value.len() + 16
 }
 
-/// Fills a chunk with about `chunk_bytes`. Returns where the next one begins, if there is more.
-fn read_chunk(
+/// Visits about `slice_bytes` of a span, family by family. Returns where the next slice begins, if there is more.
+pub(super) fn read_slice(
     reader: &dyn Reader,
+    span: &Span,
     (first, from): Position,
-    chunk_bytes: usize,
-    chunk: &mut SnapshotChunk,
+    slice_bytes: usize,
+    mut visit: impl FnMut(ColumnFamily, &[u8], &[u8]),
 ) -> Result<Option<Position>> {
-    let span = keys::replicated(&chunk.header.descriptor.span);
     let mut bytes = 0;
     for cf in ColumnFamily::ALL.into_iter().filter(|cf| *cf >= first) {
         let start = if cf == first { &from } else { &span.start };
         let mut cursor = reader.cursor(cf, start, &span.end)?;
         cursor.seek(start)?;
-        while let Some(key) = cursor.key().map(Bytes::copy_from_slice) {
-            if bytes >= chunk_bytes {
-                return Ok(Some((cf, key)));
+        while let Some(key) = cursor.key() {
+            if bytes >= slice_bytes {
+                return Ok(Some((cf, Bytes::copy_from_slice(key))));
             }
-            bytes += entry_bytes(&key, cursor.value());
-            chunk.items.push((cf, key, Bytes::copy_from_slice(cursor.value())));
+            bytes += entry_bytes(key, cursor.value());
+            visit(cf, key, cursor.value());
             cursor.next()?;
         }
     }
@@ -165,8 +169,12 @@ impl Restore {
         for descriptor in old.into_iter().chain([&header.descriptor]) {
             keys::clear(&descriptor.span, &mut batch);
         }
-        let state =
-            ReplicaState { descriptor: header.descriptor, applied_index: header.index, applied_term: header.term };
+        let state = ReplicaState {
+            descriptor: header.descriptor,
+            applied_index: header.index,
+            applied_term: header.term,
+            borders: header.borders,
+        };
         state.put(&mut batch)?;
         let engine = Arc::clone(cx.engine);
         cx.out.job(Priority::High, move || staging.install(batch, &*engine).map(|()| Finished::Restored { range }));

@@ -17,6 +17,9 @@ use crate::{
     keys,
 };
 
+/// The epoch in the tombstone of a range that was merged away: no snapshot is later.
+pub const MERGED: u64 = u64::MAX;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tombstone {
     pub range: RangeId,

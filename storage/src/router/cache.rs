@@ -1,7 +1,7 @@
 //! What the router believes about ranges.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     ops::Bound::{Excluded, Included, Unbounded},
 };
 
@@ -14,6 +14,8 @@ use crate::{cluster::Route, map, range::Descriptor};
 pub struct RangeCache {
     ranges: BTreeMap<Bytes, Descriptor>,
     leaders: BTreeMap<RangeId, NodeId>,
+    /// Nodes that left a request unanswered which another then served, and have said nothing since.
+    silent: BTreeSet<NodeId>,
     ranges_max: usize,
     /// Where eviction goes on: it circles over the keys.
     hand: Bytes,
@@ -21,7 +23,13 @@ pub struct RangeCache {
 
 impl RangeCache {
     pub fn new(ranges_max: usize) -> RangeCache {
-        RangeCache { ranges: BTreeMap::new(), leaders: BTreeMap::new(), ranges_max, hand: Bytes::new() }
+        RangeCache {
+            ranges: BTreeMap::new(),
+            leaders: BTreeMap::new(),
+            silent: BTreeSet::new(),
+            ranges_max,
+            hand: Bytes::new(),
+        }
     }
 
     pub fn route(&self, key: &[u8]) -> Option<Route> {
@@ -46,6 +54,18 @@ impl RangeCache {
             None => {
                 self.leaders.remove(&range);
             }
+        }
+    }
+
+    pub fn is_silent(&self, node: NodeId) -> bool {
+        self.silent.contains(&node)
+    }
+
+    pub fn set_silent(&mut self, node: NodeId, is_silent: bool) {
+        if is_silent {
+            self.silent.insert(node);
+        } else {
+            self.silent.remove(&node);
         }
     }
 

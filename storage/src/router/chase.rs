@@ -24,7 +24,7 @@ pub struct Backoff {
 
 impl Backoff {
     const FIRST: Duration = Duration::from_millis(4);
-    const LAST: Duration = Duration::from_millis(128);
+    const LAST: Duration = Duration::from_millis(64);
 
     pub fn next(&mut self, runtime: &dyn Runtime) -> Duration {
         let full = Self::LAST.min(Self::FIRST * (1 << self.attempts.min(8)));
@@ -117,8 +117,7 @@ impl<'a> Chase<'a> {
     }
 
     async fn pursue(&mut self) -> Result<ResponseBody> {
-        let leader = self.router.cache.lock().leader(self.range);
-        let mut next = match leader.or_else(|| self.replicas.first().copied()) {
+        let mut next = match self.first_choice() {
             Some(node) => Next::Send(node),
             None => return Err(Error::Refused("the range has no replicas".into())),
         };
@@ -147,6 +146,14 @@ impl<'a> Chase<'a> {
                 },
             };
         }
+    }
+
+    /// The presumed leader, or any replica. A node that has hung in another chase is asked only when a hint leads to it: else each
+    /// of its ranges would cost `hedge_after` once more.
+    fn first_choice(&self) -> Option<NodeId> {
+        let cache = self.router.cache.lock();
+        let mut choices = cache.leader(self.range).into_iter().chain(self.replicas.iter().copied());
+        choices.find(|node| !cache.is_silent(*node)).or(self.replicas.first().copied())
     }
 
     /// None of the replicas may be left, and nodes that are gone tell nothing.
@@ -209,6 +216,9 @@ impl<'a> Chase<'a> {
         answer: std::result::Result<ResponseBody, CallError>,
     ) -> std::result::Result<Next, Box<Result<ResponseBody>>> {
         let ended = |result| Err(Box::new(result));
+        if answer.is_ok() {
+            self.router.cache.lock().set_silent(node, false);
+        }
         match answer {
             Ok(ResponseBody::NotLeader { hint, maybe_applied }) => {
                 self.maybe_applied |= maybe_applied;
@@ -239,7 +249,11 @@ impl<'a> Chase<'a> {
                 ended(Ok(ResponseBody::RangeChanged(current)))
             }
             Ok(body) => {
-                self.router.cache.lock().set_leader(self.range, Some(node));
+                let mut cache = self.router.cache.lock();
+                cache.set_leader(self.range, Some(node));
+                for flight in self.in_flight.iter().filter(|flight| flight.node != node) {
+                    cache.set_silent(flight.node, true);
+                }
                 ended(Ok(body))
             }
             Err(error) => {

@@ -7,25 +7,29 @@
 
 mod cache;
 mod chase;
+mod checks;
 mod stamps;
 
 #[cfg(test)]
 mod router_test;
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{cmp::Reverse, collections::BTreeMap, sync::Arc, time::Duration};
 
-use base::{BoxFuture, Monotonic, NodeId, RangeId, Runtime};
+use base::{BoxFuture, Monotonic, NodeId, RangeId, Runtime, Span};
 use bytes::Bytes;
 use futures::future::join_all;
 use parking_lot::Mutex;
 
 use crate::{
+    check::CheckReport,
     cluster::{Cluster, Evaluated, FenceOp, NodeStatus, RangeStatus, Route, Stamp},
     error::{Error, Result},
     members::{MemberChange, Members},
     message::{RequestBody, ResponseBody},
     placement::Move,
+    policy::Policies,
     range::{Descriptor, SYSTEM_RANGE},
+    version::Version,
 };
 
 use cache::RangeCache;
@@ -51,6 +55,11 @@ pub trait NodeClient: Send + Sync + 'static {
     /// The members with their addresses, once a node has told them; until then [`RouterOptions::nodes`] count.
     fn nodes(&self) -> Option<Arc<BTreeMap<NodeId, String>>> {
         None
+    }
+
+    /// The active version of the cluster, as far as a node has told it.
+    fn version(&self) -> Version {
+        Version::FIRST
     }
 }
 
@@ -253,9 +262,6 @@ impl Inner {
         loop {
             let range = self.locate(key, deadline).await?.descriptor;
             let id = range.id;
-            if range.span.start == key {
-                return Ok(());
-            }
             let body = RequestBody::Split { range: id, key: Bytes::copy_from_slice(key) };
             match self.ask(&range, body, deadline).await? {
                 ResponseBody::Done => {
@@ -270,6 +276,22 @@ impl Inner {
             }
             self.runtime.sleep(backoff.next(&*self.runtime)).await;
         }
+    }
+
+    async fn unsplit(&self, span: Span, deadline: Monotonic) -> Result<Option<Span>> {
+        let mut backoff = Backoff::default();
+        while self.runtime.now() < deadline {
+            let range = self.locate(&span.start, deadline).await?.descriptor;
+            let body = RequestBody::Unsplit { range: range.id, epoch: range.epoch, span: span.clone() };
+            match self.ask(&range, body, deadline).await? {
+                ResponseBody::Done if range.span.covers(&span) => return Ok(None),
+                ResponseBody::Done => return Ok(Some(Span::new(range.span.end, span.end))),
+                ResponseBody::RangeChanged(current) => self.heal(range.id, &current),
+                other => return Err(unexpected(&other)),
+            }
+            self.runtime.sleep(backoff.next(&*self.runtime)).await;
+        }
+        Err(unavailable("the range keeps changing"))
     }
 
     async fn transfer_leader(&self, range: RangeId, to: NodeId, deadline: Monotonic) -> Result<()> {
@@ -318,12 +340,16 @@ impl Inner {
                     applied_index: 0,
                     followers: Vec::new(),
                     heat: Vec::new(),
+                    is_pinned: false,
+                    hot: None,
                 };
                 newest.insert(status.descriptor.id, status);
             }
         }
         let mut statuses: Vec<RangeStatus> = newest.into_values().collect();
-        statuses.sort_by(|a, b| a.descriptor.span.start.cmp(&b.descriptor.span.start));
+        statuses.sort_by_key(|status| (status.descriptor.span.start.clone(), Reverse(status.descriptor.epoch)));
+        // The leader of a range that was merged away may not know yet.
+        statuses.dedup_by(|later, earlier| earlier.descriptor.supersedes(&later.descriptor));
         Ok(statuses)
     }
 
@@ -370,8 +396,33 @@ impl Cluster for Router {
         Box::pin(async move { self.inner.split(&key, deadline).await })
     }
 
+    fn unsplit(&self, span: Span, deadline: Monotonic) -> BoxFuture<'_, Result<Option<Span>>> {
+        Box::pin(self.inner.unsplit(span, deadline))
+    }
+
     fn transfer_leader(&self, range: RangeId, to: NodeId, deadline: Monotonic) -> BoxFuture<'_, Result<()>> {
         Box::pin(self.inner.transfer_leader(range, to, deadline))
+    }
+
+    fn policies(&self, deadline: Monotonic) -> BoxFuture<'_, Result<Policies>> {
+        Box::pin(async move {
+            match self.inner.ask_system(RequestBody::Policies, deadline).await? {
+                ResponseBody::Policies(policies) => Ok(policies),
+                other => Err(unexpected(&other)),
+            }
+        })
+    }
+
+    fn set_policies(&self, policies: Policies, deadline: Monotonic) -> BoxFuture<'_, Result<()>> {
+        Box::pin(async move { self.inner.ask_stamp(RequestBody::SetPolicies(policies), deadline).await.map(drop) })
+    }
+
+    fn version(&self) -> Version {
+        self.inner.client.version()
+    }
+
+    fn members(&self, change: Option<MemberChange>, deadline: Monotonic) -> BoxFuture<'_, Result<Members>> {
+        Box::pin(Router::members(self, change, deadline))
     }
 
     fn ranges(&self, deadline: Monotonic) -> BoxFuture<'_, Result<Vec<RangeStatus>>> {
@@ -380,6 +431,14 @@ impl Cluster for Router {
 
     fn nodes(&self, deadline: Monotonic) -> BoxFuture<'_, Result<Vec<NodeStatus>>> {
         Box::pin(self.inner.nodes(deadline))
+    }
+
+    fn check(&self, range: RangeId, patience: Duration) -> BoxFuture<'_, Result<CheckReport>> {
+        Box::pin(self.inner.check(range, patience))
+    }
+
+    fn checks(&self, deadline: Monotonic) -> BoxFuture<'_, Result<Vec<CheckReport>>> {
+        Box::pin(self.inner.checks(deadline))
     }
 }
 

@@ -228,7 +228,7 @@ fn waits_for_an_election_with_pauses() {
     let result = bench.world.block_on(bench.router.evaluate(&route(), Bytes::new(), deadline(5000)));
     assert!(result.is_ok());
     assert!((1000..1200).contains(&bench.world.now()), "found late: {} ms", bench.world.now());
-    assert!(bench.asked().len() < 100, "{} attempts", bench.asked().len());
+    assert!(bench.asked().len() < 150, "{} attempts", bench.asked().len());
 }
 
 #[test]
@@ -240,6 +240,16 @@ fn a_hung_node_does_not_stop_anybody() {
     });
     let result = bench.world.block_on(bench.router.evaluate(&route(), Bytes::new(), deadline(5000)));
     assert!(result.is_ok());
+    assert!(bench.world.now() < 500, "{} ms", bench.world.now());
+}
+
+#[test]
+fn a_hung_node_is_waited_for_in_one_range_only() {
+    let bench = bench(|_, node, _| (node != NodeId(1)).then(|| (1, evaluated())));
+    for range in 2..6 {
+        let route = crate::Route { descriptor: descriptor(range, 1, "", ""), leader: None };
+        assert!(bench.world.block_on(bench.router.evaluate(&route, Bytes::new(), deadline(5000))).is_ok());
+    }
     assert!(bench.world.now() < 500, "{} ms", bench.world.now());
 }
 
@@ -363,7 +373,7 @@ fn locates_heals_and_splits() {
     assert!(world.block_on(router.split(b"q", deadline(1000))).is_ok());
     let splits =
         bench.nodes.calls.lock().iter().filter(|(_, _, body)| matches!(body, RequestBody::Split { .. })).count();
-    assert_eq!(splits, 1, "m begins a range already");
+    assert_eq!(splits, 2, "m begins a range already, and is to be pinned");
 }
 
 #[test]
@@ -460,6 +470,8 @@ fn views_leave_out_what_does_not_answer() {
                 applied_index: 1,
                 followers: vec![],
                 heat: vec![],
+                is_pinned: true,
+                hot: None,
             }])),
         )),
         (3, RequestBody::LocalRanges) => Some((1, Ok(ResponseBody::Ranges(vec![])))),

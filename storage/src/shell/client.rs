@@ -6,7 +6,10 @@ use std::{
     time::Duration,
 };
 
-use base::{BoxFuture, NodeId};
+use base::{
+    BoxFuture, NodeId,
+    trace::{SpanContext, SpanKind},
+};
 use parking_lot::Mutex;
 use tokio::runtime::Handle;
 
@@ -15,19 +18,22 @@ use super::{
     dial::{self, Caller, Session, Sessions},
     frame::{self, Frame, Role},
     link::{Link, PushError},
+    spans,
     stream::Transport,
 };
 use crate::{
+    locality::Locality,
     members::Members,
     message::{Request, RequestBody, ResponseBody},
     router::{CallError, NodeClient},
+    version::{Version, Versions},
 };
 
 /// One row travels in one piece.
 const TOO_LONG: &str = "one row, with what belongs to it, may have about 48 MB";
 
 /// Requests that a node has not taken off the connection yet.
-pub(super) const BUFFERED_BYTES_MAX: usize = 128 << 20;
+const BUFFERED_BYTES_MAX: usize = 128 << 20;
 
 /// [`NodeClient`] over TCP: one multiplexed connection to each member, kept alive in the background. Nodes tell it who the members
 /// are.
@@ -36,6 +42,7 @@ pub struct TcpClient(Arc<Shared>);
 struct Shared {
     caller: Caller,
     given: BTreeMap<NodeId, String>,
+    locality: Locality,
     nodes: Sessions<Node>,
     known: Mutex<Option<Known>>,
 }
@@ -43,6 +50,9 @@ struct Shared {
 /// The newest list of members that a node has told.
 struct Known {
     version: u64,
+    /// Decommissioned ones included.
+    members: u64,
+    cluster_version: Version,
     addresses: Arc<BTreeMap<NodeId, String>>,
 }
 
@@ -59,9 +69,15 @@ struct Connection {
 
 impl Session for Node {
     fn up(&self, link: Arc<Link>) {
-        let version = self.client.upgrade().and_then(|client| Some(client.known.lock().as_ref()?.version));
+        let client = self.client.upgrade();
+        let members = client.as_ref().and_then(|client| Some(client.known.lock().as_ref()?.members));
         // If this fails the link closes, and the dialer begins again.
-        let _ = dial::send(&link, &Frame::Subscribe(version.unwrap_or(0)));
+        let _ = dial::send(&link, &Frame::Subscribe(members.unwrap_or(0)));
+        if let Some(client) = client.filter(|client| client.locality != Locality::ANYWHERE) {
+            // No call has this id: the answer is dropped.
+            let request = Request { id: 0, timeout_ms: 0, body: RequestBody::Origin(client.locality.clone()) };
+            let _ = dial::send(&link, &Frame::Request(request, None));
+        }
         *self.connection.lock() = Some(Connection { link, pending: Arc::default() });
     }
 
@@ -98,19 +114,101 @@ impl TcpClient {
         transport: &Transport,
         tokio: &Handle,
     ) -> TcpClient {
-        let (cluster, transport, tokio) = (cluster.to_owned(), transport.clone(), tokio.clone());
-        let caller = Caller { cluster, role: Role::Client, transport, buffered_bytes_max: BUFFERED_BYTES_MAX, tokio };
-        TcpClient::of(caller, addresses.clone())
+        TcpClient::speaking(Versions::BINARY, cluster, addresses, transport, tokio)
     }
 
-    pub(super) fn of(caller: Caller, given: BTreeMap<NodeId, String>) -> TcpClient {
-        let shared = Arc::new(Shared { caller, given, nodes: Sessions::default(), known: Mutex::default() });
+    /// As [`TcpClient::new`], in a process that may have been given other versions than those of its binary.
+    pub fn speaking(
+        versions: Versions,
+        cluster: &str,
+        addresses: &BTreeMap<NodeId, String>,
+        transport: &Transport,
+        tokio: &Handle,
+    ) -> TcpClient {
+        TcpClient::located(Locality::ANYWHERE, versions, cluster, addresses, transport, tokio)
+    }
+
+    /// The same for a gateway that stands in `locality`, which it tells each node.
+    pub fn located(
+        locality: Locality,
+        versions: Versions,
+        cluster: &str,
+        addresses: &BTreeMap<NodeId, String>,
+        transport: &Transport,
+        tokio: &Handle,
+    ) -> TcpClient {
+        let caller = Caller::of_client(Role::Client, versions, cluster, transport, tokio);
+        TcpClient::of(caller, addresses.clone(), locality)
+    }
+
+    /// Runs `work`, unless the cluster refuses this process for its age, which it then does for ever. The error says so.
+    pub async fn unless_outdated<T>(&self, work: impl Future<Output = T>) -> crate::Result<T> {
+        tokio::select! {
+            done = work => Ok(done),
+            objection = dial::await_outdated(&self.0.caller.outdated) => Err(crate::Error::Environment(objection)),
+        }
+    }
+
+    pub(super) fn of(caller: Caller, given: BTreeMap<NodeId, String>, locality: Locality) -> TcpClient {
+        let shared = Arc::new(Shared { caller, given, locality, nodes: Sessions::default(), known: Mutex::default() });
         shared.connect(&shared.given);
         TcpClient(shared)
     }
 
+    fn send(
+        &self,
+        node: NodeId,
+        body: RequestBody,
+        timeout: Duration,
+        caller: Option<SpanContext>,
+    ) -> BoxFuture<'_, Result<ResponseBody, CallError>> {
+        let done = |result| -> BoxFuture<'_, Result<ResponseBody, CallError>> { Box::pin(std::future::ready(result)) };
+        let unsent = |why: &str| Err(CallError::Unsent(why.to_owned()));
+        let Some(connection) = self.connection(node) else { return done(unsent("not connected")) };
+        let call = match connection.pending.begin() {
+            Ok(call) => call,
+            Err(NotBegun::Closed) => return done(unsent("not connected")),
+            Err(NotBegun::TooMany) => {
+                return done(Ok(ResponseBody::Overloaded("too many requests are in flight".into())));
+            }
+        };
+        let request = Request { id: call.id, timeout_ms: timeout_ms(timeout), body };
+        match connection.link.push(|buffer| frame::encode_request(buffer, &request, caller)) {
+            Ok(()) => {}
+            Err(PushError::Closed) => return done(unsent("not connected")),
+            Err(PushError::Full) => {
+                return done(Ok(ResponseBody::Overloaded("the connection is backed up".into())));
+            }
+            Err(PushError::TooLong) => return done(Ok(ResponseBody::TooLarge(TOO_LONG.into()))),
+        }
+        // If this fails the link closes, and with it the call.
+        let _ = connection.link.flush();
+        Box::pin(async move { call.wait().await.ok_or_else(|| CallError::Lost("the connection broke".into())) })
+    }
+
     fn connection(&self, node: NodeId) -> Option<Connection> {
         self.0.nodes.get(node)?.connection.lock().clone()
+    }
+}
+
+impl Caller {
+    /// A caller that sends requests: a gateway, a tool, or a node that does not run yet.
+    pub(super) fn of_client(
+        role: Role,
+        versions: Versions,
+        cluster: &str,
+        transport: &Transport,
+        tokio: &Handle,
+    ) -> Caller {
+        Caller {
+            cluster: cluster.to_owned(),
+            role,
+            versions,
+            outdated: Default::default(),
+            transport: transport.clone(),
+            buffered_bytes_max: BUFFERED_BYTES_MAX,
+            tokio: tokio.clone(),
+        }
     }
 }
 
@@ -122,7 +220,12 @@ impl Shared {
             // The list may be an old one: a node that was given and is not on it may know better.
             let unlisted = self.given.iter().filter(|(node, _)| members.state(**node).is_none());
             self.connect(&unlisted.chain(&*addresses).map(|(node, address)| (*node, address.clone())).collect());
-            *known = Some(Known { version: members.version, addresses });
+            *known = Some(Known {
+                version: members.version,
+                members: members.nodes.len() as u64,
+                cluster_version: members.cluster_version.active,
+                addresses,
+            });
         }
     }
 
@@ -145,31 +248,14 @@ impl NodeClient for TcpClient {
         body: RequestBody,
         timeout: Duration,
     ) -> BoxFuture<'_, Result<ResponseBody, CallError>> {
-        let done = |result| -> BoxFuture<'_, Result<ResponseBody, CallError>> { Box::pin(std::future::ready(result)) };
-        let unsent = |why: &str| Err(CallError::Unsent(why.to_owned()));
-        let Some(connection) = self.connection(node) else { return done(unsent("not connected")) };
-        let call = match connection.pending.begin() {
-            Ok(call) => call,
-            Err(NotBegun::Closed) => return done(unsent("not connected")),
-            Err(NotBegun::TooMany) => {
-                return done(Ok(ResponseBody::Overloaded("too many requests are in flight".into())));
-            }
-        };
-        let request = Request { id: call.id, timeout_ms: timeout_ms(timeout), body };
-        match connection.link.push(|buffer| frame::encode_request(buffer, &request)) {
-            Ok(()) => {}
-            Err(PushError::Closed) => return done(unsent("not connected")),
-            Err(PushError::Full) => {
-                return done(Ok(ResponseBody::Overloaded("the connection is backed up".into())));
-            }
-            Err(PushError::TooLong) => return done(Ok(ResponseBody::TooLarge(TOO_LONG.into()))),
-        }
-        // If this fails the link closes, and with it the call.
-        let _ = connection.link.flush();
-        Box::pin(async move { call.wait().await.ok_or_else(|| CallError::Lost("the connection broke".into())) })
+        spans::call(node, SpanKind::Client, body, |body, caller| self.send(node, body, timeout, caller))
     }
 
     fn nodes(&self) -> Option<Arc<BTreeMap<NodeId, String>>> {
         self.0.known.lock().as_ref().map(|known| known.addresses.clone())
+    }
+
+    fn version(&self) -> Version {
+        self.0.known.lock().as_ref().map_or(Version::FIRST, |known| known.cluster_version)
     }
 }

@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use base::{BoxFuture, NodeId};
+use base::{BoxFuture, NodeId, trace::SpanKind};
 use futures::channel::oneshot;
 use parking_lot::Mutex;
 
@@ -17,6 +17,7 @@ use super::{
     driver::Driver,
     frame,
     link::{Link, PushError},
+    spans::{self, Served},
 };
 use crate::{
     message::{ClientId, Event, Request, RequestBody, Response, ResponseBody},
@@ -43,6 +44,8 @@ enum Client {
 pub struct Connection {
     pub link: Arc<Link>,
     pub in_flight: AtomicUsize,
+    /// `None` where the node exports no traces.
+    pub spans: Option<Served>,
 }
 
 impl Clients {
@@ -52,8 +55,8 @@ impl Clients {
         id
     }
 
-    pub fn register_connection(&self, link: Arc<Link>) -> (ClientId, Arc<Connection>) {
-        let connection = Arc::new(Connection { link, in_flight: AtomicUsize::new(0) });
+    pub fn register_connection(&self, link: Arc<Link>, spans: Option<Served>) -> (ClientId, Arc<Connection>) {
+        let connection = Arc::new(Connection { link, in_flight: AtomicUsize::new(0), spans });
         (self.register(Client::Connection(connection.clone())), connection)
     }
 
@@ -92,6 +95,9 @@ impl Clients {
 impl Connection {
     /// Appends an answer to the link. A gateway that does not read its answers is disconnected.
     pub fn send(&self, response: &Response) {
+        if let Some(spans) = &self.spans {
+            spans.end(response);
+        }
         if self.link.push(|buffer| frame::encode_response(buffer, response)) == Err(PushError::Full) {
             self.link.close();
         }
@@ -215,7 +221,11 @@ impl NodeClient for NodeHandle {
         if node != self.node {
             return Box::pin(std::future::ready(Err(CallError::Unsent(format!("{node} is not in this process")))));
         }
-        self.request(body, timeout)
+        spans::call(node, SpanKind::Internal, body, |body, _| self.request(body, timeout))
+    }
+
+    fn version(&self) -> crate::Version {
+        self.driver.upgrade().map_or(crate::Version::FIRST, |driver| driver.members.borrow().cluster_version.active)
     }
 }
 

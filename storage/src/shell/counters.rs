@@ -35,6 +35,8 @@ pub struct Counters {
     pub log_records: Counter,
     pub log_bytes: Counter,
     pub flushes: Counter,
+    /// Not listed: for `shell::pulse`.
+    pub ticks: Counter,
     /// Not listed: a gauge.
     pub log_size_bytes: Counter,
 }

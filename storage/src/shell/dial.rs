@@ -4,15 +4,18 @@ use std::{collections::BTreeMap, io, sync::Arc, time::Duration};
 
 use base::{Monotonic, NodeId};
 use parking_lot::RwLock;
-use tokio::{runtime::Handle, task::AbortHandle, time::timeout};
+use tokio::{runtime::Handle, sync::watch, task::AbortHandle, time::timeout};
 
 use super::{
-    frame::{self, FRAME_BYTES_MAX, Frame, FrameReader, HELLO_BYTES_MAX, Hello, PROTOCOL_VERSION, Role},
+    frame::{self, FRAME_BYTES_MAX, Frame, FrameReader, HELLO_BYTES_MAX, Hello, Role},
     link::Link,
     runtime::monotonic_now,
     stream::{self, Peer, Stream, Transport},
 };
-use crate::members::Members;
+use crate::{
+    members::Members,
+    version::{self, Versions},
+};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 const PING_INTERVAL: Duration = Duration::from_millis(500);
@@ -29,6 +32,9 @@ const BACKOFF_LAST: Duration = Duration::from_millis(500);
 pub struct Caller {
     pub cluster: String,
     pub role: Role,
+    pub versions: Versions,
+    /// What a node has said when it refused this process for its age.
+    pub outdated: watch::Sender<Option<String>>,
     pub transport: Transport,
     pub buffered_bytes_max: usize,
     pub tokio: Handle,
@@ -127,8 +133,7 @@ impl Caller {
         let Stream { read, write, peer } = stream::connect(address, expected, &self.transport).await?;
         let connection = CloseOnDrop(Link::start(write, self.buffered_bytes_max, &self.tokio));
         let mut reader = FrameReader::new(read);
-        let hello = Hello { version: PROTOCOL_VERSION, cluster: self.cluster.clone(), role: self.role };
-        send(&connection.0, &Frame::Hello(hello))?;
+        send(&connection.0, &Frame::Hello(Hello::new(self.versions, &self.cluster, self.role)))?;
         let mut frames = Vec::new();
         reader.read(&mut frames, HELLO_BYTES_MAX).await?;
         match frames.pop() {
@@ -138,10 +143,22 @@ impl Caller {
                 Ok(Greeted { node, reader, connection, peer })
             }
             Some(Frame::Hello(hello)) => Err(io::Error::other(format!("{:?} answers there", hello.role))),
-            Some(Frame::Reject(reason)) => Err(io::Error::other(Rejected(reason))),
+            Some(Frame::Reject(reason)) => {
+                if version::is_outdated(&reason) {
+                    self.outdated.send_replace(Some(reason.clone()));
+                }
+                Err(io::Error::other(Rejected(reason)))
+            }
             _ => Err(io::ErrorKind::InvalidData.into()),
         }
     }
+}
+
+/// Completes with the objection of the first node that refuses a [`Caller`] for its age.
+pub async fn await_outdated(outdated: &watch::Sender<Option<String>>) -> String {
+    // The sender outlives the wait, which therefore does not fail.
+    let said = outdated.subscribe().wait_for(Option::is_some).await.ok().and_then(|said| said.clone());
+    said.unwrap_or_default()
 }
 
 impl Dialer {
@@ -231,7 +248,8 @@ pub fn advice(error: &io::Error, transport: &Transport) -> Option<&'static str> 
     let text = error.to_string();
     Some(match (error.kind(), transport) {
         (Other, _) if text.contains("belongs to cluster") => "Look at --cluster here and there",
-        (Other, _) if text.contains("decommissioned") => return None,
+        (Other, _) if text.contains("decommissioned") || text.contains(version::OUTDATED) => return None,
+        (Other, _) if text.contains("speaks version") => "Look at the releases here and there",
         (Other, _) => "Look at the list of nodes (--nodes, --peers) here and there",
         (ConnectionRefused, _) => "Nobody listens there: is the node running, and is this its address?",
         (TimedOut, _) => "Nobody answers there: is the machine up, is this its address, does a firewall drop packets?",

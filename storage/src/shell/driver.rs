@@ -10,7 +10,7 @@ use std::{
     collections::VecDeque,
     iter, mem, process,
     sync::{
-        Arc,
+        Arc, OnceLock,
         atomic::{AtomicBool, Ordering},
     },
     thread,
@@ -29,6 +29,7 @@ use super::{
     link::Link,
     peers::Peers,
     persist::{FlushQueue, LogQueue},
+    repair::Repair,
     runtime::{monotonic_now, wall_millis},
 };
 use crate::{
@@ -100,6 +101,8 @@ pub struct Driver {
     pub address: Mutex<String>,
     /// The latest measurements, for `NodeStatus`.
     pub gauges: Mutex<Gauges>,
+    /// Empty where damage only stops the node.
+    pub(super) repair: OnceLock<Arc<Repair>>,
     worker: Worker,
     stopping: AtomicBool,
 }
@@ -127,6 +130,7 @@ impl Driver {
             counters,
             address: Mutex::default(),
             gauges: Mutex::default(),
+            repair: OnceLock::new(),
             worker: Worker::default(),
             stopping: AtomicBool::new(false),
         }
@@ -169,7 +173,7 @@ impl Driver {
             return;
         }
         match event {
-            Event::ClientGone { .. } => mailbox.requests.push_back(event),
+            Event::OldClient { .. } | Event::ClientGone { .. } => mailbox.requests.push_back(event),
             _ => mailbox.events.push_back(event),
         }
     }
@@ -226,19 +230,24 @@ impl Driver {
             match level {
                 Level::Info => tracing::info!("{what}"),
                 Level::Warn => tracing::warn!("{what}"),
+                Level::Error => tracing::error!("{what}"),
             }
+        }
+        if let Some(reason) = &effects.damage {
+            self.meet_damage(reason, effects.fatal.is_some());
         }
         if let Some(reason) = &effects.fatal {
             fatal(reason);
+        }
+        // Before the log, which takes the version of the directory from here.
+        if let Some(members) = effects.members {
+            self.members.send_replace(members);
         }
         if !effects.log.is_empty() {
             self.log.push(effects.log, effects.log_sequence);
         }
         if let Some(sequence) = effects.flush {
             self.flush.push(sequence);
-        }
-        if let Some(members) = effects.members {
-            self.members.send_replace(members);
         }
         if effects.may_stop {
             self.may_stop.send_replace(true);
@@ -261,6 +270,15 @@ impl Driver {
         send(outbox);
     }
 
+    /// Sends a message to all other members, from any thread.
+    pub fn broadcast(&self, me: NodeId, message: &bytes::Bytes) {
+        let mut outbox = Vec::new();
+        for node in self.members.borrow().others(me) {
+            self.peers.send(node, message, &mut outbox, &self.counters);
+        }
+        send(outbox);
+    }
+
     /// What comes first, and the requests.
     fn take_events(&self) -> (VecDeque<Event>, VecDeque<Event>) {
         let mut mailbox = self.mailbox.lock();
@@ -268,7 +286,10 @@ impl Driver {
         for event in &events {
             match event {
                 Event::Peer { .. } => mailbox.peer_messages -= 1,
-                Event::Tick => mailbox.tick = false,
+                Event::Tick => {
+                    mailbox.tick = false;
+                    self.counters.ticks.add(1);
+                }
                 _ => {}
             }
         }

@@ -8,7 +8,7 @@
 
 use std::io;
 
-use base::NodeId;
+use base::{NodeId, trace::SpanContext};
 use bytes::{Buf, Bytes, BytesMut};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use tokio::io::{AsyncRead, AsyncReadExt};
@@ -16,10 +16,8 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 use crate::{
     members::Members,
     message::{Request, Response, ResponseBody},
+    version::{Version, Versions, or_default},
 };
-
-/// The version of everything on the wire between our own processes.
-pub const PROTOCOL_VERSION: u16 = 4;
 
 /// No frame is longer; who announces a longer one is disconnected.
 pub const FRAME_BYTES_MAX: usize = 64 << 20;
@@ -30,13 +28,26 @@ pub const HELLO_BYTES_MAX: usize = 4 << 10;
 /// Free room made in the buffer before each read.
 const READ_BYTES: usize = 64 << 10;
 
-/// Who is on the other side.
+/// Who is on the other side. Binaries of all releases read it, and `Frame::Reject`: fields can only be appended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hello {
-    pub version: u16,
+    newest: Version,
     /// Nodes of different clusters refuse each other.
     pub cluster: String,
     pub role: Role,
+    #[serde(deserialize_with = "or_default")]
+    oldest: Version,
+}
+
+impl Hello {
+    pub fn new(versions: Versions, cluster: &str, role: Role) -> Hello {
+        Hello { newest: versions.newest, cluster: cluster.to_owned(), role, oldest: versions.oldest }
+    }
+
+    /// What the sender speaks. One from before [`Version::FIRST`] names only one version.
+    pub fn versions(&self) -> Versions {
+        Versions { oldest: self.oldest.min(self.newest), newest: self.newest }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,7 +56,7 @@ pub enum Role {
     Node(NodeId),
     /// A gateway; from here on it sends requests.
     Client,
-    /// A node that is no member yet; it may ask for nothing but its admission.
+    /// A node that is no member yet, or whose store is damaged; it may ask for its admission, and how the cluster is.
     Joiner(NodeId),
 }
 
@@ -55,11 +66,12 @@ pub enum Frame {
     /// The other side does not want to talk to us, and says why.
     Reject(String),
     Peer(Bytes),
-    Request(Request),
+    /// With the span of its caller, if that is traced.
+    Request(Request, Option<SpanContext>),
     Response(Response),
     Ping,
     Pong,
-    /// A client wants to be told the members, now and when they change. It knows the list of this version.
+    /// A client wants to be told the members, now and when they change. It knows of so many, decommissioned ones included.
     Subscribe(u64),
     Members(Members),
 }
@@ -73,6 +85,7 @@ const PING: u8 = 6;
 const PONG: u8 = 7;
 const SUBSCRIBE: u8 = 8;
 const MEMBERS: u8 = 9;
+const TRACED_REQUEST: u8 = 16;
 
 /// Appends a frame; `false` (and nothing appended) when it would be too long.
 pub fn encode(buffer: &mut Vec<u8>, frame: &Frame) -> bool {
@@ -80,11 +93,11 @@ pub fn encode(buffer: &mut Vec<u8>, frame: &Frame) -> bool {
         Frame::Hello(hello) => encode_value(buffer, HELLO, hello),
         Frame::Reject(reason) => encode_value(buffer, REJECT, reason),
         Frame::Peer(message) => encode_bytes(buffer, PEER, message),
-        Frame::Request(request) => encode_value(buffer, REQUEST, request),
+        Frame::Request(request, caller) => encode_request(buffer, request, *caller),
         Frame::Response(response) => encode_response(buffer, response),
         Frame::Ping => encode_bytes(buffer, PING, &[]),
         Frame::Pong => encode_bytes(buffer, PONG, &[]),
-        Frame::Subscribe(version) => encode_value(buffer, SUBSCRIBE, version),
+        Frame::Subscribe(known) => encode_value(buffer, SUBSCRIBE, known),
         Frame::Members(members) => encode_value(buffer, MEMBERS, members),
     }
 }
@@ -93,8 +106,11 @@ pub fn encode_peer(buffer: &mut Vec<u8>, message: &[u8]) -> bool {
     encode_bytes(buffer, PEER, message)
 }
 
-pub fn encode_request(buffer: &mut Vec<u8>, request: &Request) -> bool {
-    encode_value(buffer, REQUEST, request)
+pub fn encode_request(buffer: &mut Vec<u8>, request: &Request, caller: Option<SpanContext>) -> bool {
+    match caller {
+        Some(caller) => encode_value(buffer, TRACED_REQUEST, &(request, caller)),
+        None => encode_value(buffer, REQUEST, request),
+    }
 }
 
 /// An answer that is too long is replaced by a refusal: the asker must not wait in vain.
@@ -158,7 +174,8 @@ pub fn decode(buffer: &mut BytesMut, bytes_max: usize) -> io::Result<Option<Fram
         SUBSCRIBE => Frame::Subscribe(value(&payload)?),
         MEMBERS => Frame::Members(value(&payload)?),
         PEER => Frame::Peer(payload),
-        REQUEST => Frame::Request(value(&payload)?),
+        REQUEST => Frame::Request(value(&payload)?, None),
+        TRACED_REQUEST => value(&payload).map(|(request, caller)| Frame::Request(request, Some(caller)))?,
         RESPONSE => Frame::Response(value(&payload)?),
         PING => Frame::Ping,
         PONG => Frame::Pong,

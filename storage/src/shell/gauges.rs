@@ -1,10 +1,7 @@
 //! What the shell measures beside the core: the process, its disk, its network. Sampled every few seconds by the flush thread, so
 //! that nobody who asks waits for the operating system.
 
-use std::{
-    path::{Path, PathBuf},
-    time::Duration,
-};
+use std::{path::PathBuf, time::Duration};
 
 use base::Monotonic;
 
@@ -28,6 +25,12 @@ impl Sampler {
         Sampler { data_dir, last: None }
     }
 
+    /// All and free bytes of the file system that holds the data.
+    pub fn disk_space(&self) -> Option<(u64, u64)> {
+        let stat = rustix::fs::statvfs(self.data_dir.as_deref()?).ok()?;
+        Some((stat.f_blocks * stat.f_frsize, stat.f_bavail * stat.f_frsize))
+    }
+
     /// What the operating system does not tell is left out.
     pub fn sample(&mut self, engine: &dyn Engine, counters: &Counters) -> Gauges {
         let mut gauges = Gauges::new();
@@ -36,7 +39,7 @@ impl Sampler {
             put(name, value);
         }
         put("log_size_bytes", counters.log_size_bytes.get());
-        if let Some((total, available)) = self.data_dir.as_deref().and_then(disk) {
+        if let Some((total, available)) = self.disk_space() {
             put("disk_total_bytes", total);
             put("disk_available_bytes", available);
         }
@@ -68,10 +71,4 @@ impl Sampler {
         }
         gauges
     }
-}
-
-/// All and free bytes of the file system that holds the data.
-fn disk(dir: &Path) -> Option<(u64, u64)> {
-    let stat = rustix::fs::statvfs(dir).ok()?;
-    Some((stat.f_blocks * stat.f_frsize, stat.f_bavail * stat.f_frsize))
 }

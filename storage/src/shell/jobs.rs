@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use parking_lot::{Condvar, Mutex};
 
-use super::driver::{AbortOnPanic, Driver, fatal};
+use super::driver::{AbortOnPanic, Driver};
 use crate::{
     job::{Done, Job, Priority},
     message::Event,
@@ -70,7 +70,7 @@ pub fn run_jobs(driver: &Driver, priority: Priority) {
                 // A thread that stands back must not hold the core.
                 if priority == Priority::High { driver.drive() } else { driver.wake_worker() }
             }
-            Err(error) => fatal(&error.to_string()),
+            Err(error) => driver.fail(&error),
         }
     }
 }

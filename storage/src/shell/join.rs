@@ -7,13 +7,13 @@ use tokio::runtime::Handle;
 
 use super::{
     NodeOptions, TcpClient, TokioRuntime,
-    client::BUFFERED_BYTES_MAX,
     dial::{self, Caller},
     frame::Role,
     monotonic_now, random_u64,
 };
 use crate::{
     error::{Error, Result},
+    locality::Locality,
     members::MemberChange,
     router::{Router, RouterOptions},
     store::Joined,
@@ -33,16 +33,11 @@ pub struct Join {
 }
 
 pub(super) async fn join(join: &Join, options: &NodeOptions, tokio: &Handle) -> Result<Joined> {
-    let caller = Caller {
-        cluster: options.cluster.clone(),
-        role: Role::Joiner(options.id),
-        transport: options.transport.clone(),
-        buffered_bytes_max: BUFFERED_BYTES_MAX,
-        tokio: tokio.clone(),
-    };
+    let role = Role::Joiner(options.id);
+    let caller = Caller::of_client(role, options.store.versions, &options.cluster, &options.transport, tokio);
     let failed = |reason| Error::Environment(format!("cannot join the cluster at {}: {reason}", join.contact));
     let contact = BTreeMap::from([(reach(&join.contact, &caller).await.map_err(failed)?, join.contact.clone())]);
-    let client = Arc::new(TcpClient::of(caller, contact.clone()));
+    let client = Arc::new(TcpClient::of(caller, contact.clone(), Locality::ANYWHERE));
     let router = Router::new(client, Arc::new(TokioRuntime::new(tokio.clone())), RouterOptions::new(contact));
     let nonce = random_u64();
     let change = MemberChange::Join { node: options.id, address: join.address.clone(), nonce };

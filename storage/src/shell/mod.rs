@@ -17,6 +17,7 @@
 //! | task per connection | reads frames, steps the core (see [`driver`]), sends what comes out |
 //! | caller of a [`NodeHandle`] | the same, without a connection |
 //! | worker | ticks; works off what others left |
+//! | pulse | tells the other nodes that the process lives while the core is in a long step |
 //! | log | appends and syncs, one fsync for all that has gathered; steps the core with `Persisted` |
 //! | flush | flushes the engine in the background; measures in between (see [`gauges`]) |
 //! | reads, writes | run jobs of low and high priority (see [`jobs`]), one thread of each for each processor |
@@ -37,8 +38,11 @@ mod link;
 mod peers;
 mod persist;
 mod port;
+mod pulse;
+mod repair;
 mod runtime;
 mod server;
+mod spans;
 mod stream;
 mod tls;
 
@@ -55,8 +59,8 @@ use std::{
     thread::{self, JoinHandle},
 };
 
-use base::{NodeId, Rng};
-use tokio::{runtime::Handle, task::AbortHandle};
+use base::{NodeId, Rng, trace::Tracer};
+use tokio::{runtime::Handle, sync::watch, task::AbortHandle};
 
 pub use client::TcpClient;
 pub use clients::NodeHandle;
@@ -67,7 +71,9 @@ pub use runtime::{TokioRuntime, monotonic_now, random_u64, wall_micros, worked};
 pub use stream::Transport;
 pub use tls::{Credentials, GATEWAY_NAME, PeerTls, Pem, fingerprint, node_name};
 
-use self::{counters::Counters, dial::Caller, driver::Driver, frame::Role, gauges::Sampler, server::Server};
+use self::{
+    counters::Counters, dial::Caller, driver::Driver, frame::Role, gauges::Sampler, identity::Identity, server::Server,
+};
 use crate::{
     engine::{
         Engine,
@@ -102,6 +108,10 @@ pub struct NodeOptions {
     pub log: FileLogOptions,
     /// Requests that wait for the core; further ones are answered `Overloaded`.
     pub requests_max: usize,
+    /// Set by [`Node::start_repairing`].
+    repair: Option<Arc<repair::Repair>>,
+    /// Takes the spans of requests that come traced.
+    pub tracer: Option<Arc<Tracer>>,
 }
 
 impl NodeOptions {
@@ -121,6 +131,8 @@ impl NodeOptions {
             rocks: RocksOptions::default(),
             log: FileLogOptions::default(),
             requests_max: 65_536,
+            repair: None,
+            tracer: None,
         }
     }
 }
@@ -131,6 +143,8 @@ pub struct Node {
     address: SocketAddr,
     driver: Arc<Driver>,
     engine: Option<Arc<dyn Engine>>,
+    /// See [`Caller::outdated`].
+    outdated: watch::Sender<Option<String>>,
     tasks: Vec<AbortHandle>,
     threads: Vec<JoinHandle<()>>,
 }
@@ -153,6 +167,8 @@ impl Node {
     pub fn start_on(listener: TcpListener, options: NodeOptions, factory: EvaluateFactory) -> Result<Node> {
         let tokio = Handle::try_current().map_err(|error| Error::Refused(error.to_string()))?;
         let (listener, address) = adopt(listener, &tokio)?;
+        let identify = |dir| Identity::open(dir, &options.cluster, options.id, options.store.versions);
+        let identity = options.data_dir.as_deref().map(identify).transpose()?;
         let (engine, mut log) = open_storage(&options)?;
         let loaded = log.load()?;
         let rng = Rng::new(random_u64());
@@ -168,8 +184,16 @@ impl Node {
         let (members, counters) = (store.members().clone(), Arc::new(Counters::default()));
         let own = dial::addresses(&members, &options.peers).remove(&options.id);
         let driver = Arc::new(Driver::new(Box::new(store), members, options.requests_max, counters));
+        if let Some(repair) = &options.repair {
+            driver.repair.get_or_init(|| repair.clone());
+        }
         *driver.address.lock() = own.unwrap_or_else(|| address.to_string());
-        let mut node = Node { id: options.id, address, driver, engine: Some(engine), tasks: vec![], threads: vec![] };
+        if let Some(identity) = identity {
+            log = identity.follow(driver.members.subscribe(), log);
+        }
+        let outdated = watch::Sender::default();
+        let mut node =
+            Node { id: options.id, address, driver, engine: Some(engine), outdated, tasks: vec![], threads: vec![] };
         node.start_threads(log, &options)?;
         node.start_tasks(listener, &options, &tokio);
         tracing::info!(node = %node.id, %address, cluster = options.cluster, "node started");
@@ -180,6 +204,8 @@ impl Node {
         let tick = options.store.tick;
         let driver = self.driver.clone();
         self.spawn("worker", move || driver.work(tick))?;
+        let (driver, settings) = (self.driver.clone(), options.store.clone());
+        self.spawn("pulse", move || pulse::run_pulse(&driver, &settings))?;
         for _ in 0..thread::available_parallelism().map_or(1, NonZero::get) {
             for (role, priority) in [("writes", Priority::High), ("reads", Priority::Low)] {
                 let driver = self.driver.clone();
@@ -207,10 +233,13 @@ impl Node {
 
     fn start_tasks(&mut self, listener: tokio::net::TcpListener, options: &NodeOptions, tokio: &Handle) {
         let (cluster, transport) = (options.cluster.clone(), options.transport.clone());
-        let server = Server::new(self.id, cluster.clone(), transport.clone(), self.driver.clone(), tokio.clone());
+        let (versions, outdated) = (options.store.versions, self.outdated.clone());
+        let mut server =
+            Server::new(self.id, cluster.clone(), versions, transport.clone(), self.driver.clone(), tokio.clone());
+        server.tracer = options.tracer.clone();
         self.tasks.push(tokio.spawn(Arc::new(server).run(listener)).abort_handle());
         let (role, buffered_bytes_max) = (Role::Node(self.id), peers::BUFFERED_BYTES_MAX);
-        let caller = Caller { cluster, role, transport, buffered_bytes_max, tokio: tokio.clone() };
+        let caller = Caller { cluster, role, versions, outdated, transport, buffered_bytes_max, tokio: tokio.clone() };
         let dialing = dial_members(self.id, options.peers.clone(), caller, self.driver.clone());
         self.tasks.push(tokio.spawn(dialing).abort_handle());
     }
@@ -219,6 +248,11 @@ impl Node {
     pub async fn decommissioned(&self) {
         // The sender lives as long as `self`.
         let _ = self.driver.peers.dismissed.subscribe().wait_for(|is_dismissed| *is_dismissed).await;
+    }
+
+    /// Completes, with the reason, when the cluster has gone on to a version that this node does not speak.
+    pub async fn outdated(&self) -> String {
+        dial::await_outdated(&self.outdated).await
     }
 
     /// Hands the node's leaderships to others before a planned stop. Returns false if `patience` did not suffice.
@@ -301,7 +335,6 @@ fn open_storage(options: &NodeOptions) -> Result<(Arc<dyn Engine>, Box<dyn LogSt
     let Some(dir) = &options.data_dir else {
         return Ok((Arc::new(MemoryEngine::new()), Box::new(MemoryLog::default())));
     };
-    identity::check(dir, &options.cluster, options.id)?;
     let engine = RocksEngine::open(&dir.join("engine"), &options.rocks)?;
     let log = FileLog::open(&dir.join("log"), options.log.clone())?;
     Ok((Arc::new(engine), Box::new(log)))

@@ -5,12 +5,13 @@ use std::{sync::Arc, thread, time::Duration};
 use parking_lot::{Condvar, Mutex};
 
 use super::{
-    driver::{Driver, fatal},
+    driver::Driver,
     gauges::{self, Sampler},
     runtime::monotonic_now,
 };
 use crate::{
     engine::Engine,
+    error::Error,
     log::{LogRecord, LogStore},
     message::Event,
 };
@@ -69,7 +70,8 @@ pub fn run_log(driver: &Driver, mut log: Box<dyn LogStore>) {
     while let Some((records, sequence)) = driver.log.take() {
         let started = monotonic_now();
         if let Err(error) = log.append(&records).and_then(|()| log.sync()) {
-            fatal(&error.to_string());
+            // After a failed write or sync nobody knows what the disk holds.
+            driver.fail(&if let Error::Corrupt(what) = error { Error::Damaged(what) } else { error });
         }
         let counters = &driver.counters;
         counters.log_syncs.add(1);
@@ -132,9 +134,13 @@ impl FlushQueue {
 pub fn run_flush(driver: &Driver, engine: Arc<dyn Engine>, mut sampler: Sampler) {
     while let Some(wanted) = driver.flush.take(gauges::INTERVAL) {
         *driver.gauges.lock() = sampler.sample(&*engine, &driver.counters);
+        if let Some((total_bytes, available_bytes)) = sampler.disk_space() {
+            // Taken up with the next tick.
+            driver.push(Event::DiskSpace { total_bytes, available_bytes });
+        }
         let Some(sequence) = wanted else { continue };
         if let Err(error) = engine.flush() {
-            fatal(&error.to_string());
+            driver.fail(&error);
         }
         driver.counters.flushes.add(1);
         driver.push(Event::Flushed { sequence });

@@ -8,7 +8,10 @@ use std::{
     time::Duration,
 };
 
-use base::NodeId;
+use base::{
+    NodeId,
+    trace::{SpanContext, Tracer},
+};
 use parking_lot::Mutex;
 use tokio::{
     net::{TcpListener, TcpStream},
@@ -22,13 +25,15 @@ use super::{
     clients::{self, Connection, IN_FLIGHT_MAX},
     dial::{CloseOnDrop, send},
     driver::Driver,
-    frame::{FRAME_BYTES_MAX, Frame, FrameReader, HELLO_BYTES_MAX, Hello, PROTOCOL_VERSION, Role},
+    frame::{FRAME_BYTES_MAX, Frame, FrameReader, HELLO_BYTES_MAX, Hello, Role},
     link::Link,
+    spans::Served,
     stream::{self, Peer, Stream, Transport},
 };
 use crate::{
     members::{self, MemberChange, MemberState, Members},
     message::{ClientId, Event, Request, RequestBody, Response},
+    version::Versions,
 };
 
 const CONNECTIONS_MAX: usize = 4096;
@@ -45,16 +50,25 @@ const BUFFERED_BYTES_MAX: usize = 128 << 20;
 pub struct Server {
     pub node: NodeId,
     pub cluster: String,
+    pub versions: Versions,
     pub transport: Transport,
     pub driver: Arc<Driver>,
     pub tokio: Handle,
+    pub tracer: Option<Arc<Tracer>>,
     /// The current incoming stream of each node, by a number that grows with each.
     streams: Mutex<BTreeMap<NodeId, u64>>,
 }
 
 impl Server {
-    pub fn new(node: NodeId, cluster: String, transport: Transport, driver: Arc<Driver>, tokio: Handle) -> Server {
-        Server { node, cluster, transport, driver, tokio, streams: Mutex::default() }
+    pub fn new(
+        node: NodeId,
+        cluster: String,
+        versions: Versions,
+        transport: Transport,
+        driver: Arc<Driver>,
+        tokio: Handle,
+    ) -> Server {
+        Server { node, cluster, versions, transport, driver, tokio, tracer: None, streams: Mutex::default() }
     }
 
     /// Accepts until the task is aborted; that ends all connections, too.
@@ -100,13 +114,13 @@ impl Server {
     async fn serve(&self, tcp: TcpStream, token: Arc<()>) -> io::Result<()> {
         let greeted = timeout(HELLO_TIMEOUT, self.greet(tcp)).await;
         drop(token);
-        let (mut reader, connection, role, peer) = greeted.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))?;
+        let (mut reader, connection, hello, peer) = greeted.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))?;
         let link = connection.0.clone();
         tokio::select! {
             result = async {
-                match role {
-                    Role::Node(from) => self.serve_node(from, &mut reader, &link).await,
-                    Role::Client | Role::Joiner(_) => self.serve_client(role, &mut reader, &link).await,
+                match hello.role {
+                    Role::Node(from) => self.serve_node(from, &hello, &mut reader, &link).await,
+                    Role::Client | Role::Joiner(_) => self.serve_client(&hello, &mut reader, &link).await,
                 }
             } => result,
             () = link.closed() => Err(io::ErrorKind::BrokenPipe.into()),
@@ -114,7 +128,7 @@ impl Server {
         }
     }
 
-    async fn greet(&self, tcp: TcpStream) -> io::Result<(FrameReader, CloseOnDrop, Role, Peer)> {
+    async fn greet(&self, tcp: TcpStream) -> io::Result<(FrameReader, CloseOnDrop, Hello, Peer)> {
         let Stream { read, write, peer } = stream::accept(tcp, &self.transport).await?;
         let connection = CloseOnDrop(Link::start(write, BUFFERED_BYTES_MAX, &self.tokio));
         let mut reader = FrameReader::new(read);
@@ -125,15 +139,11 @@ impl Server {
             send(&connection.0, &Frame::Reject(reason.clone()))?;
             return Err(io::Error::other(reason));
         }
-        let role = Role::Node(self.node);
-        send(&connection.0, &Frame::Hello(Hello { version: PROTOCOL_VERSION, cluster: self.cluster.clone(), role }))?;
-        Ok((reader, connection, hello.role, peer))
+        send(&connection.0, &Frame::Hello(Hello::new(self.versions, &self.cluster, Role::Node(self.node))))?;
+        Ok((reader, connection, hello, peer))
     }
 
     fn objection(&self, hello: &Hello, peer: &Peer) -> Option<String> {
-        if hello.version != PROTOCOL_VERSION {
-            return Some(format!("this node speaks version {PROTOCOL_VERSION}, not {}", hello.version));
-        }
         if hello.cluster != self.cluster {
             return Some(format!("this node belongs to cluster {:?}, not {:?}", self.cluster, hello.cluster));
         }
@@ -145,7 +155,26 @@ impl Server {
         if !peer.may_be(hello.role) {
             return Some(format!("the certificate is not that of {:?}", hello.role));
         }
-        (hello.role == Role::Node(self.node)).then(|| format!("this node is {} itself", self.node))
+        if hello.role == Role::Node(self.node) {
+            return Some(format!("this node is {} itself", self.node));
+        }
+        self.objection_to_versions(hello)
+    }
+
+    /// Asked again for all that arrives: the version of the cluster may have been raised meanwhile.
+    fn objection_to_versions(&self, hello: &Hello) -> Option<String> {
+        let (theirs, members) = (hello.versions(), self.driver.members.borrow());
+        let cluster = members.cluster_version;
+        // This node may have missed a raise, and only other nodes can tell it.
+        let is_ahead =
+            matches!(hello.role, Role::Node(_)) && (cluster.required..=self.versions.newest).contains(&theirs.oldest);
+        let objection = cluster.objection_to(theirs).filter(|_| !is_ahead)?;
+        // Until a list is recorded the version is this node's guess, for which nobody else must stop.
+        Some(if members.version > 0 {
+            objection
+        } else {
+            format!("this node speaks version {}, not {theirs}", self.versions)
+        })
     }
 
     /// An unknown node may have joined since this one last heard of the cluster; the core takes nothing from it but that news.
@@ -158,7 +187,13 @@ impl Server {
         }
     }
 
-    async fn serve_node(&self, from: NodeId, reader: &mut FrameReader, link: &Arc<Link>) -> io::Result<()> {
+    async fn serve_node(
+        &self,
+        from: NodeId,
+        hello: &Hello,
+        reader: &mut FrameReader,
+        link: &Arc<Link>,
+    ) -> io::Result<()> {
         let stream = {
             let mut streams = self.streams.lock();
             let stream = streams.entry(from).or_default();
@@ -169,7 +204,7 @@ impl Server {
         loop {
             read(reader, &mut frames).await?;
             // It connects again, and is told why.
-            if let Some(reason) = self.objection_to(from) {
+            if let Some(reason) = self.objection_to(from).or_else(|| self.objection_to_versions(hello)) {
                 return Err(io::Error::other(reason));
             }
             let pinged = frames.iter().any(|frame| matches!(frame, Frame::Ping));
@@ -192,19 +227,27 @@ impl Server {
         }
     }
 
-    async fn serve_client(&self, role: Role, reader: &mut FrameReader, link: &Arc<Link>) -> io::Result<()> {
-        let (client, connection) = self.driver.clients.register_connection(link.clone());
+    async fn serve_client(&self, hello: &Hello, reader: &mut FrameReader, link: &Arc<Link>) -> io::Result<()> {
+        let spans = self.tracer.clone().map(Served::new);
+        let (client, connection) = self.driver.clients.register_connection(link.clone(), spans);
         let _gone = ReportGone { driver: &self.driver, client };
+        let newest = hello.versions().newest;
+        if newest < self.versions.newest {
+            self.driver.push(Event::OldClient { client, newest });
+        }
         let mut frames = Vec::new();
         let mut subscription = None;
         loop {
             read(reader, &mut frames).await?;
+            if let Some(reason) = self.objection_to_versions(hello) {
+                return Err(io::Error::other(reason));
+            }
             for frame in frames.drain(..) {
                 match frame {
-                    Frame::Request(request) if may_ask(role, &request.body) => {
-                        self.request(client, &connection, request)
+                    Frame::Request(request, caller) if may_ask(hello.role, &request.body) => {
+                        self.request(client, &connection, request, caller)
                     }
-                    Frame::Subscribe(version) => subscription = Some(self.subscribe(version)?),
+                    Frame::Subscribe(known) => subscription = Some(self.subscribe(known)?),
                     Frame::Ping => send(link, &Frame::Pong)?,
                     _ => return Err(io::ErrorKind::InvalidData.into()),
                 }
@@ -219,9 +262,9 @@ impl Server {
     }
 
     /// A sole founder that has lost its disk founds another cluster. Clients of the one that has grown must not take it for theirs.
-    fn subscribe(&self, known_version: u64) -> io::Result<watch::Receiver<Members>> {
+    fn subscribe(&self, known_members: u64) -> io::Result<watch::Receiver<Members>> {
         let mut members = self.driver.members.subscribe();
-        if known_version > 0 && members.borrow().nodes.len() == 1 {
+        if known_members > 1 && members.borrow().nodes.len() == 1 {
             return Err(io::Error::other(
                 "the client knows of more members: a node that has lost its data must --join",
             ));
@@ -230,9 +273,12 @@ impl Server {
         Ok(members)
     }
 
-    fn request(&self, client: ClientId, connection: &Connection, request: Request) {
+    fn request(&self, client: ClientId, connection: &Connection, request: Request, caller: Option<SpanContext>) {
         use std::sync::atomic::Ordering::Relaxed;
         let id = request.id;
+        if let (Some(spans), Some(caller)) = (&connection.spans, caller) {
+            spans.begin(caller, &request);
+        }
         // Counted before it is pushed: another thread may answer it at once.
         let pushed = match connection.in_flight.fetch_add(1, Relaxed) < IN_FLIGHT_MAX {
             true => self.driver.push_request(client, request),
@@ -249,6 +295,13 @@ impl Server {
 fn may_ask(role: Role, body: &RequestBody) -> bool {
     match body {
         RequestBody::Members { change: Some(MemberChange::Join { node, .. }) } => role == Role::Joiner(*node),
+        // What a damaged node must know: see `shell::repair`.
+        RequestBody::Members { change: None }
+        | RequestBody::Lookup { .. }
+        | RequestBody::LocalRanges
+        | RequestBody::NodeStatus
+        | RequestBody::Check { .. }
+        | RequestBody::Checks { .. } => true,
         _ => role == Role::Client,
     }
 }

@@ -25,7 +25,7 @@ use super::{
     counters::Counters,
     dial::Caller,
     driver::{Driver, Machine},
-    frame::{self, FRAME_BYTES_MAX, Frame, Hello, PROTOCOL_VERSION, Role},
+    frame::{self, FRAME_BYTES_MAX, Frame, Hello, Role},
     peers::Peers,
     persist,
     runtime::monotonic_now,
@@ -303,7 +303,14 @@ async fn serve(driver: Arc<Driver>) -> SocketAddr {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("bind");
     let address = listener.local_addr().expect("address");
     let tokio = tokio::runtime::Handle::current();
-    let server = Arc::new(Server::new(NodeId(1), "test".into(), Transport::Plain, driver, tokio.clone()));
+    let server = Arc::new(Server::new(
+        NodeId(1),
+        "test".into(),
+        crate::Versions::BINARY,
+        Transport::Plain,
+        driver,
+        tokio.clone(),
+    ));
     drop(tokio.spawn(server.run(listener)));
     address
 }
@@ -326,7 +333,7 @@ async fn call(client: &TcpClient, node: u64, body: RequestBody) -> std::result::
 
 fn hello(cluster: &str, role: Role) -> Vec<u8> {
     let mut bytes = Vec::new();
-    frame::encode(&mut bytes, &Frame::Hello(Hello { version: PROTOCOL_VERSION, cluster: cluster.into(), role }));
+    frame::encode(&mut bytes, &Frame::Hello(Hello::new(crate::Versions::BINARY, cluster, role)));
     bytes
 }
 
@@ -407,6 +414,8 @@ async fn messages_of_a_peer_arrive_in_order() {
     let caller = Caller {
         cluster: "test".into(),
         role: Role::Node(NodeId(2)),
+        versions: crate::Versions::BINARY,
+        outdated: Default::default(),
         transport: Transport::Plain,
         buffered_bytes_max: 1 << 20,
         tokio: tokio::runtime::Handle::current(),
@@ -449,12 +458,13 @@ proptest! {
         let body = RequestBody::Evaluate { range: RangeId(id), epoch: 3, command: command.into() };
         let request = Request { id, timeout_ms: 7, body };
         let mut bytes = Vec::new();
-        prop_assert!(frame::encode_request(&mut bytes, &request));
+        let caller = id.is_multiple_of(2).then_some(base::trace::SpanContext { trace_id: !u128::from(id), span_id: id });
+        prop_assert!(frame::encode_request(&mut bytes, &request, caller));
         let mut partial = BytesMut::from(&bytes[..cut.index(bytes.len())]);
         prop_assert!(matches!(frame::decode(&mut partial, FRAME_BYTES_MAX), Ok(None)));
         let mut whole = BytesMut::from(&bytes[..]);
         match frame::decode(&mut whole, FRAME_BYTES_MAX) {
-            Ok(Some(Frame::Request(decoded))) => prop_assert_eq!(decoded, request),
+            Ok(Some(Frame::Request(decoded, span))) => prop_assert_eq!((decoded, span), (request, caller)),
             other => prop_assert!(false, "{:?}", other),
         }
     }

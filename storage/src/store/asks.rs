@@ -117,6 +117,14 @@ impl Asks {
         }
     }
 
+    /// Repeats all open questions at once, for a new oracle.
+    pub(super) fn repeat(&mut self, oracle: &mut OracleService, replicas: &mut Replicas, host: &mut Host) {
+        for (id, open) in &mut self.open {
+            open.asked_at = host.now;
+            send_ask(*id, &open.purpose, oracle, replicas, host);
+        }
+    }
+
     /// Asks again what was not answered, and gives up what is of no use any more.
     pub(super) fn tick(&mut self, oracle: &mut OracleService, replicas: &mut Replicas, host: &mut Host) {
         let now = host.now;

@@ -10,9 +10,10 @@ use crate::{
     error::Result,
     keys,
     members::{MemberState, Members},
-    placement::copies,
-    range::Descriptor,
+    policy::Policies,
+    range::{Descriptor, SYSTEM_RANGE},
     store::ReplicaStatus,
+    version::Versions,
 };
 
 /// Raft's two promises about elections: one leader per term, and it has all that was committed in earlier terms.
@@ -42,14 +43,21 @@ impl Elections {
     }
 }
 
+/// Returns the broken promise if a member runs with a binary that does not speak the version in use.
+pub fn outrun(members: &Members, node: NodeId, binary: Versions) -> Option<String> {
+    let active = members.cluster_version.active;
+    (members.contains(node) && binary.newest < active)
+        .then(|| format!("{node} speaks {binary} while {active} is in use"))
+}
+
 /// A node that runs and is not decommissioned.
 pub struct Holder<'a> {
     pub replicas: Vec<ReplicaStatus>,
     pub reader: &'a dyn Reader,
 }
 
-/// Returns what keeps the cluster from being whole: every range has a leader and its wanted voters among `nodes`, all replicas have
-/// applied the same, no other replica is left, and nobody waits to be decommissioned.
+/// Returns what keeps the cluster from being whole: every range has a leader, one policy and its wanted voters among `nodes`, all
+/// replicas have applied the same, no other replica is left, and nobody waits to be decommissioned.
 pub fn unhealed(members: &Members, nodes: &BTreeMap<NodeId, Holder<'_>>) -> Option<String> {
     if let Some((node, _)) = members.current().find(|(_, member)| member.state == MemberState::Decommissioning) {
         return Some(format!("{node} is still being decommissioned"));
@@ -58,18 +66,27 @@ pub fn unhealed(members: &Members, nodes: &BTreeMap<NodeId, Holder<'_>>) -> Opti
     for (node, holder) in nodes {
         holder.replicas.iter().for_each(|replica| ranges.entry(replica.range).or_default().push((*node, replica)));
     }
+    // If the copies of the system range differ, that is found below.
+    let system = ranges.get(&SYSTEM_RANGE).map(|replicas| Policies::load(nodes[&replicas[0].0].reader));
+    let policies = match system.transpose() {
+        Ok(policies) => policies.unwrap_or_default(),
+        Err(error) => return Some(error.to_string()),
+    };
     ranges.into_iter().find_map(|(range, replicas)| {
         let leader = replicas.iter().map(|(_, replica)| replica).find(|replica| replica.is_leader);
         let is_whole = leader.is_some_and(|leader| {
             let is_placed = |descriptor: &Descriptor| {
                 descriptor.holders().eq(replicas.iter().map(|(node, _)| *node))
-                    && (descriptor.learner, replicas.len()) == (None, copies(range, members.staying()))
+                    && (descriptor.learner, replicas.len()) == (None, policies.copies(descriptor, members.staying()))
+                    && policies.is_uniform(&descriptor.span)
             };
             let agrees = |replica: &ReplicaStatus| {
                 (&replica.descriptor, replica.applied, replica.log_last)
                     == (&leader.descriptor, leader.log_last, leader.log_last)
             };
-            leader.descriptor.as_ref().is_some_and(is_placed) && replicas.iter().all(|(_, replica)| agrees(replica))
+            !leader.is_frozen
+                && leader.descriptor.as_ref().is_some_and(is_placed)
+                && replicas.iter().all(|(_, replica)| agrees(replica))
         });
         (!is_whole).then(|| format!("{range} is not whole: {replicas:?}"))
     })

@@ -39,6 +39,12 @@ pub enum EventKind {
     /// Noted by the leader of `range`: the replica on `node` votes from now on.
     ReplicaAdded,
     ReplicaRemoved,
+    /// Applied here: `range` has become a part of its left neighbour.
+    Merged,
+    /// Noted by the leader of a check: the copy of `range` on `node` differs, or cannot be read.
+    CheckFailed,
+    /// A snapshot has replaced this node's bad copy of `range`.
+    CopyReplaced,
 }
 
 impl EventKind {
@@ -50,10 +56,13 @@ impl EventKind {
             EventKind::LeaderGained => "leader gained",
             EventKind::LeaderLost => "leader lost",
             EventKind::Split => "range split",
+            EventKind::Merged => "range merged",
             EventKind::PromisesLost => "data lost",
             EventKind::PromisesRestored => "data restored",
             EventKind::ReplicaAdded => "replica added",
             EventKind::ReplicaRemoved => "replica removed",
+            EventKind::CheckFailed => "check failed",
+            EventKind::CopyReplaced => "copy replaced",
         }
     }
 }

@@ -39,6 +39,12 @@ impl Flushes {
         self.flushing.as_ref().map_or(self.flush_sequence, |flushing| flushing.sequence - 1)
     }
 
+    /// Asks for a flush of all that is in the engine now. Returns the number that it will have.
+    pub(super) fn want(&self, host: &mut Host) -> u64 {
+        host.out.flush_wanted = true;
+        self.flush_sequence + 1
+    }
+
     pub(super) fn want_truncation(&self, replicas: &Replicas, host: &mut Host) {
         let (bytes, bytes_max) = (replicas.log_bytes(), host.options.log_bytes_max);
         if bytes > bytes_max && host.now >= self.next_flush {

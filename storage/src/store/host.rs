@@ -26,6 +26,9 @@ pub(super) struct Host {
     pub(super) opened_at: Monotonic,
     /// See [`Event::Stopping`](crate::message::Event).
     pub(super) is_stopping: bool,
+    /// This and the next: see `store::health`.
+    pub(super) is_sick: bool,
+    pub(super) disk_lag: u64,
     pub(super) out: Output,
     pub(super) events: Events,
 }
@@ -42,6 +45,8 @@ impl Host {
             wall_ms: 0,
             opened_at: now,
             is_stopping: false,
+            is_sick: false,
+            disk_lag: 0,
             out,
             events: Events::default(),
         }

@@ -28,7 +28,7 @@ use crate::{
         events::EventKind,
         floors::Floors,
         host::Host,
-        recall::{check_founders, members_of, recall},
+        recall::{check_founders, check_version, members_of, recall},
         replicas::Replicas,
     },
 };
@@ -43,6 +43,8 @@ pub(super) struct Introductions {
     /// The batch of log records with the current incarnation, and the last batch that is durable.
     logged: u64,
     durable: u64,
+    /// The batch with the current list of members.
+    members_logged: u64,
     /// The newest mark that is durable: others may know it.
     mark: Mark,
     next_mark: Monotonic,
@@ -94,6 +96,7 @@ impl Introductions {
             index,
             logged: 0,
             durable: 0,
+            members_logged: 1,
             next_mark: Monotonic::default(),
             next_nonce: nonce,
             others,
@@ -111,18 +114,29 @@ impl Introductions {
         self.memory.members.is_some()
     }
 
+    /// Returns true if the node would know its current list of members after a crash.
+    pub(super) fn are_members_durable(&self) -> bool {
+        self.durable >= self.members_logged
+    }
+
     /// Takes up a list of members, if it is newer than the one here.
     pub(super) fn adopt(&mut self, members: Members, replicas: &mut Replicas, host: &mut Host) -> Result<()> {
         if members.version <= host.members.version {
             return Ok(());
         }
         check_founders(&host.members, &members)?;
+        check_version(&members, &host.options)?;
+        let active = members.cluster_version.active;
+        if active > host.members.cluster_version.active {
+            host.out.say(Level::Info, format!("the cluster is at version {active} now"));
+        }
         self.others.retain(|node, _| members.contains(*node));
         for node in members.others(host.options.node) {
             self.others.entry(node).or_default();
         }
         self.memory.members = Some(members.clone());
         self.remember(host);
+        self.members_logged = host.out.sequence;
         (host.members, host.out.members_changed) = (members, true);
         // The preferred leaders may be others now.
         let me = host.options.node;
@@ -136,7 +150,7 @@ impl Introductions {
         self.is_member() || self.floors.as_ref().is_some_and(|floors| floors.of(range).epoch <= epoch)
     }
 
-    fn incarnation(&self) -> u64 {
+    pub(super) fn incarnation(&self) -> u64 {
         self.memory.mark().incarnation
     }
 
@@ -174,10 +188,14 @@ impl Introductions {
     }
 
     /// For operators and tests, among the node's counters.
-    pub(super) fn counters(&self, replicas: &Replicas) -> [(String, u64); 2] {
+    pub(super) fn counters(&self, replicas: &Replicas) -> [(String, u64); 3] {
         let not_voting = replicas.iter().filter(|replica| !replica.remembers_promises()).count();
         let known = self.others.values().filter(|other| other.recognition.is_some()).count();
-        [("replicas_not_voting".to_owned(), not_voting as u64), ("nodes_that_know_this_one".to_owned(), known as u64)]
+        [
+            ("voting".to_owned(), u64::from(self.is_member())),
+            ("replicas_not_voting".to_owned(), not_voting as u64),
+            ("nodes_that_know_this_one".to_owned(), known as u64),
+        ]
     }
 
     /// A new incarnation of this node; not known to anybody before it is durable.

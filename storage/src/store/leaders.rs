@@ -1,5 +1,6 @@
-//! The placement of leaders: each range is brought to its preferred leader, by an early campaign or by a transfer. Only active members
-//! are preferred, which is how a draining node loses its leaderships. A node that is about to stop hands them over at once.
+//! Changes of leaders. Placement chooses them (`placement::leaders`), and its orders are carried out here. What cannot wait for it is
+//! decided by each node: early campaigns after a start, the leader of the system range, and the hand-overs of a node that is draining or
+//! about to stop.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -7,7 +8,7 @@ use base::{Monotonic, NodeId, RangeId};
 
 use crate::{
     error::Result,
-    range::{admin, replica::Replica},
+    range::{SYSTEM_RANGE, admin, replica::Replica},
     store::{host::Host, introductions::Introductions, output::Target, peers::Peers, replicas::Replicas},
 };
 
@@ -49,7 +50,7 @@ impl Leaders {
         Ok(())
     }
 
-    /// Hands ranges to their preferred leaders, when those are alive and have everything.
+    /// Hands ranges to their `heirs`, when those are alive and have everything.
     pub(super) fn spread_leaders(
         &mut self,
         ranges: &[RangeId],
@@ -58,27 +59,65 @@ impl Leaders {
         replicas: &mut Replicas,
         host: &mut Host,
     ) -> Result<()> {
-        let now = host.now;
         for range in ranges {
-            let heir = replicas.get(*range).and_then(|replica| {
-                let serves = replica.serves_until(host.now, &host.options).is_some();
-                let settled = replica.leading_since().is_some_and(|since| now.since(since) >= SPREAD_AFTER);
-                let is_ready = |heir: &NodeId| {
-                    introductions.votes(*heir)
-                        && peers.may_lead(*heir, host)
-                        && peers.is_stable(*heir, SPREAD_AFTER, host)
-                        && replica.is_caught_up(*heir)
-                };
-                heirs(replica, host).filter(|_| serves && settled).find(is_ready)
-            });
-            let waits = self.spread_after.get(range).is_some_and(|after| now < *after);
-            if let Some(heir) = heir.filter(|_| !waits) {
-                self.spread_after.insert(*range, now + SPREAD_AGAIN);
-                transfer(*range, heir, replicas, host)?;
+            let is_ready =
+                |replica: &Replica, heir| is_heir(heir, introductions, peers, host) && replica.is_caught_up(heir);
+            let heir =
+                replicas.get(*range).and_then(|replica| heirs(replica, host).find(|heir| is_ready(replica, *heir)));
+            if let Some(heir) = heir {
+                self.transfer_if_settled(*range, heir, replicas, host)?;
             }
         }
         Ok(())
     }
+
+    /// Follows an order of placement, if the range is led here. One that has slept follows the next copy of the order.
+    pub(super) fn hand_to(
+        &mut self,
+        range: RangeId,
+        heir: NodeId,
+        introductions: &Introductions,
+        peers: &Peers,
+        replicas: &mut Replicas,
+        host: &mut Host,
+    ) -> Result<()> {
+        let is_fit =
+            heir != host.options.node && host.members.is_active(heir) && is_heir(heir, introductions, peers, host);
+        if !is_fit || !replicas.get(range).is_some_and(Replica::is_leader) {
+            return Ok(());
+        }
+        replicas.wake(range, host);
+        if replicas.get(range).is_some_and(|replica| replica.is_caught_up(heir)) {
+            self.transfer_if_settled(range, heir, replicas, host)?;
+        }
+        Ok(())
+    }
+
+    fn transfer_if_settled(
+        &mut self,
+        range: RangeId,
+        heir: NodeId,
+        replicas: &mut Replicas,
+        host: &mut Host,
+    ) -> Result<()> {
+        let now = host.now;
+        let is_settled = replicas.get(range).is_some_and(|replica| {
+            replica.serves_until(now, &host.options).is_some()
+                && replica.leading_since().is_some_and(|since| now.since(since) >= SPREAD_AFTER)
+        });
+        if !is_settled || self.spread_after.get(&range).is_some_and(|after| now < *after) {
+            return Ok(());
+        }
+        self.spread_after.insert(range, now + SPREAD_AGAIN);
+        transfer(range, heir, replicas, host)
+    }
+}
+
+/// Returns true if the node is fit to be handed a range that has a working leader.
+pub(super) fn is_heir(node: NodeId, introductions: &Introductions, peers: &Peers, host: &Host) -> bool {
+    let is_stable =
+        if node == host.options.node { !host.is_stopping } else { peers.is_stable(node, SPREAD_AFTER, host) };
+    is_stable && introductions.votes(node) && peers.may_lead(node, host)
 }
 
 /// Hands over what this node leads, so that nobody has to wait for an election when it stops. Returns true when nothing is left that
@@ -121,12 +160,12 @@ fn transfer(range: RangeId, heir: NodeId, replicas: &mut Replicas, host: &mut Ho
     })
 }
 
-/// The nodes to which a leader would rather hand its range, the best first: the preferred one, and any active voter if this node is
-/// not active itself.
+/// The nodes to which a leader would rather hand its range, without an order, the best first: the preferred leader of the system
+/// range, and any active voter if this node is not active itself.
 pub(super) fn heirs(replica: &Replica, host: &Host) -> impl Iterator<Item = NodeId> {
     let (me, members) = (host.options.node, &host.members);
     let must_go = !members.is_active(me);
-    let range = replica.descriptor().filter(|_| must_go || host.options.spread_leaders);
+    let range = replica.descriptor().filter(|range| must_go || host.options.spread_leaders && range.id == SYSTEM_RANGE);
     let preferred = range.and_then(|range| admin::preferred_leader(range, members));
     let voters = range.filter(|_| must_go).into_iter().flat_map(|range| range.replicas.iter().copied());
     preferred.into_iter().chain(voters).filter(move |heir| *heir != me && members.is_active(*heir))

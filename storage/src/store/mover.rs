@@ -3,6 +3,8 @@
 //! ```text
 //! system range's leader                       leader of a range              any node
 //! placement(view) ────────── Move ──────────► proposes, and ends the move
+//!                 ─────── Split, Lead ───────► splits; hands over (`store::leaders`)
+//!                 ◄──────── Samples ───────── sizes and requests (`store::demand`)
 //!                 ◄──────── MapReport ─────── when a change is applied ── Removed ──► destroys its replica
 //! a node has more replicas than the map says ────────── WhatDoYouHold ──────────────►
 //!                 ◄──────────────────────────────────── Holding ─────────────────────
@@ -21,56 +23,73 @@ use crate::{
     members::{Member, MemberState},
     oracle::SystemCommand,
     peer::PeerMessage,
-    placement::{Health, Move, NodeView, View, copies, placement},
+    placement::{Health, Move, NodeView, Order, Step, Survey, copies},
     range::{
         membership::{self, Action, Standing},
         replica::Replica,
+        tombstone::MERGED,
     },
-    store::{host::Host, introductions::Introductions, output::Target, peers::Peers, replicas::Replicas},
+    store::{
+        host::Host, introductions::Introductions, leaders::is_heir, output::Target, peers::Peers, replicas::Replicas,
+    },
 };
+
+/// Each answer to `WhatDoYouHold` costs a walk through the map: so many ranges a second, or one walk.
+const JUDGED_MAX: usize = 100_000;
 
 /// The parts of a store that moves need, lent for one call.
 pub(super) struct Mover<'a> {
     pub(super) replicas: &'a mut Replicas,
     pub(super) peers: &'a Peers,
     pub(super) introductions: &'a Introductions,
+    pub(super) survey: &'a mut Survey,
     pub(super) host: &'a mut Host,
 }
 
 /// On the leader of the system range.
 impl Mover<'_> {
-    /// Orders the next moves. Returns true if there are any, or some are under way.
-    pub(super) fn order_moves(&mut self) -> bool {
-        let Some(map) = self.replicas.cluster_map() else { return false };
+    /// Runs a round of placement.
+    pub(super) fn give_orders(&mut self) {
+        let Some(system) = self.replicas.system() else { return };
         let node = |(node, member): (NodeId, &Member)| {
             let locality = self.peers.locality_of(node, self.host).cloned().unwrap_or_default();
-            (node, NodeView { state: member.state, health: self.health(node), locality })
+            let may_lead = self.host.options.spread_leaders && is_heir(node, self.introductions, self.peers, self.host);
+            (node, NodeView { state: member.state, health: self.health(node), locality, may_lead })
         };
-        let view = View { nodes: self.host.members.current().map(node).collect(), ranges: map.descriptors().collect() };
-        let moves = placement(&view);
-        for order in &moves {
+        let nodes = self.host.members.current().map(node).collect();
+        for (range, order) in self.survey.round(&system.map, &nodes, &system.policies, self.host.now) {
+            let moving = |step| PeerMessage::Move(Move { range: range.id, epoch: range.epoch, step });
+            let message = match order {
+                Order::Add(intent) => moving(Step::Onto(intent.onto)),
+                Order::Remove(node) => moving(Step::Off(node)),
+                Order::Split(key) => PeerMessage::Split { range: range.id, key },
+                Order::Lead(heir) => PeerMessage::Lead { range: range.id, heir },
+            };
             // To all voters: the map may be wrong about who leads.
-            let voters = view.ranges.iter().filter(|range| range.id == order.range).flat_map(|range| &range.replicas);
-            self.host.out.messages.extend(voters.map(|voter| (*voter, PeerMessage::Move(*order))));
+            self.host.out.messages.extend(range.replicas.iter().map(|voter| (*voter, message.clone())));
         }
-        !moves.is_empty() || view.ranges.iter().any(|range| range.learner.is_some())
     }
 
     /// Asks nodes about replicas that the map does not give them, and ends the decommissioning of one that has none left.
     pub(super) fn review_nodes(&mut self) {
-        let Some(map) = self.replicas.cluster_map() else { return };
-        let (counts, mut emptied) = (map.replica_counts(), None);
+        let Some((map, shares)) = self.replicas.cluster_map().zip(self.survey.shares()) else { return };
+        let (mut suspects, mut emptied) = (Vec::new(), None);
         for (node, member) in self.host.members.current() {
-            let wanted = counts.get(&node).copied().unwrap_or(0);
+            let wanted = shares.held(node).count;
             let is_me = node == self.host.options.node;
             let held = if is_me { Some(self.replicas.len() as u64) } else { self.peers.replicas_of(node, self.host) };
             if held.is_some_and(|held| held > wanted) {
-                self.host.out.messages.push((node, PeerMessage::WhatDoYouHold));
-            } else if member.state == MemberState::Decommissioning && wanted == 0 && !is_me && map.is_complete() {
+                suspects.push(node);
+            } else if member.state == MemberState::Decommissioning && wanted == 0 && !is_me {
                 emptied = Some(node);
             }
         }
-        if let Some(node) = emptied {
+        while suspects.len() > 1 && suspects.len() * self.survey.ranges() > JUDGED_MAX {
+            suspects.swap_remove(self.host.rng.below(suspects.len() as u64) as usize);
+        }
+        self.host.out.messages.extend(suspects.into_iter().map(|node| (node, PeerMessage::WhatDoYouHold)));
+        // The survey may be a sweep behind, and this is for ever.
+        if let Some(node) = emptied.filter(|node| map.is_complete() && !map.replica_counts().contains_key(node)) {
             let members = self.host.members.with_state(node, MemberState::Decommissioned);
             self.replicas.propose_system(Target::Nobody, SystemCommand::Members(members), self.host);
         }
@@ -81,6 +100,9 @@ impl Mover<'_> {
         let ranges = self.replicas.cluster_map().into_iter().flat_map(ClusterMap::descriptors);
         for range in ranges.filter(|range| held.contains(&range.id) && !range.is_held_by(node)) {
             self.host.out.messages.push((node, PeerMessage::Removed { range: range.id, epoch: range.epoch }));
+        }
+        for range in held.iter().filter(|range| self.replicas.cluster_map().is_some_and(|map| map.is_merged(**range))) {
+            self.host.out.messages.push((node, PeerMessage::Removed { range: *range, epoch: MERGED }));
         }
     }
 

@@ -10,6 +10,7 @@ use crate::{
     message::ResponseBody,
     oracle::{Oracle, SystemCommand, SystemState, Waiting},
     peer::{Ask, PeerMessage},
+    policy::Policies,
     range::{Descriptor, SYSTEM_RANGE, replica::Replica},
     store::{host::Host, output::Target, replicas::Replicas},
 };
@@ -143,6 +144,18 @@ impl OracleService {
             Err(reason) => host.out.reply(target, ResponseBody::Refused(reason), None),
             Ok(members) if members == host.members => host.out.reply(target, ResponseBody::Members(members), None),
             Ok(members) => replicas.propose_system(target, SystemCommand::Members(members), host),
+        }
+    }
+
+    /// Has `wanted` replace the policies; without any, answers with them.
+    pub(super) fn policies(&self, target: Target, wanted: Option<Policies>, replicas: &mut Replicas, host: &mut Host) {
+        match (self.leads_until(replicas, host).and(replicas.system()), wanted) {
+            (Some(_), Some(wanted)) => replicas.propose_system(target, SystemCommand::Policies(wanted), host),
+            (Some(system), None) => host.out.reply(target, ResponseBody::Policies(system.policies.clone()), None),
+            (None, _) => {
+                let hint = replicas.oracle_hint(host);
+                host.out.reply(target, ResponseBody::NotLeader { hint, maybe_applied: false }, None);
+            }
         }
     }
 

@@ -16,7 +16,7 @@ use crate::{
     log::LogRecord,
     message::{ClientId, Level, Reply, Response, ResponseBody},
     peer::{Envelope, PeerMessage},
-    range::{Change, Descriptor, panics, propose::refusal},
+    range::{Change, Descriptor, apply::ReplicaState, digest::Capture, panics, propose::refusal},
     store::Options,
 };
 
@@ -48,6 +48,13 @@ pub enum Upcall {
     Unled(RangeId),
     /// A split was applied.
     Split(Box<SplitApplied>),
+    /// A change of the border at which the range begins was applied by its proposer.
+    BorderChanged(RangeId),
+    /// A merge was applied.
+    Absorbed {
+        range: RangeId,
+        right: Descriptor,
+    },
     /// A command of the system range was applied by its proposer.
     SystemApplied {
         target: Target,
@@ -69,10 +76,14 @@ pub enum Upcall {
         range: RangeId,
         to: NodeId,
     },
+    /// The entry of a check was applied.
+    Captured(Capture),
+    /// The copies of this range are to be compared now.
+    CheckWanted(RangeId),
 }
 
 pub struct SplitApplied {
-    pub child: Descriptor,
+    pub child: ReplicaState,
     /// What the parent's evaluator knew of the child's part.
     pub heritage: Bytes,
     /// The parent's leader is here: the child should campaign at once.
@@ -96,6 +107,7 @@ pub struct Output {
     pub may_stop: bool,
     pub members_changed: bool,
     pub said: Vec<(Level, String)>,
+    pub damage: Option<String>,
     pub counters: BTreeMap<&'static str, u64>,
 }
 

@@ -25,11 +25,54 @@ pub(super) struct Peers {
     live: BTreeSet<NodeId>,
     /// The last one of each node.
     heartbeats: BTreeMap<NodeId, Heartbeat>,
+    /// Ticks since the start. Silence is measured in these: a node that was held up itself must not blame the others.
+    ticks: u64,
+    /// The tick after which each node was last heard.
+    heard_in: BTreeMap<NodeId, u64>,
 }
 
 impl Peers {
     pub(super) fn heard(&mut self, from: NodeId, host: &Host) {
         self.liveness.heard(from, host.now, silence_max(host));
+        self.heard_in.insert(from, self.ticks);
+    }
+
+    pub(super) fn tick(&mut self) {
+        self.ticks += 1;
+    }
+
+    /// Returns true if the node has missed a heartbeat.
+    pub(super) fn is_suspect(&self, node: NodeId, host: &Host) -> bool {
+        self.silence(node, host) >= overdue(host)
+    }
+
+    /// Returns true if nothing has come from the node for as long as a promise lasts.
+    pub(super) fn is_silent(&self, node: NodeId, host: &Host) -> bool {
+        self.silence(node, host) >= host.options.promise()
+    }
+
+    /// Returns true if the node is silent, or says that this one is.
+    pub(super) fn is_absent(&self, node: NodeId, host: &Host) -> bool {
+        self.is_silent(node, host) || self.heartbeats.get(&node).is_some_and(|heartbeat| heartbeat.misses_receiver)
+    }
+
+    fn silence(&self, node: NodeId, host: &Host) -> Duration {
+        if node == host.options.node {
+            return Duration::ZERO;
+        }
+        let ticks = self.ticks - self.heard_in.get(&node).copied().unwrap_or(0);
+        host.options.tick * u32::try_from(ticks).unwrap_or(u32::MAX)
+    }
+
+    /// The median of the other members' disk lags. One whose heartbeat is overdue counts as the slowest: its disk may be why.
+    pub(super) fn usual_disk_lag(&self, host: &Host) -> Option<u64> {
+        let lag = |node| {
+            let is_fresh = self.liveness.echo(node, host.now).is_some_and(|(_, age)| age < overdue(host));
+            self.heartbeats.get(&node).filter(|_| is_fresh).map_or(u64::MAX, |heartbeat| heartbeat.disk_lag)
+        };
+        let mut lags: Vec<u64> = host.others().into_iter().map(lag).collect();
+        lags.sort_unstable();
+        lags.get(lags.len() / 2).copied()
     }
 
     pub(super) fn heartbeat(&mut self, from: NodeId, heartbeat: &Heartbeat, now: Monotonic) {
@@ -49,9 +92,13 @@ impl Peers {
         own.or_else(|| Some(&self.heartbeats.get(&node)?.locality))
     }
 
-    /// Returns true if the node is alive and not about to stop.
+    /// Returns true if the node, which may be this one, hears and is heard, has a sound disk and is not about to stop.
     pub(super) fn may_lead(&self, node: NodeId, host: &Host) -> bool {
-        self.is_live(node, host) && !self.heartbeats.get(&node).is_some_and(|heartbeat| heartbeat.is_stopping)
+        if node == host.options.node {
+            return !host.is_stopping && !host.is_sick;
+        }
+        let is_willing = |heartbeat: &Heartbeat| !heartbeat.is_stopping && !heartbeat.is_sick;
+        self.is_live(node, host) && !self.is_absent(node, host) && self.heartbeats.get(&node).is_none_or(is_willing)
     }
 
     /// Returns true if this node has listened for `Options::dead_after`, and heard nothing of the other.
@@ -65,10 +112,6 @@ impl Peers {
         node == host.options.node || self.liveness.is_live(node, host.now, silence_max(host))
     }
 
-    pub(super) fn is_heard_within(&self, node: NodeId, now: Monotonic, timeout: Duration) -> bool {
-        self.liveness.is_live(node, now, timeout)
-    }
-
     /// Returns true if the node has been alive for `duration`.
     pub(super) fn is_stable(&self, node: NodeId, duration: Duration, host: &Host) -> bool {
         self.liveness.is_stable(node, host.now, silence_max(host), duration)
@@ -78,7 +121,8 @@ impl Peers {
         let (ranges, leaders, now) = (replicas.len() as u64, replicas.leaders_len(host), host.now);
         let (mark, votes) = (introductions.mark(), introductions.is_member());
         let members_version = host.members.version;
-        let oracle_term = replicas.get(SYSTEM_RANGE).filter(|system| system.is_leader()).map(Replica::term);
+        let serves = |system: &&Replica| system.serves_until(now, &host.options).is_some();
+        let oracle_term = replicas.get(SYSTEM_RANGE).filter(serves).map(Replica::term);
         for node in host.others() {
             let echo = self.liveness.echo(node, now).map(|(stamp, held)| (stamp.0, held.as_nanos() as u64));
             let (stamp, locality, is_stopping) = (now.0, host.options.locality.clone(), host.is_stopping);
@@ -93,6 +137,9 @@ impl Peers {
                 oracle_term,
                 locality,
                 is_stopping,
+                is_sick: host.is_sick,
+                disk_lag: host.disk_lag,
+                misses_receiver: self.is_silent(node, host),
             };
             host.out.messages.push((node, PeerMessage::Heartbeat(heartbeat)));
         }
@@ -130,6 +177,11 @@ impl Peers {
         };
         others.iter().map(view).collect()
     }
+}
+
+/// The next heartbeat should have come after so long.
+fn overdue(host: &Host) -> Duration {
+    host.options.tick * (host.options.heartbeat_ticks as u32 + 2)
 }
 
 /// A node that has not been heard of for so long is not live.

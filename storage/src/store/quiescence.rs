@@ -3,7 +3,7 @@
 //! | a replica | falls asleep when | wakes when |
 //! |---|---|---|
 //! | leader | no request has come for `Options::sleep_after`, and every follower has the whole log | a request or a Raft message comes, a follower has woken, a node has restarted |
-//! | follower | its leader says so, and both have applied the same log | the same, or the leader's node has gone silent |
+//! | follower | its leader says so, and both have applied the same log | the same, or the leader's node has gone silent or deaf |
 //!
 //! **Safety rests on none of this.** To Raft a replica that is not ticked has a slow clock. A sleeping follower refuses votes for
 //! longer than the lease needs; the lease of a sleeping leader runs out as any other does. The first request therefore waits for
@@ -50,6 +50,11 @@ impl Quiescence {
 
     pub(super) fn is_asleep(&self, range: RangeId) -> bool {
         !self.awake.contains_key(&range)
+    }
+
+    /// The nodes that lead sleeping ranges, or once did.
+    pub(super) fn leaders(&self) -> impl Iterator<Item = NodeId> {
+        self.asleep.keys().copied()
     }
 
     /// Counts the sleeping ranges that `leader` leads.

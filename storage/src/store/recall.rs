@@ -12,6 +12,7 @@ use crate::{
     message::Level,
     range::{apply::ReplicaState, log::INITIAL_INDEX},
     store::{Options, host::Host},
+    version::ClusterVersion,
 };
 
 /// Returns true if the log says who the members are, false if it is empty. A node that has founded a cluster cannot join another:
@@ -20,7 +21,7 @@ pub fn has_joined(loaded: &Loaded) -> Result<bool> {
     let record = loaded.ranges.get(&NODE_RECORD).map(Memory::load).transpose()?;
     match record.and_then(|(memory, _)| memory) {
         None => Ok(false),
-        Some(Memory { members: Some(_), .. }) => Ok(true),
+        Some(Memory { members: Some(members), .. }) if members.nodes.len() > 1 => Ok(true),
         Some(_) => Err(Error::Environment(
             "this directory is that of a cluster's founder: start it without --join, or join with an empty one".into(),
         )),
@@ -42,6 +43,7 @@ pub(super) fn recall(
     let mut memory = remembered.unwrap_or_else(|| Memory::new(first_standing(options, is_empty)));
     memory.members = memory.members.or_else(|| Some(options.joined.as_ref()?.members.clone()));
     let members = members_of(&memory, options);
+    check_version(&members, options)?;
     match members.state(options.node) {
         None => return Err(Error::Environment("this node knows no cluster: it must join one".into())),
         Some(MemberState::Decommissioned) => return Err(Error::Environment(members::decommissioned(options.node))),
@@ -51,6 +53,12 @@ pub(super) fn recall(
             return Err(Error::Refused(reason.into()));
         }
         Some(_) => {}
+    }
+    // Else it would take itself for the whole cluster, and vouch for a disk that only the others can judge.
+    if let Some(other) = memory.known.keys().find(|node| members.state(**node).is_none()) {
+        return Err(Error::Environment(format!(
+            "this directory belongs to a cluster with {other}, which is not among the nodes given: start it with the same --peers as before"
+        )));
     }
     let alone = members.others(options.node).next().is_none();
     if let Some(lost) = lost.as_ref().filter(|_| alone && !options.accept_lost_writes) {
@@ -83,7 +91,22 @@ fn first_standing(options: &Options, is_empty: bool) -> Standing {
 }
 
 pub(super) fn members_of(memory: &Memory, options: &Options) -> Members {
-    memory.members.clone().unwrap_or_else(|| Members::founding(&options.nodes, &options.addresses))
+    let founding = Members::founding(&options.nodes, &options.addresses);
+    let Some(mut members) = memory.members.clone() else {
+        return Members { cluster_version: ClusterVersion::at(options.versions.oldest), ..founding };
+    };
+    // A sole founder may still get another address, though a change of the version has made it record its list.
+    if members.nodes.keys().eq([&options.node]) && founding.nodes.len() == 1 {
+        let address = &founding.nodes[&options.node].address;
+        members.nodes.entry(options.node).and_modify(|member| member.address.clone_from(address));
+    }
+    members
+}
+
+/// A node stops rather than take part in a cluster whose version it does not speak.
+pub(super) fn check_version(members: &Members, options: &Options) -> Result<()> {
+    let objection = members.cluster_version.objection_to(options.versions);
+    objection.map_or(Ok(()), |objection| Err(Error::Environment(objection)))
 }
 
 /// A node that believes in other founders has made its first ranges with the wrong voters.

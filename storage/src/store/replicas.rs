@@ -3,6 +3,8 @@
 //! A replica is lent out for change only after it is marked as dirty. `look_after` then moves what it has ready and brings the
 //! indexes up to date.
 
+mod overlap;
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -24,7 +26,8 @@ use crate::{
         amnesia::UNKNOWN,
         apply::ReplicaState,
         replica::{Origin, Replica},
-        tombstone::Tombstone,
+        shed::{self, ShedSpans},
+        tombstone::{MERGED, Tombstone},
     },
     store::{
         events::EventKind,
@@ -44,25 +47,33 @@ pub(super) struct Replicas {
     dirty: BTreeSet<RangeId>,
     /// Replicas with log records or a snapshot on the way to the disk.
     unsynced: BTreeSet<RangeId>,
+    /// Replicas with entries that are not applied yet.
+    behind: BTreeSet<RangeId>,
+    /// Replicas whose next entry is a merge that waits for room.
+    absorbing: BTreeSet<RangeId>,
     quiescence: Quiescence,
     logs: LogSizes,
     graveyard: Graveyard,
+    shed: ShedSpans,
     /// The latest term in which a node has said that it leads the system range.
     oracle: Option<(u64, NodeId)>,
 }
 
 /// Creation and destruction.
 impl Replicas {
-    pub(super) fn new(factory: EvaluateFactory, graveyard: Graveyard) -> Replicas {
+    pub(super) fn new(factory: EvaluateFactory, graveyard: Graveyard, shed: ShedSpans) -> Replicas {
         Replicas {
             factory,
             by_id: BTreeMap::new(),
             by_start: BTreeMap::new(),
             dirty: BTreeSet::new(),
             unsynced: BTreeSet::new(),
+            behind: BTreeSet::new(),
+            absorbing: BTreeSet::new(),
             quiescence: Quiescence::default(),
             logs: LogSizes::default(),
             graveyard,
+            shed,
             oracle: None,
         }
     }
@@ -110,7 +121,7 @@ impl Replicas {
     }
 
     /// Creates a replica after the start. It has promised nothing since; before, perhaps, if the node has `amnesia`.
-    /// Does nothing while the last replica of the range is being destroyed.
+    /// Does nothing while the last replica of the range is being destroyed, or if the range is no more.
     pub(super) fn create_late(
         &mut self,
         range: RangeId,
@@ -118,7 +129,7 @@ impl Replicas {
         amnesia: Option<u64>,
         host: &mut Host,
     ) -> Result<()> {
-        if self.graveyard.is_burying(range) {
+        if self.graveyard.is_burying(range) || self.graveyard.epoch(range) == Some(MERGED) {
             return Ok(());
         }
         self.create(range, state, LogState::default(), amnesia, host)?;
@@ -130,8 +141,7 @@ impl Replicas {
     }
 
     pub(super) fn split_applied(&mut self, split: SplitApplied, amnesia: Option<u64>, host: &mut Host) -> Result<()> {
-        let range = split.child.id;
-        let state = ReplicaState::initial(split.child);
+        let (range, state) = (split.child.descriptor.id, split.child);
         host.out.count("splits");
         host.note(EventKind::Split, Some(range), None);
         host.out.reply(split.target, ResponseBody::Done, None);
@@ -165,9 +175,12 @@ impl Replicas {
             host.out.count("replicas_destroyed");
         }
         self.unsynced.remove(&range);
+        self.behind.remove(&range);
         self.quiescence.forget(range);
         self.logs.note(range, 0);
-        self.graveyard.bury(tombstone, span.as_ref(), host)
+        self.graveyard.bury(tombstone, span.as_ref(), host)?;
+        // The bad bytes are gone: a mark would condemn the next replica of these keys.
+        span.map_or(Ok(()), |span| self.shed.remove(&span, &*host.engine).map(drop))
     }
 
     /// Registers a replica that is new, or has learned its span.
@@ -192,6 +205,21 @@ impl Replicas {
 
     pub(super) fn iter(&self) -> impl Iterator<Item = &Replica> {
         self.by_id.values()
+    }
+
+    /// The ranges here from `first` on, in the order of their ids.
+    pub(super) fn ids_from(&self, first: RangeId) -> impl Iterator<Item = RangeId> {
+        self.by_id.range(first..).map(|(range, _)| *range)
+    }
+
+    /// The ranges here that hold keys of `span`, or the one before it.
+    pub(super) fn around(&self, span: &Span) -> impl Iterator<Item = RangeId> {
+        map::around(&self.by_start, span).copied()
+    }
+
+    /// The next range by id that has a replica here; after the last one, the first.
+    pub(super) fn following(&self, range: RangeId) -> Option<RangeId> {
+        self.by_id.range(range..).map(|(id, _)| *id).find(|id| *id != range).or(self.by_id.keys().next().copied())
     }
 
     pub(super) fn len(&self) -> usize {
@@ -228,8 +256,16 @@ impl Replicas {
         heard.map(|(_, node)| node).or_else(|| voter?.leader_hint())
     }
 
-    pub(super) fn heard_oracle(&mut self, term: u64, node: NodeId) {
+    /// The latest term of the system range that this node knows of.
+    pub(super) fn oracle_term(&self) -> u64 {
+        self.oracle.map_or(0, |(term, _)| term).max(self.get(SYSTEM_RANGE).map_or(0, Replica::term))
+    }
+
+    /// Returns true if this is news.
+    pub(super) fn heard_oracle(&mut self, term: u64, node: NodeId) -> bool {
+        let is_news = self.oracle < Some((term, node));
         self.oracle = self.oracle.max(Some((term, node)));
+        is_news
     }
 
     /// The epoch of the range's tombstone.
@@ -262,8 +298,6 @@ impl Replicas {
     /// the split which created this range yet still covers its keys: it must come first.
     pub(super) fn may_install(&self, header: &SnapshotHeader, host: &Host) -> bool {
         let wanted_here = &header.descriptor;
-        let overlaps =
-            |descriptor: &Descriptor| descriptor.id != wanted_here.id && descriptor.span.overlaps(&wanted_here.span);
         let wanted = self
             .by_id
             .get(&wanted_here.id)
@@ -271,12 +305,8 @@ impl Replicas {
         let member = wanted_here.is_held_by(host.options.node)
             && !self.graveyard.is_burying(wanted_here.id)
             && self.removed_in(wanted_here.id, host) < Some(wanted_here.epoch);
-        let start = &wanted_here.span.start;
-        let before = self.by_start.range::<Bytes, _>(..start).next_back();
-        let within = self.by_start.range::<Bytes, _>(start..).take_while(|(key, _)| wanted_here.span.contains(key));
-        let near = before.into_iter().chain(within).filter_map(|(_, range)| self.by_id.get(range)?.descriptor());
-        let arriving = self.unsynced.union(&self.dirty).filter_map(|range| self.by_id.get(range)?.restoring());
-        member && wanted && !near.chain(arriving).any(overlaps)
+        let is_free = self.occupants(&wanted_here.span).all(|occupant| occupant.id == wanted_here.id);
+        member && wanted && is_free && !self.is_claimed(wanted_here, host)
     }
 }
 
@@ -320,6 +350,13 @@ impl Replicas {
         is_proposed
     }
 
+    /// Has the replicas that hold keys of `span` replaced by snapshots: see [`crate::range::shed`].
+    pub(super) fn shed(&mut self, span: Span, host: &mut Host) -> Result<()> {
+        self.dirty.extend(map::around(&self.by_start, &span));
+        host.out.flush_wanted = true;
+        self.shed.add(span, &*host.engine)
+    }
+
     /// The only voter of a range need not wait for an election.
     pub(super) fn campaign_alone(&mut self, host: &mut Host) -> Result<()> {
         let dirty = self.dirty.iter().filter_map(|range| self.by_id.get(range));
@@ -348,6 +385,9 @@ impl Replicas {
     pub(super) fn look_after(&mut self, host: &mut Host) -> Result<Option<RangeId>> {
         let Some(range) = self.dirty.pop_first() else { return Ok(None) };
         let Some(replica) = self.by_id.get_mut(&range) else { return Ok(Some(range)) };
+        if replica.descriptor().is_some_and(|range| self.shed.overlaps(&range.span)) {
+            shed::enforce(replica, &mut host.context());
+        }
         while replica.process_ready(&mut host.context())? {}
         if let Some(tombstone) = replica.tombstone(host.options.node) {
             return self.destroy(tombstone, host).map(|()| Some(range));
@@ -357,6 +397,14 @@ impl Replicas {
             self.unsynced.insert(range);
         } else {
             self.unsynced.remove(&range);
+        }
+        if replica.applied_index() < replica.log().last() {
+            self.behind.insert(range);
+        } else {
+            self.behind.remove(&range);
+        }
+        if replica.awaited().is_some() {
+            self.absorbing.insert(range);
         }
         if self.quiescence.is_asleep(range) && !replica.is_at_rest() {
             self.wake(range, host);
@@ -390,6 +438,12 @@ impl Replicas {
         for range in ranges {
             let Some(replica) = self.by_id.get_mut(&range) else { continue };
             if replica.finish_restore(flushed, &mut host.context())? {
+                if let Some(descriptor) = replica.descriptor()
+                    && self.shed.remove(&descriptor.span, &*host.engine)?
+                {
+                    host.note(EventKind::CopyReplaced, Some(range), None);
+                    host.out.flush_wanted = true;
+                }
                 self.enlist(range, host);
             }
         }
@@ -431,6 +485,11 @@ impl Replicas {
         } else if let Some(leader) = replica.leader_hint() {
             host.out.messages.push((leader, PeerMessage::Wake { range }));
         }
+    }
+
+    /// The nodes that may lead sleeping ranges.
+    pub(super) fn sleeping_leaders(&self) -> impl Iterator<Item = NodeId> {
+        self.quiescence.leaders()
     }
 
     /// Wakes the ranges whose leader's node is `chosen`.

@@ -12,7 +12,7 @@ use crate::{
     oracle::Waiting,
     peer::{Answer, PeerMessage},
     placement::Move,
-    range::{Descriptor, admin, panics, propose, replica::Replica},
+    range::{Descriptor, admin, border::Border, merge, panics, propose, replica::Replica},
     store::{Store, asks::Purpose, output::Target},
 };
 
@@ -27,6 +27,7 @@ impl Store {
         match request.body {
             RequestBody::Evaluate { range, epoch, command } => {
                 if self.has_replica(range, target, &command) {
+                    self.demand.count(range, client);
                     self.replicas.with(range, &mut self.host, |replica, cx| {
                         replica.evaluate(target, deadline, epoch, command, cx)
                     })?;
@@ -49,6 +50,16 @@ impl Store {
             RequestBody::Fence { op } => self.oracle.fence(target, op, &mut self.replicas, &mut self.host),
             RequestBody::Members { change } => self.oracle.members(target, change, &mut self.replicas, &mut self.host),
             RequestBody::Move(order) => self.begin_move(target, order),
+            RequestBody::Policies => self.oracle.policies(target, None, &mut self.replicas, &mut self.host),
+            RequestBody::SetPolicies(new) => {
+                self.oracle.policies(target, Some(new), &mut self.replicas, &mut self.host)
+            }
+            RequestBody::Origin(locality) => {
+                self.demand.locate(client, locality);
+                self.host.out.reply(target, ResponseBody::Done, None);
+            }
+            RequestBody::Check { range } => self.checker().request(target, range),
+            RequestBody::Checks { range } => self.checker().list(target, range),
             RequestBody::Lookup { .. } if self.replicas.cluster_map().is_none() => {
                 let hint = self.replicas.oracle_hint(&self.host);
                 self.host.out.reply(target, ResponseBody::NotLeader { hint, maybe_applied: false }, None);
@@ -59,6 +70,7 @@ impl Store {
                 self.host.out.reply(target, ResponseBody::Descriptors(found), None);
             }
             RequestBody::Split { range, key } => self.split(target, range, key, deadline)?,
+            RequestBody::Unsplit { range, epoch, span } => self.merger().unsplit(target, range, epoch, span),
             RequestBody::TransferLeader { range, to } => self.transfer_leader(target, range, to),
             RequestBody::LocalRanges => {
                 let ranges = self.local_ranges()?;
@@ -163,11 +175,11 @@ impl Store {
     /// A timestamp for this node itself. An evaluator that fails over it reports the error with its next event.
     fn asks_answered_here(&mut self, id: u64, answer: Answer) {
         if let Err(error) = self.asks.answered(id, answer, &mut self.replicas, &mut self.host) {
-            self.failed = Some(error.to_string());
+            self.failed = Some(error);
         }
     }
 
-    fn split(&mut self, target: Target, range: RangeId, key: Bytes, deadline: Monotonic) -> Result<()> {
+    pub(super) fn split(&mut self, target: Target, range: RangeId, key: Bytes, deadline: Monotonic) -> Result<()> {
         let Some(replica) = self.replicas.get(range) else {
             self.host.out.range_changed(target, Span::point(key));
             return Ok(());
@@ -178,7 +190,12 @@ impl Store {
             Some(_) if !serves => {
                 self.host.out.reply(target, ResponseBody::NotLeader { hint, maybe_applied: false }, None);
             }
-            Some(descriptor) if descriptor.span.start == key => self.host.out.reply(target, ResponseBody::Done, None),
+            // By the log, even if it is pinned: it may be about to be loosened.
+            Some(descriptor) if descriptor.span.start == key => {
+                if let Some(replica) = self.replicas.change(range) {
+                    merge::queue_border(replica, target, Border::Pinned);
+                }
+            }
             Some(descriptor) if !descriptor.span.contains(&key) => {
                 self.host.out.range_changed(target, Span::point(key));
             }
@@ -222,6 +239,8 @@ impl Store {
                 applied_index: replica.applied_index(),
                 followers: self.followers(replica, descriptor),
                 heat: replica.heat(self.host.wall_ms),
+                is_pinned: replica.border() == Border::Pinned,
+                hot: replica.hot().cloned(),
             });
         }
         Ok(ranges)
@@ -236,6 +255,7 @@ impl Store {
             address: String::new(),
             locality: self.host.options.locality.clone(),
             live: true,
+            versions: Some(self.upgrades.versions(&self.host)),
             ranges: self.replicas.len() as u64,
             leaders: self.replicas.leaders_len(&self.host),
             counters: counters.chain(self.introductions.counters(&self.replicas)).chain([asleep]).collect(),

@@ -194,6 +194,7 @@ impl Snapshots {
             replica.decline_snapshot(from, index, term, cx);
             Ok(())
         })?;
+        replicas.evict_superseded(&chunk.header.descriptor, host)?;
         let room = self.staged.len() < STAGED_MAX || self.staged.contains_key(&range);
         if !room || !replicas.may_install(&chunk.header, host) {
             return Ok(());

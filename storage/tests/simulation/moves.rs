@@ -1,15 +1,15 @@
-//! The same simulation while nodes join, leave and die, and replicas move.
+//! The same simulation while nodes join, leave and die, policies change, and replicas move.
 
 use std::time::Duration;
 
-use base::{NodeId, RangeId};
+use base::{NodeId, RangeId, Span, Timestamp};
 use storage::{
-    Descriptor, Faults, MemberChange, MemberState,
+    Descriptor, Faults, MemberChange, MemberState, Policies, Policy,
     message::{ClientId, RequestBody},
     placement::{Move, Step},
 };
 
-use super::{Outcome, Run, play, seeds, settled};
+use super::{KEYS, Outcome, Run, key, play, seeds, settled};
 
 /// Nodes that are started in a run, but for those that the end needs.
 const NODES_MAX: usize = 8;
@@ -60,7 +60,7 @@ fn simulate(seed: u64, faults: Faults) -> Outcome {
 }
 
 impl Run {
-    fn reshape(&mut self) {
+    pub(super) fn reshape(&mut self) {
         self.world.welcome(&self.world.members.clone());
         let node = NodeId(self.any_node());
         match self.rng.below(24) {
@@ -71,18 +71,19 @@ impl Run {
             8..=10 => self.storm(),
             11 => self.lose(node.0),
             12 => self.strand(),
+            13 => self.wish(),
             _ => self.nemesis(),
         }
     }
 
     /// Sends a request to all nodes: only the right leader follows it.
-    fn broadcast(&mut self, body: &RequestBody) {
+    pub(super) fn broadcast(&mut self, body: &RequestBody) {
         for node in 1..=self.world.nodes.len() as u64 {
             self.world.request(node, ClientId(0), 0, 1000, body.clone());
         }
     }
 
-    fn ask(&mut self, change: MemberChange) {
+    pub(super) fn ask(&mut self, change: MemberChange) {
         self.broadcast(&RequestBody::Members { change: Some(change) });
     }
 
@@ -93,12 +94,21 @@ impl Run {
         self.world.welcome(&self.world.members.clone());
     }
 
-    fn work_for(&mut self, millis: u64) {
+    /// Has some of the keys wish for five copies, and the others for nothing.
+    fn wish(&mut self) {
+        let mut policies = Policies::default();
+        policies.as_of = Timestamp(self.world.now);
+        let span = Span::new(key(self.rng.below(KEYS)), key(self.rng.below(KEYS + 1)));
+        policies.set(&span, Policy { copies: 5, ..Policy::default() });
+        self.broadcast(&RequestBody::SetPolicies(policies));
+    }
+
+    pub(super) fn work_for(&mut self, millis: u64) {
         (0..millis / 10).for_each(|_| self.work());
     }
 
     /// The newest descriptors of the ranges that have a leader.
-    fn ranges(&self) -> Vec<Descriptor> {
+    pub(super) fn ranges(&self) -> Vec<Descriptor> {
         let replicas = self.world.holders().into_values().flat_map(|holder| holder.replicas);
         let mut ranges: Vec<Descriptor> =
             replicas.filter(|replica| replica.is_leader).filter_map(|replica| replica.descriptor).collect();
@@ -159,7 +169,7 @@ impl Run {
     }
 
     /// What an operator must do: bring enough nodes, end draining, and decommission the machine that is gone.
-    fn make_whole(&mut self) {
+    pub(super) fn make_whole(&mut self) {
         self.calm();
         for _ in 0..100 {
             self.work_for(200);

@@ -15,7 +15,8 @@ use crate::world::World;
 #[test]
 fn a_new_range_has_a_leader_well_within_an_election_timeout() {
     for seed in seeds(20) {
-        let mut world = World::new(seed, 3, |_| {});
+        // A hand-over leaves a range without a leader for a moment, too.
+        let mut world = World::new(seed, 3, |options| options.spread_leaders = false);
         world.weather.delay_ms = (1, 12);
         world.run(Duration::from_millis(2000));
         for (count, letter) in (3..).zip(b'a'..=b'j') {

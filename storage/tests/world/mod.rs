@@ -1,5 +1,6 @@
 //! A few stores on simulated disks, clocks and a simulated network, in one thread, from one seed.
 
+pub mod gateway;
 pub mod toy;
 
 use std::{
@@ -11,12 +12,16 @@ use std::{
 use base::{Monotonic, NodeId, Rng};
 use bytes::Bytes;
 use storage::{
-    Engine, Members, Options, Store,
+    ColumnFamily, Engine, Locality, Members, Options, Store, Version, Versions, WriteBatch,
     engine::memory::MemoryEngine,
     job::Done,
     log::LogStore,
-    message::{ClientId, Effects, Event, Request, RequestBody, ResponseBody},
-    store::{Joined, audit::Holder},
+    message::{ClientId, Effects, Event, Level, Request, RequestBody, ResponseBody},
+    store::{
+        Joined,
+        audit::{self, Holder},
+    },
+    version::is_outdated,
     wal::{MemoryDisk, MemoryLog},
 };
 
@@ -43,18 +48,29 @@ pub struct World {
     pub replies: Vec<(u64, ClientId, u64, ResponseBody)>,
     heap: BTreeMap<(u64, u64), Item>,
     next_item: u64,
-    options: Options,
+    /// Of the nodes that start from now on.
+    pub options: Options,
     /// A rolling hash of everything that happened: equal for equal seeds.
     pub trace: u64,
     pub fatal: Vec<String>,
+    /// The nodes' ERROR lines, where some are expected; else they are fatal.
+    pub alarms: Option<Vec<String>>,
+    /// What nodes have said that stopped, or did not start, because their binary is too old.
+    pub outdated: Vec<String>,
     /// The newest list that any node has had.
     pub members: Members,
+    /// Where nodes stand from their next start on.
+    pub localities: BTreeMap<u64, Locality>,
 }
 
 pub struct Node {
     pub engine: Arc<MemoryEngine>,
     pub store: Option<Store>,
     pub starts: u64,
+    /// A slow disk completes a sync only so often, in milliseconds.
+    pub sync_every_ms: Option<u64>,
+    /// The binary with which it starts.
+    pub versions: Versions,
     /// What it is told when it starts; `None`: it is a founder.
     joined: Option<Joined>,
     /// What was on the disk when it was copied.
@@ -83,6 +99,8 @@ impl Node {
             engine: Arc::new(MemoryEngine::new()),
             store: None,
             starts: 0,
+            sync_every_ms: None,
+            versions: release(joined.as_ref().map_or(Version::FIRST, |joined| joined.members.cluster_version.required)),
             joined,
             copy: None,
             log: MemoryLog::new(disk.clone()),
@@ -115,7 +133,10 @@ impl World {
             options,
             trace: 0,
             fatal: Vec::new(),
+            alarms: None,
+            outdated: Vec::new(),
             members,
+            localities: BTreeMap::new(),
         };
         for id in 1..=count {
             world.nodes.insert(id, Node::new(None, &mut rng));
@@ -155,9 +176,11 @@ impl World {
             return;
         }
         let mut options = Options { node: NodeId(id), joined: self.nodes[&id].joined.clone(), ..self.options.clone() };
+        options.versions = self.nodes[&id].versions;
         if options.joined.is_some() {
             options.nodes.clear();
         }
+        options.locality = self.localities.get(&id).cloned().unwrap_or_default();
         let now = self.clock(id);
         let Some(node) = self.nodes.get_mut(&id).filter(|node| node.store.is_none()) else { return };
         node.log = MemoryLog::new(node.disk.clone());
@@ -167,10 +190,7 @@ impl World {
         node.appended = 0;
         match Store::open(options, node.engine.clone(), loaded, factory, rng, now) {
             Ok(store) => node.store = Some(store),
-            Err(error) => {
-                self.fatal.push(format!("n{id}: {error}"));
-                return;
-            }
+            Err(error) => return self.stopped(id, &error.to_string()),
         }
         let start = node.starts;
         self.push(self.now, Item::Tick { node: id, start });
@@ -183,6 +203,18 @@ impl World {
         node.store = None;
         node.engine.crash();
         node.disk.lock().crash(&mut rng);
+    }
+
+    /// Restarts a node with the binary of the release that speaks up to `newest`.
+    pub fn install(&mut self, id: u64, newest: Version) {
+        self.crash(id);
+        self.nodes.entry(id).and_modify(|node| node.versions = release(newest));
+        self.start(id);
+    }
+
+    fn stopped(&mut self, id: u64, reason: &str) {
+        self.crash(id);
+        if is_outdated(reason) { &mut self.outdated } else { &mut self.fatal }.push(format!("n{id}: {reason}"));
     }
 
     /// The disk is replaced by an empty one.
@@ -220,9 +252,21 @@ impl World {
         (node.store, node.disk) = (None, Arc::new(parking_lot::Mutex::new(disk)));
     }
 
+    /// Changes the list under a key on one node, durably and behind the back of every checksum.
+    pub fn corrupt(&mut self, id: u64, key: &[u8]) {
+        let (engine, mut batch) = (&self.nodes[&id].engine, WriteBatch::default());
+        batch.put(ColumnFamily::Data, toy::engine_key(key), postcard::to_stdvec(&[666u64][..]).unwrap());
+        engine.write(&batch).and_then(|()| engine.flush()).unwrap();
+    }
+
     /// Tells a node that it is about to stop.
     pub fn announce_stop(&mut self, id: u64) {
         self.step(id, Event::Stopping);
+    }
+
+    /// Tells a node how much room its disk of 100 GiB has.
+    pub fn report_room(&mut self, id: u64, available_bytes: u64) {
+        self.step(id, Event::DiskSpace { total_bytes: 100 << 30, available_bytes });
     }
 
     pub fn pause(&mut self, id: u64, duration_ms: u64) {
@@ -356,14 +400,15 @@ impl World {
 
     fn perform(&mut self, id: u64, now: Monotonic, effects: Effects) {
         if let Some(reason) = effects.fatal {
-            self.fatal.push(format!("n{id}: {reason}"));
-            self.nodes.get_mut(&id).unwrap().store = None;
-            return;
+            return self.stopped(id, &reason);
         }
+        let alarms = effects.said.iter().filter(|(level, _)| *level == Level::Error);
+        self.alarms.as_mut().unwrap_or(&mut self.fatal).extend(alarms.map(|(_, what)| format!("n{id}: {what}")));
         if let Some(members) = effects.members.filter(|members| members.version > self.members.version) {
             self.members = members;
         }
         let node = self.nodes.get_mut(&id).unwrap();
+        self.fatal.extend(audit::outrun(&self.members, NodeId(id), node.versions));
         let start = node.starts;
         if !effects.log.is_empty() {
             assert_eq!(effects.log_sequence, node.appended + 1, "log sequences have no gaps");
@@ -371,6 +416,7 @@ impl World {
             node.appended = effects.log_sequence;
             let (low, high) = self.weather.sync_ms;
             let at = self.now + self.rng.between(low * MILLI, high * MILLI);
+            let at = node.sync_every_ms.map_or(at, |every_ms| at.next_multiple_of(every_ms * MILLI));
             self.push(at, Item::Sync { node: id, start });
         }
         for (to, message) in effects.messages {
@@ -396,6 +442,10 @@ impl World {
             self.push(at, Item::Flush { node: id, start, sequence });
         }
     }
+}
+
+fn release(newest: Version) -> Versions {
+    Versions { newest, ..Versions::BINARY }
 }
 
 fn crc32(bytes: &[u8]) -> u64 {

@@ -6,7 +6,8 @@ use base::{Monotonic, Span, Timestamp};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use storage::{
-    Access, ColumnFamily, Descriptor, Error, Evaluate, EvaluateContext, Outcome, Reader, Result, Token, WriteBatch,
+    Access, ColumnFamily, Descriptor, Error, Evaluate, EvaluateContext, Outcome, PutRun, Reader, Result, RunBuilder,
+    Token, WriteBatch, WriteOp,
 };
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,6 +46,10 @@ pub enum Toy {
     Panic {
         key: Bytes,
     },
+    /// An empty list, written as a sorted run.
+    Ingest {
+        key: Bytes,
+    },
 }
 
 impl Toy {
@@ -56,6 +61,7 @@ impl Toy {
         match self {
             Toy::Append { key, .. } | Toy::Get { key } | Toy::Await { key } | Toy::Fill { key, .. } => key,
             Toy::Past { key, .. } | Toy::Note { key, .. } | Toy::Notes { key } | Toy::Panic { key } => key,
+            Toy::Ingest { key } => key,
         }
     }
 }
@@ -75,7 +81,7 @@ pub struct ToyEvaluator {
     pub low_water: Timestamp,
 }
 
-fn engine_key(key: &[u8]) -> Bytes {
+pub fn engine_key(key: &[u8]) -> Bytes {
     [key, &[0; 8]].concat().into()
 }
 
@@ -91,7 +97,7 @@ pub fn read(reader: &dyn Reader, key: &[u8]) -> Result<Vec<u64>> {
 impl Evaluate for ToyEvaluator {
     fn access(&self, command: &Bytes) -> Result<Vec<Access>> {
         let toy = decode(command)?;
-        let exclusive = matches!(toy, Toy::Append { .. } | Toy::Fill { .. });
+        let exclusive = matches!(toy, Toy::Append { .. } | Toy::Fill { .. } | Toy::Ingest { .. });
         Ok(vec![Access { span: Span::point(toy.key().clone()), exclusive }])
     }
 
@@ -136,6 +142,13 @@ impl Evaluate for ToyEvaluator {
                 self.proposed.insert(token, key);
                 Ok(Outcome::Propose { batch, reply: value })
             }
+            Toy::Ingest { key } => {
+                let mut run = RunBuilder::default();
+                run.push(&engine_key(&key), &[0]);
+                let (run, key_suffix, value_prefix) = (run.finish().unwrap(), Bytes::new(), Bytes::new());
+                batch.ops.push(WriteOp::PutRun(PutRun { cf: ColumnFamily::Data, run, key_suffix, value_prefix }));
+                Ok(Outcome::Propose { batch, reply: Bytes::new() })
+            }
             Toy::Fill { key, bytes } => {
                 batch.put(ColumnFamily::Data, engine_key(&key), vec![7; bytes as usize]);
                 Ok(Outcome::Propose { batch, reply: Bytes::new() })
@@ -179,6 +192,12 @@ impl Evaluate for ToyEvaluator {
 
     fn export(&self) -> Bytes {
         if self.notes.is_empty() { Bytes::new() } else { postcard::to_stdvec(&self.notes).unwrap().into() }
+    }
+
+    fn export_merged(&self, _: &Span, _: &Span, exported: &[u8]) -> Bytes {
+        let mut notes: BTreeMap<Bytes, Vec<u64>> = postcard::from_bytes(exported).unwrap_or_default();
+        notes.extend(self.notes.clone());
+        postcard::to_stdvec(&notes).unwrap().into()
     }
 
     fn adopt(&mut self, exported: &[u8]) {

@@ -1,7 +1,7 @@
 //! Read-ahead. While a statement works on one page of a long scan, the leader reads the next. It is the request that would have been
 //! sent later, and at the same timestamp it has the same answer, unless the transaction itself writes early in between.
 
-use base::Span;
+use base::{Span, trace};
 use futures::channel::oneshot;
 use parking_lot::Mutex;
 use storage::Route;
@@ -24,11 +24,11 @@ impl ReadAhead {
         let (sender, receiver) = oneshot::channel();
         *self.request.lock() = Some(Box::new((command.clone(), receiver)));
         let (runtime, client) = (&client.runtime, client.clone());
-        runtime.spawn(Box::pin(async move {
+        runtime.spawn(Box::pin(trace::inherit(async move {
             if let Ok((ReadReply::Rows(page), _)) = client.send(&route, &command, client.deadline()).await {
                 let _not_wanted_any_more = sender.send(page);
             }
-        }));
+        })));
     }
 
     /// Returns the page, if this very command was sent ahead and has brought one.

@@ -1,10 +1,11 @@
-//! Reading all versions of a span between two timestamps: for incremental backups.
+//! Reading all versions of a span between two timestamps: for incremental backups and logical replication.
 
 use base::{Span, Timestamp};
+use bytes::Bytes;
 
 use crate::{
     client::{Txn, TxnClient, read::unexpected_reply, wait::Patience},
-    command::{Change, Command, HistoryScan, Read, ReadBody, ReadReply},
+    command::{Change, Command, HistoryPage, HistoryScan, Read, ReadBody, ReadReply},
     error::{Error, Result},
 };
 
@@ -25,6 +26,19 @@ impl History {
     /// Returns the next changes, which may be none; `None` at the end. Fails with [`Error::TooOld`] where a read at `since`
     /// would: some of them may have been dropped.
     pub async fn next(&mut self) -> Result<Option<Vec<Change>>> {
+        Ok(self.next_page().await?.map(|page| page.changes))
+    }
+
+    /// As [`History::next`] for a scan that [follows](HistoryScan::follows): each change with the value that it has replaced.
+    pub async fn next_with_replaced(&mut self) -> Result<Option<Vec<(Change, Option<Bytes>)>>> {
+        let Some(page) = self.next_page().await? else { return Ok(None) };
+        if page.replaced.len() != page.changes.len() {
+            return Err(unexpected_reply());
+        }
+        Ok(Some(page.changes.into_iter().zip(page.replaced).collect()))
+    }
+
+    async fn next_page(&mut self) -> Result<Option<HistoryPage>> {
         let Some(scan) = self.rest.clone() else { return Ok(None) };
         let (client, read_ts) = (self.txn.client.clone(), self.until);
         self.txn.check_has_come(read_ts).await?;
@@ -36,14 +50,14 @@ impl History {
                 Command::Read(Read { txn: self.txn.id(), read_ts, protect: true, anywhere: false, known, body })
             };
             match client.ask_first_range::<ReadReply>(&scan.span, make).await? {
-                (ReadReply::History(page), behind) => {
-                    let next = page.resume.or(behind.map(|span| (span.start, Timestamp::MAX)));
+                (ReadReply::History(mut page), behind) => {
+                    let next = page.resume.take().or(behind.map(|span| (span.start, Timestamp::MAX)));
                     self.rest = next.map(|(start, ceiling)| HistoryScan {
                         span: Span { start, end: scan.span.end.clone() },
                         ceiling,
                         ..scan.clone()
                     });
-                    return Ok(Some(page.changes));
+                    return Ok(Some(page));
                 }
                 (ReadReply::Blocked(blockers), _) => self.txn.look_past(&mut patience, blockers, read_ts).await?,
                 (ReadReply::TooOld, _) => return Err(Error::TooOld),

@@ -75,6 +75,15 @@ impl TxnClient {
         Ok(())
     }
 
+    /// Lets the ranges that begin in a span be merged away. Idempotent.
+    pub async fn unsplit(&self, span: Span) -> Result<()> {
+        let mut rest = Some(span);
+        while let Some(span) = rest {
+            rest = self.cluster.unsplit(span, self.deadline()).await?;
+        }
+        Ok(())
+    }
+
     /// Drops what no read at or after the mark can see; how many versions.
     pub async fn drop_versions(&self, settled: &Settled) -> Result<u64> {
         let below = settled.below;

@@ -289,7 +289,7 @@ impl Txn {
     pub fn begin_statement(&mut self) {
         self.times.for_good = false;
         let own_snapshot = self.times.isolation == Isolation::ReadCommitted && !self.times.serial && !self.fixed;
-        self.times.statement_due |= own_snapshot;
+        self.times.statement_due |= own_snapshot | std::mem::take(&mut self.times.is_behind);
     }
 
     /// Under READ COMMITTED: reads are as of an earlier statement again, whose cursor goes on; answers the stamp that was the
@@ -314,6 +314,9 @@ impl Txn {
             return Ok(stamp);
         }
         let stamp = self.fresh_stamp().await?;
+        if let Some(old) = self.times.read.filter(|_| self.times.serial) {
+            return self.move_if_possible(old, stamp).await;
+        }
         self.times.begin_at(stamp, !self.constrained);
         Ok(stamp)
     }

@@ -44,6 +44,23 @@ impl Txn {
         })
     }
 
+    /// Makes the next statement of a serializable transaction read as of its own beginning, if all that was read is the same then. For
+    /// the holder of an advisory lock, who expects to see what the holders before have committed.
+    pub fn catch_up_for_next_statement(&mut self) {
+        self.times.is_behind = self.times.serial && !self.fixed;
+    }
+
+    /// Returns the stamp for reads: `to`, or still `from` if something that was read has changed between them.
+    pub(super) fn move_if_possible(&mut self, from: Stamp, to: Stamp) -> BoxFuture<'_, Result<Stamp>> {
+        Box::pin(async move {
+            self.times.statement_due = false;
+            match self.move_to(to).await {
+                Err(Error::Retry { .. }) => Ok(from),
+                moved => moved.map(|()| to),
+            }
+        })
+    }
+
     /// A stamp of now. The transaction stays where it is.
     pub async fn look_at_fences(&mut self) -> Result<Stamp> {
         self.fresh_stamp().await

@@ -1,7 +1,12 @@
 //! Sends commands to the leaders of the ranges they touch: groups by range, one request per range and in parallel, and
 //! groups anew what a changed range did not take.
 
-use base::{Monotonic, Span};
+use std::pin::pin;
+
+use base::{
+    Monotonic, Span,
+    trace::{self, OpenSpan, SpanKind},
+};
 use futures::future::join_all;
 use storage::Route;
 
@@ -97,10 +102,12 @@ impl TxnClient {
     ) -> storage::Result<(R, bool)> {
         let begun = self.trace.is_some().then(|| self.runtime.now());
         let anywhere = matches!(command, Command::Read(read) if read.anywhere);
-        let evaluated = match anywhere {
-            true => self.cluster.evaluate_past(route, command.encode(), deadline).await?,
-            false => self.cluster.evaluate(route, command.encode(), deadline).await?,
+        let span = trace::child(command.name(), SpanKind::Internal);
+        let evaluation = match anywhere {
+            true => self.cluster.evaluate_past(route, command.encode(), deadline),
+            false => self.cluster.evaluate(route, command.encode(), deadline),
         };
+        let evaluated = trace::within(span.as_ref().map(OpenSpan::as_parent), pin!(evaluation)).await?;
         let reply: R = command::decode(&evaluated.reply)
             .map_err(|error| storage::Error::Corrupt(format!("a reply that cannot be decoded: {error}")))?;
         if let (Some(trace), Some(begun)) = (&self.trace, begun) {

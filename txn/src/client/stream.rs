@@ -8,7 +8,7 @@
 
 use std::{collections::VecDeque, mem};
 
-use base::BoxFuture;
+use base::{BoxFuture, trace};
 use futures::channel::oneshot;
 use storage::{RunBuilder, SortedRun};
 
@@ -195,10 +195,10 @@ async fn take_off(txn: &mut Txn, lane: Lane, run: SortedRun) -> Result<oneshot::
     txn.stats.range_requests += 1;
     let (client, (sender, receiver)) = (txn.client.clone(), oneshot::channel());
     let under_way = txn.early.as_ref().map(|early| early.under_way.0.clone());
-    txn.client.runtime.spawn(Box::pin(async move {
+    txn.client.runtime.spawn(Box::pin(trace::inherit(async move {
         let _statement_is_over = sender.send(deliver(&client, run, &*make).await);
         drop(under_way);
-    }));
+    })));
     Ok(receiver)
 }
 

@@ -54,6 +54,8 @@ pub(crate) struct Times {
     pub(super) firm_is_fresh: bool,
     /// The next operation is the first of a statement that wants a timestamp of its own.
     pub(super) statement_due: bool,
+    /// See [`crate::Txn::catch_up_for_next_statement`].
+    pub(super) is_behind: bool,
     /// Something was read, locked or written.
     pub(super) used: bool,
 }
@@ -69,6 +71,7 @@ impl Times {
             firm: Stamp { timestamp: Timestamp::ZERO, fence: 0, fence_open: true },
             firm_is_fresh: false,
             statement_due: false,
+            is_behind: false,
             used: false,
         }
     }

@@ -15,13 +15,15 @@ pub struct HistoryScan {
     pub since: Timestamp,
     /// Also the older versions that are left: with them the answer tells all that reads from `since` on see.
     pub with_older: bool,
+    /// Whoever asks follows the span: it wants to know what each change has replaced, and will soon ask for the next period.
+    pub follows: bool,
     /// Versions of the key `span.start` above this were read before: one key may have more than a page holds.
     pub ceiling: Timestamp,
 }
 
 impl HistoryScan {
     pub fn new(span: Span, since: Timestamp) -> HistoryScan {
-        HistoryScan { span, since, with_older: false, ceiling: Timestamp::MAX }
+        HistoryScan { span, since, with_older: false, follows: false, ceiling: Timestamp::MAX }
     }
 
     pub(crate) fn wants(&self, ts: Timestamp) -> bool {
@@ -49,6 +51,8 @@ impl Change {
 pub struct HistoryPage {
     /// In order of [`Change::position`].
     pub changes: Vec<Change>,
+    /// With [`HistoryScan::follows`]: the value that the key had before each of the changes.
+    pub replaced: Vec<Option<Bytes>>,
     /// The key to go on with, and its [`HistoryScan::ceiling`]; `None`: the span is exhausted.
     pub resume: Option<(Key, Timestamp)>,
 }

@@ -10,11 +10,11 @@
 //!
 //! **The horizon** of a range is the greatest mark below which anything may have been dropped there. It is stored with the range,
 //! and in the log before the first thing that is dropped below it: so whoever leads later, here or elsewhere, after a restart, a
-//! snapshot or a split, knows what it cannot tell any more.
+//! snapshot, a split or a merge, knows what it cannot tell any more.
 
 use base::{Span, Timestamp};
 use bytes::Bytes;
-use storage::{ColumnFamily, Error, Reader, Result, WriteBatch, WriteOp};
+use storage::{ColumnFamily, Error, Reader, Result, WriteBatch, WriteOp, engine::Entry};
 
 use super::{
     Record, Version, data_end,
@@ -29,8 +29,22 @@ const INTENTS_MAX: usize = 64;
 
 /// The horizon of the range that begins at `start`.
 pub fn horizon(reader: &dyn Reader, start: &[u8]) -> Result<Timestamp> {
-    let Some(raw) = reader.get(ColumnFamily::Meta, start)? else { return Ok(Timestamp::ZERO) };
-    let bytes = raw[..].try_into().map_err(|_| Error::Corrupt(format!("malformed horizon: {}", raw.escape_ascii())))?;
+    reader.get(ColumnFamily::Meta, start)?.map_or(Ok(Timestamp::ZERO), |raw| decode_horizon(&raw))
+}
+
+/// Computes what gives the range at `start` the greater horizon, when it absorbs one that has `meta`.
+pub fn merge_horizons(reader: &dyn Reader, start: &[u8], meta: &[Entry]) -> Result<WriteBatch> {
+    let (mut batch, mut greatest) = (WriteBatch::default(), horizon(reader, start)?);
+    for (cf, key, raw) in meta {
+        greatest = greatest.max(decode_horizon(raw)?);
+        batch.delete(*cf, key.clone());
+    }
+    put_horizon(&mut batch, start, greatest);
+    Ok(batch)
+}
+
+fn decode_horizon(raw: &[u8]) -> Result<Timestamp> {
+    let bytes = raw.try_into().map_err(|_| Error::Corrupt(format!("malformed horizon: {}", raw.escape_ascii())))?;
     Ok(Timestamp(u64::from_be_bytes(bytes)))
 }
 

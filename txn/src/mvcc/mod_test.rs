@@ -50,3 +50,16 @@ proptest! {
         let _ = parse_data_key(&raw);
     }
 }
+
+#[test]
+fn a_merge_keeps_the_greater_horizon() {
+    use storage::{Engine as _, engine::memory::MemoryEngine};
+    for (left, right) in [(5, 9), (9, 5u64)] {
+        let (engine, mut batch) = (MemoryEngine::new(), storage::WriteBatch::default());
+        gc::put_horizon(&mut batch, b"a", Timestamp(left));
+        engine.write(&batch).unwrap();
+        let meta = [(ColumnFamily::Meta, "m".into(), right.to_be_bytes().to_vec().into())];
+        engine.write(&gc::merge_horizons(&engine, b"a", &meta).unwrap()).unwrap();
+        assert_eq!(gc::horizon(&engine, b"a").unwrap(), Timestamp(9));
+    }
+}

@@ -183,7 +183,7 @@ impl Evaluator {
 
     /// All is done already.
     fn commit_over(&mut self, prewrite: &Prewrite, reply: &PrewriteReply) -> Outcome {
-        self.locks.unlock(prewrite.txn, &prewrite.unlock);
+        self.release_keys(prewrite.txn, &prewrite.unlock);
         answer(reply)
     }
 

@@ -1,5 +1,5 @@
 //! What a leader's successor should know of its locks: who holds what, and who waits in which order. Encoded when leadership
-//! is handed over in order, or when a split makes a range of its own of a part.
+//! is handed over in order, when a split makes a range of its own of a part, and when two ranges are merged.
 //!
 //! All of it is advice. A lock that is lost costs its owner a conflict at worst; one that is held in error goes when its
 //! owner is not heard of. Everybody counts as just heard of, as after any change of leader.
@@ -141,6 +141,12 @@ impl LockTable {
         self.owners.entry(txn).or_insert_with(|| Owner::new(begin_ts, now)).held.insert(key.clone(), mode);
         true
     }
+}
+
+/// Joins what the tables of two neighbours have exported.
+pub(super) fn merge(left: &[u8], right: &[u8]) -> Vec<u8> {
+    let rows = [left, right].into_iter().flat_map(|side| postcard::from_bytes::<Vec<Row>>(side).unwrap_or_default());
+    postcard::to_stdvec(&rows.collect::<Vec<Row>>()).unwrap_or_default()
 }
 
 fn row_bytes(key: &Key, queue: &Queue) -> usize {

@@ -63,7 +63,7 @@ impl Evaluator {
     pub(super) fn unlock(&mut self, unlock: &Unlock) -> Outcome {
         let Unlock { txn, keys, weaken, releases } = unlock;
         if !self.is_late(*txn, *releases) {
-            self.locks.unlock(*txn, keys);
+            self.release_keys(*txn, keys);
             for (key, mode) in weaken {
                 self.locks.weaken(*txn, key, *mode);
             }

@@ -29,6 +29,7 @@ mod lock_queue;
 mod lock_search;
 pub mod locking;
 pub mod reading;
+mod recent;
 pub mod record;
 mod runs;
 mod scanning;
@@ -284,7 +285,7 @@ impl Evaluator {
             self.waits.wake_in(span);
         }
         if let Some((txn, keys)) = proposed.unlock {
-            self.locks.unlock(txn, &keys);
+            self.release_keys(txn, &keys);
         }
     }
 }
@@ -401,7 +402,7 @@ impl Evaluate for Evaluator {
 
     fn adopt(&mut self, exported: &[u8]) {
         // Whatever cannot be read is as good as lost.
-        let Ok((locks, spans, grace)) = postcard::from_bytes::<(Vec<u8>, Vec<u8>, Duration)>(exported) else { return };
+        let Ok((locks, spans, grace)) = postcard::from_bytes::<Exported>(exported) else { return };
         self.grace.end_after(grace, self.now);
         self.locks.adopt(&locks, self.now);
         self.spans.adopt(&spans, self.now);
@@ -439,10 +440,30 @@ impl Evaluate for Evaluator {
         Ok(batch)
     }
 
+    fn before_merge(
+        &self,
+        left: &Descriptor,
+        meta: &[storage::engine::Entry],
+        reader: &dyn Reader,
+    ) -> Result<WriteBatch> {
+        gc::merge_horizons(reader, &left.span.start, meta)
+    }
+
+    fn export_merged(&self, left: &Span, right: &Span, exported: &[u8]) -> Bytes {
+        let decode = |exported: &[u8]| postcard::from_bytes::<Exported>(exported).ok();
+        let Some(own) = decode(&self.export()) else { return Bytes::new() };
+        let other = decode(exported).unwrap_or((Vec::new(), Vec::new(), self.options.grace));
+        let spans = span_lock::merge((left, &own.1), (right, &other.1));
+        command::encode(&(handover::merge(&own.0, &other.0), spans, own.2.max(other.2)))
+    }
+
     fn split_key(&self, cf: ColumnFamily, engine_key: &[u8], value: &[u8]) -> Bytes {
         mvcc::split_key(cf, engine_key, value)
     }
 }
+
+/// Locks on keys, locks on spans, and what is left of the grace period.
+type Exported = (Vec<u8>, Vec<u8>, Duration);
 
 fn new_cache(options: &Options, low_water: Timestamp, now: Monotonic) -> TimestampCache {
     TimestampCache::new(low_water, options.cache_entries_max, options.cache_rotate_after, now)

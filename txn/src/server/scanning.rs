@@ -80,11 +80,13 @@ impl Evaluator {
             return answer(&ReadReply::TooOld);
         }
         self.cache.record(&scan.span, read.read_ts, read.txn);
+        let is_poll = scan.follows && !scan.with_older;
+        let keys = is_poll.then(|| self.written.follow(&scan.span, (scan.since, read.read_ts))).flatten();
         let (read, scan, limits) =
             (read.clone(), scan.clone(), (self.options.outside_limits, self.options.page_bytes_max));
         Outcome::Read(Box::new(move |reader| {
             let view = View { txn: read.txn, ts: read.read_ts, known: &read.known };
-            let page = history::page(reader, &scan, &view, limits)?;
+            let page = history::page(reader, (&scan, keys), &view, limits)?;
             Ok(command::encode(&page.map_or_else(ReadReply::Blocked, ReadReply::History)))
         }))
     }

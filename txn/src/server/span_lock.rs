@@ -13,7 +13,7 @@ use storage::{Outcome, Reader, Result, Token};
 
 use super::{Evaluator, answer, lock::blocker};
 use crate::{
-    command::{Blocker, LockSpans, SpanMode, SpanPurpose, SpanReply},
+    command::{Blocker, Key, LockSpans, SpanMode, SpanPurpose, SpanReply},
     mvcc::{Intent, read::intents_in},
 };
 
@@ -25,6 +25,8 @@ pub(super) struct SpanLocks {
     places: Vec<Place>,
     /// Requests for keys that wait for one of them.
     tokens: BTreeSet<Token>,
+    /// Requests for spans that wait, for one of them or for the holder of a key.
+    takers: BTreeSet<Token>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -79,7 +81,7 @@ impl SpanLocks {
 
     /// Both halves of a range know all of them.
     pub(super) fn split(&self) -> SpanLocks {
-        SpanLocks { places: self.places.clone(), tokens: BTreeSet::new() }
+        SpanLocks { places: self.places.clone(), ..SpanLocks::default() }
     }
 
     pub(super) fn export(&self) -> Vec<u8> {
@@ -94,6 +96,16 @@ impl SpanLocks {
         places.append(&mut self.places);
         self.places = places;
     }
+}
+
+/// Joins what two neighbours have exported. A place stays only if each side that it reaches into has it: else one side would hide that
+/// the other has lost the lock.
+pub(super) fn merge((left, of_left): (&Span, &[u8]), (right, of_right): (&Span, &[u8])) -> Vec<u8> {
+    let [mut places, others] =
+        [of_left, of_right].map(|side| postcard::from_bytes::<Vec<Place>>(side).unwrap_or_default());
+    places.retain(|place| place.span.overlaps(left) && (!place.span.overlaps(right) || others.contains(place)));
+    places.extend(others.into_iter().filter(|place| place.span.overlaps(right) && !place.span.overlaps(left)));
+    SpanLocks { places, ..SpanLocks::default() }.export()
 }
 
 impl Evaluator {
@@ -168,7 +180,7 @@ impl Evaluator {
             places.into_iter().for_each(|at| self.spans.places[at].granted = true);
             return Ok(answer(&SpanReply::Held));
         }
-        // Nobody tells when the holder of a key has gone: patience is short.
+        self.spans.takers.insert(token);
         Ok(match self.wait_for_intents(token, lock.txn, &[], self.options.lock_patience) {
             true => Outcome::Blocked,
             false => answer(&SpanReply::Waiting(blockers)),
@@ -227,6 +239,19 @@ impl Evaluator {
         for token in std::mem::take(&mut self.spans.tokens) {
             self.waits.wake(token);
         }
+        self.wake_span_takers();
+    }
+
+    /// Releases locks on keys, which somebody who wants a span may wait for.
+    pub(super) fn release_keys(&mut self, txn: TxnId, keys: &[Key]) {
+        self.locks.unlock(txn, keys);
+        self.wake_span_takers();
+    }
+
+    fn wake_span_takers(&mut self) {
+        for token in std::mem::take(&mut self.spans.takers) {
+            self.waits.wake(token);
+        }
     }
 }
 
@@ -240,4 +265,24 @@ fn early_writers(lock: &LockSpans, range: &Span, reader: &dyn Reader) -> Result<
         }
     }
     Ok(writers)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_merge_hides_no_lost_lock() {
+        let export = |spans: &[(&'static str, &'static str)]| {
+            let mut locks = SpanLocks::default();
+            for (start, end) in spans {
+                locks.place(TxnId::default(), &(Span::new(*start, *end), SpanMode::Redefinition), Monotonic(0));
+            }
+            locks.export()
+        };
+        let left = export(&[("b", "c"), ("d", "x"), ("e", "x"), ("s", "t")]);
+        let right = export(&[("d", "x"), ("f", "x"), ("p", "q")]);
+        let merged = merge((&Span::new("a", "m"), &left), (&Span::new("m", "z"), &right));
+        assert_eq!(merged, export(&[("b", "c"), ("d", "x"), ("p", "q")]));
+    }
 }

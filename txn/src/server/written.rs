@@ -9,10 +9,11 @@ use std::collections::BTreeMap;
 use base::{Span, Timestamp};
 use storage::{ColumnFamily, WriteBatch, WriteOp};
 
-use crate::mvcc::parse_data_key;
+use super::recent::Recent;
+use crate::{command::Key, mvcc::parse_data_key};
 
 /// Keys that begin with the same bytes are one part. Any length is right; this one tells the indexes of `sql` apart.
-type Part = [u8; 9];
+pub(super) type Part = [u8; 9];
 const PARTS_MAX: usize = 256;
 
 #[derive(Clone, Debug, Default)]
@@ -20,11 +21,12 @@ pub(super) struct Written {
     /// Of all keys.
     floor: Timestamp,
     parts: BTreeMap<Part, Timestamp>,
+    recent: Recent,
 }
 
 impl Written {
     pub(super) fn new(low_water: Timestamp) -> Written {
-        Written { floor: low_water, parts: BTreeMap::new() }
+        Written { floor: low_water, ..Written::default() }
     }
 
     /// Notes the versions of a batch.
@@ -34,10 +36,14 @@ impl Written {
             let (first, last, ts) = match op {
                 WriteOp::Put { cf: ColumnFamily::Data, key, .. } => {
                     let (key, ts) = parsed(key);
+                    self.recent.note_key(key, ts);
                     (part(key), part(key), ts)
                 }
                 WriteOp::PutRun(put) if put.cf == ColumnFamily::Data => {
-                    (part(put.run.first_key()), part(put.run.last_key()), parsed(&put.key_suffix).1)
+                    let (first, last) = (part(put.run.first_key()), part(put.run.last_key()));
+                    let ts = parsed(&put.key_suffix).1;
+                    self.recent.note_run(first, last, ts);
+                    (first, last, ts)
                 }
                 _ => continue,
             };
@@ -45,8 +51,15 @@ impl Written {
             *newest = ts.max(*newest);
         }
         if self.parts.len() > PARTS_MAX {
-            *self = Written::new(self.newest_in(&Span::all()));
+            self.floor = self.newest_in(&Span::all());
+            self.parts.clear();
         }
+    }
+
+    /// See [`Recent::follow`].
+    pub(super) fn follow(&mut self, span: &Span, period: (Timestamp, Timestamp)) -> Option<Vec<Key>> {
+        let newest = self.parts.get(&part(&span.start)).map_or(self.floor, |ts| self.floor.max(*ts));
+        self.recent.follow(span, newest, period)
     }
 
     /// Returns a timestamp that no version in the span is above.
@@ -57,6 +70,6 @@ impl Written {
     }
 }
 
-fn part(key: &[u8]) -> Part {
+pub(super) fn part(key: &[u8]) -> Part {
     std::array::from_fn(|at| key.get(at).copied().unwrap_or(0))
 }

@@ -5,7 +5,10 @@ use std::{collections::BTreeMap, ops::Bound, sync::Arc, time::Duration};
 use base::{BoxFuture, Monotonic, NodeId, RangeId, Runtime, runtime::timeout_at};
 use bytes::Bytes;
 use parking_lot::Mutex;
-use storage::{Cluster, Descriptor, Error, Evaluated, FenceOp, NodeStatus, RangeStatus, Result, Route, Stamp};
+use storage::{
+    Cluster, Descriptor, Error, Evaluated, FenceOp, MemberChange, Members, NodeStatus, RangeStatus, Result, Route,
+    Stamp,
+};
 
 use super::{
     cell::{Answer, Cell, Refusal},
@@ -154,6 +157,13 @@ impl Cluster for Gateway {
         Box::pin(async { Ok(()) })
     }
 
+    /// There is one node, and changes are not remembered.
+    fn members(&self, change: Option<MemberChange>, _deadline: Monotonic) -> BoxFuture<'_, Result<Members>> {
+        let members = Members::founding(&[NodeId(1)], &BTreeMap::from([(NodeId(1), "memory".to_owned())]));
+        let changed = change.map_or(Ok(members.clone()), |change| members.changed(&change));
+        Box::pin(async move { changed.map_err(Error::Refused) })
+    }
+
     fn ranges(&self, _deadline: Monotonic) -> BoxFuture<'_, Result<Vec<RangeStatus>>> {
         let status = |descriptor| RangeStatus {
             descriptor,
@@ -163,6 +173,8 @@ impl Cluster for Gateway {
             applied_index: 0,
             followers: Vec::new(),
             heat: Vec::new(),
+            is_pinned: true,
+            hot: None,
         };
         let ranges = self.cell.descriptors().into_iter().map(status).collect();
         Box::pin(async move { Ok(ranges) })

@@ -1,5 +1,7 @@
 //! A history has every committed version between its timestamps, once and in order, however it is cut into pages.
 
+use std::collections::BTreeMap;
+
 use base::{Span, Timestamp};
 use bytes::Bytes;
 use txn::{Change, Error, History, HistoryScan, Options, Txn, TxnClient, mvcc::meter::Limits, server, testing::World};
@@ -102,4 +104,53 @@ fn a_history_that_was_collected_is_refused() {
     let from = |since| read(client.clone(), HistoryScan::new(keys(), since), until);
     assert!(matches!(world.block_on(from(since)), Err(Error::TooOld)));
     assert!(world.block_on(from(below)).is_ok());
+}
+
+/// Polls with and without the leaders' lists of keys, and over intents that nobody resolves.
+#[test]
+fn a_follower_gets_each_change_with_what_it_has_replaced() {
+    let long = |key: &[u8]| Bytes::from([b"one part:", key].concat());
+    for (versions_max, early_write_bytes) in [(1, 1), (2, 1 << 20), (1000, 1), (1000, 1 << 20)] {
+        let mut world = world(versions_max);
+        world.cell.split(&long(&key(5)));
+        let (_, reader) = world.gateway(Options::default());
+        let (mut rows, mut expected, mut since) = (BTreeMap::new(), Vec::new(), world.timestamp());
+        for round in 0..12_u64 {
+            let (group, writer) = world.gateway(Options { early_write_bytes, ..Options::default() });
+            let numbers = (0..10).filter(|number| (number + round).is_multiple_of(round % 3 + 1));
+            let value = |number: u64| (!(number + round).is_multiple_of(4)).then(|| Bytes::from(format!("v{round}")));
+            let writes: Vec<_> = numbers.map(|number| (long(&key(number)), value(number))).collect();
+            let own = writes.clone();
+            let ts = world.block_on(async move {
+                let mut txn = writer.begin();
+                for (key, value) in own {
+                    match value {
+                        Some(value) => txn.put_blind(key, value).unwrap(),
+                        None => txn.delete(key, true).unwrap(),
+                    }
+                    txn.make_room().await.unwrap();
+                }
+                txn.commit().await.unwrap().commit_ts
+            });
+            world.kill(group);
+            for (key, value) in writes {
+                let replaced = rows.insert(key.clone(), value.clone()).flatten();
+                expected.push((Change { key, ts, value }, replaced));
+            }
+            if round % 2 == 1 {
+                let scan = HistoryScan { follows: true, ..HistoryScan::new(Span::prefix(&long(b"")), since) };
+                since = world.timestamp();
+                let mut history = History::new(&reader, scan, since);
+                let found = world.block_on(async move {
+                    let mut all = Vec::new();
+                    while let Some(page) = history.next_with_replaced().await.unwrap() {
+                        all.extend(page);
+                    }
+                    all
+                });
+                expected.sort_by(|one, other| one.0.position().cmp(&other.0.position()));
+                assert_eq!(found, std::mem::take(&mut expected), "{versions_max} {early_write_bytes} {round}");
+            }
+        }
+    }
 }

@@ -2,8 +2,10 @@
 
 mod consistency;
 mod editor;
+mod history;
 mod locks;
 mod nodes;
+mod operations;
 mod overview;
 mod part;
 mod plan;
@@ -22,6 +24,7 @@ pub fn page(app: App, page: Page) -> AnyView {
         Page::Overview => overview::page(app),
         Page::Nodes => nodes::page(app),
         Page::Ranges => ranges::page(app),
+        Page::Operations => operations::page(app),
         Page::Statements => statements::page(app),
         Page::Sessions => sessions::page(app),
         Page::Locks => locks::page(app),

@@ -50,31 +50,23 @@ const EVENT_COLUMNS: [Column; 6] = [
     column("peer_id", "Other node", Show::Text),
 ];
 
-const METRICS: &str = "SELECT sum(value) FILTER (WHERE name = 'locus_gateway_statements') AS statements,
-       sum(value) FILTER (WHERE name = 'locus_gateway_statement_micros') AS micros,
-       sum(value) FILTER (WHERE name = 'locus_gateway_statement_errors') AS errors,
-       sum(value) FILTER (WHERE name = 'locus_gateway_statement_retries') AS retries
-FROM locus.metrics";
-
 pub fn page(app: App) -> AnyView {
     let nodes = Feed::new(app, 2, || NODES.to_owned());
     let ranges = Feed::new(app, 5, || RANGES.to_owned());
     let sessions = Feed::new(app, 5, || SESSIONS.to_owned());
-    let metrics = Feed::new(app, 2, || METRICS.to_owned());
     let events = Feed::new(app, 10, || EVENTS.to_owned());
     watch(app, nodes, sessions, ranges);
-    watch_statements(app, metrics);
     let judged = Memo::new(move |_| {
         let (nodes, ranges) = (nodes.rows.get()?, ranges.rows.get()?);
         Some(health(&nodes, &ranges))
     });
     view! {
         {move || judged.get().map(|health| state(app, &health))}
+        {super::history::part(app)}
         {panel("Nodes", nodes, Empty("No node has registered yet."), move |rows| view! {
             {tiles(app)}
             {table(app, "Nodes", &super::nodes::COLUMNS, &rows)}
         }.into_any())}
-        {panel("Statements of this gateway", metrics, Empty("Nothing is counted."), move |_| statement_tiles(app))}
         {panel("Ranges", ranges, Empty("No ranges: is the cluster being set up?"), move |rows| range_summary(app, &rows))}
         {panel("Sessions", sessions, Empty("No sessions."), move |rows| session_summary(app, &rows))}
         {panel("Events", events, Empty("Nothing has happened."), move |rows| table(app, "Events", &EVENT_COLUMNS, &rows))}
@@ -153,24 +145,6 @@ fn watch(app: App, nodes: Feed, sessions: Feed, ranges: Feed) {
     });
 }
 
-fn watch_statements(app: App, metrics: Feed) {
-    Effect::new(move |before: Option<Option<[f64; 5]>>| {
-        let rows = metrics.rows.get()?;
-        let row = rows.first()?;
-        let count = |name: &str| row.number(name).unwrap_or(0.0);
-        let now = [browser::now(), count("statements"), count("micros"), count("errors"), count("retries")];
-        if let Some(before) = before.flatten() {
-            let rate = |at: usize| chart::rate(before[at], now[at], (now[0] - before[0]) / 1000.0);
-            let statements = rate(1);
-            chart::remember(app, "statements", statements);
-            chart::remember(app, "latency", if statements > 0.0 { rate(2) / statements / 1000.0 } else { 0.0 });
-            chart::remember(app, "errors", rate(3));
-            chart::remember(app, "retries", rate(4));
-        }
-        Some(now)
-    });
-}
-
 fn severity(_: App, row: Row<'_>) -> AnyView {
     let word = row.text("severity");
     match word.to_ascii_lowercase().as_str() {
@@ -178,18 +152,6 @@ fn severity(_: App, row: Row<'_>) -> AnyView {
         "warn" | "warning" => status("warn", word),
         _ => status("info", word),
     }
-}
-
-fn statement_tiles(app: App) -> AnyView {
-    view! {
-        <div class="tiles">
-            {tile(app, "Statements per second", "statements", format::short)}
-            {tile(app, "Mean time", "latency", format::millis)}
-            {tile(app, "Errors per second", "errors", format::short)}
-            {tile(app, "Retries per second", "retries", format::short)}
-        </div>
-    }
-    .into_any()
 }
 
 fn tile(app: App, title: &'static str, series: &'static str, show: fn(f64) -> String) -> AnyView {

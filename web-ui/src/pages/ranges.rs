@@ -35,7 +35,7 @@ ORDER BY r.range_id, r.node_id";
 /// Ranges drawn at most: those with the most to show.
 const HEAT_ROWS_MAX: usize = 40;
 
-const COLUMNS: [Column; 10] = [
+const COLUMNS: [Column; 12] = [
     column("range_id", "Range", Show::Text),
     column("table_name", "Table", Show::With(table_link)),
     column("index_name", "Index", Show::Text),
@@ -43,6 +43,8 @@ const COLUMNS: [Column; 10] = [
     column("leader", "Leader", Show::With(leader)),
     column("replicas", "Replicas", Show::With(replicas)),
     column("size_bytes", "Size", Show::Bytes),
+    column("advice", "Hot", Show::Text),
+    column("hot_key", "Hot key", Show::Code),
     column("epoch", "Epoch", Show::Count),
     column("term", "Term", Show::Count),
     column("applied_index", "Applied", Show::Count),

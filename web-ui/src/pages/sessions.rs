@@ -35,24 +35,11 @@ const COLUMNS: [Column; 11] = [
     column("backend_start", "Since", Show::Text),
 ];
 
-const JOBS: &str = "SELECT * FROM locus.jobs ORDER BY started_at";
-
-const JOB_COLUMNS: [Column; 6] = [
-    column("kind", "Job", Show::Text),
-    column("schema_name", "Schema", Show::Text),
-    column("table_name", "Table", Show::Text),
-    column("name", "Name", Show::Text),
-    column("rows_done", "Rows done", Show::Count),
-    column("started_at", "Since", Show::Text),
-];
-
 pub fn page(app: App) -> AnyView {
     let sessions = Feed::new(app, 2, || SESSIONS.to_owned());
-    let jobs = Feed::new(app, 2, || JOBS.to_owned());
     view! {
         <div class="toolbar">{filter(app, "Filter by role, statement…")}</div>
         {panel("Sessions", sessions, Empty("No sessions."), move |rows| table(app, "Sessions", &COLUMNS, &rows))}
-        {panel("Jobs", jobs, Empty("No index or constraint is being built, and no backup or restore runs."), move |rows| table(app, "Jobs", &JOB_COLUMNS, &rows))}
     }
     .into_any()
 }

@@ -21,6 +21,7 @@ pub struct Action {
     asks: Asks,
     /// It changes what the role of this page signs in with, which ends the page's ticket.
     of_own_factors: bool,
+    is_long: bool,
     done: Arc<dyn Fn(Arc<Rows>) + Send + Sync>,
 }
 
@@ -45,7 +46,7 @@ pub enum Secret {
 impl Action {
     pub fn new(title: &'static str, text: impl Into<String>, sql: impl Into<String>) -> Action {
         let (text, sql) = (text.into(), sql.into());
-        Action { title, text, sql, asks: Asks::Nothing, of_own_factors: false, done: Arc::new(|_| ()) }
+        Action { title, text, sql, asks: Asks::Nothing, of_own_factors: false, is_long: false, done: Arc::new(|_| ()) }
     }
 
     pub fn naming(self, name: &str) -> Action {
@@ -60,6 +61,11 @@ impl Action {
     /// Whether it changes what the role of this page signs in with: that ends the page's ticket, so it gets another one.
     pub fn of_own_factors(self, of_own_factors: bool) -> Action {
         Action { of_own_factors, ..self }
+    }
+
+    /// It runs in a session of its own, without a limit of time, and goes on when the dialog is closed.
+    pub fn long(self) -> Action {
+        Action { is_long: true, ..self }
     }
 
     /// What is made of its rows.
@@ -105,12 +111,18 @@ fn confirmation(app: App, action: Action) -> AnyView {
         event.prevent_default();
         let statement = running.statement(&typed.read_untracked());
         let (Some(link), Some(statement)) = (app.link.get_untracked(), statement) else { return };
-        let (done, of_own_factors) = (running.done.clone(), running.of_own_factors);
+        let Action { title, done, of_own_factors, is_long, .. } = running.clone();
         busy.set(true);
         spawn_local(async move {
-            match link.query(&statement).await {
+            let link = if is_long { app.open("locus page action", |_| ()).await } else { Ok(link) };
+            let outcome = async { link?.query(&statement).await }.await;
+            // Else another dialog may be there by now.
+            let is_open = busy.try_set(false).is_none();
+            match outcome {
                 Ok(rows) => {
-                    app.action.set(None);
+                    if is_open {
+                        app.action.set(None);
+                    }
                     app.changes.update(|count| *count += 1);
                     app.say("Done");
                     done(Arc::new(rows));
@@ -118,10 +130,8 @@ fn confirmation(app: App, action: Action) -> AnyView {
                         app.renew_ticket().await;
                     }
                 }
-                Err(error) => {
-                    busy.try_set(false);
-                    failure.try_set(Some(error));
-                }
+                Err(error) if is_open => failure.set(Some(error)),
+                Err(error) => app.say(format!("{title}: {}", error.message)),
             }
         });
     };
@@ -133,7 +143,9 @@ fn confirmation(app: App, action: Action) -> AnyView {
             {typed_field(&action.asks, typed)}
             {move || failure.get().map(|failure| view! { <div role="alert">{failure_text(&failure)}</div> })}
             <div class="row end">
-                <button type="button" on:click=move |_| app.action.set(None)>"Leave it"</button>
+                <button type="button" on:click=move |_| app.action.set(None)>
+                    {move || if busy.get() { "Close; it goes on" } else { "Leave it" }}
+                </button>
                 <button type="submit" class:danger=destroys class="primary" disabled=move || !ready()>
                     {move || if busy.get() { "Running…" } else { "Run this SQL" }}
                 </button>

@@ -48,8 +48,11 @@ impl Feed {
         if every > 0 {
             let ticks = set_interval_with_handle(
                 move || {
-                    // Nobody looks at a hidden tab; a slow server is not asked twice.
-                    if !document().hidden() && feed.busy.try_get_untracked() == Some(false) {
+                    // Nobody looks at a hidden tab; a slow server is not asked twice; each refusal is a row of the audit log.
+                    let is_denied =
+                        |failure: &Option<Failure>| failure.as_ref().is_some_and(|one| one.sqlstate == "42501");
+                    let is_allowed = feed.failure.try_with_untracked(is_denied) == Some(false);
+                    if !document().hidden() && is_allowed && feed.busy.try_get_untracked() == Some(false) {
                         feed.refresh();
                     }
                 },

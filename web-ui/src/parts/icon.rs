@@ -7,6 +7,7 @@ pub fn icon(name: &'static str) -> AnyView {
         "overview" => "M2 9l6-6 6 6M4 8v6h8V8",
         "nodes" => "M2 3h12v4H2zM2 9h12v4H2zM5 5h.01M5 11h.01",
         "ranges" => "M2 3h5v4H2zM9 3h5v4H9zM2 9h8v4H2zM12 9h2v4h-2z",
+        "operations" => "M2 5h11M10.5 2.5L13 5l-2.5 2.5M14 11H3M5.5 8.5L3 11l2.5 2.5",
         "statements" => "M3 4h10M3 8h7M3 12h9",
         "sessions" => "M8 8a3 3 0 1 0 0-6 3 3 0 0 0 0 6zM2.5 14c.6-3 2.8-4 5.5-4s4.9 1 5.5 4",
         "locks" => "M4 7h8v7H4zM5.5 7V5a2.5 2.5 0 0 1 5 0v2",

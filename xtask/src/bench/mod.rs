@@ -2,12 +2,15 @@
 //! machine does besides hits both; the ratio is what counts.
 
 pub mod builtins;
+pub mod damage;
 pub mod failover;
+mod grow;
 pub mod hot_row;
 pub mod locus;
 pub mod pgbench;
 pub mod postgres;
 pub mod scale;
+mod schemas;
 
 use std::{
     ops::Deref,

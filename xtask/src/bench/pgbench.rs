@@ -76,6 +76,8 @@ pub fn spawn(command: &mut Command) -> Result<Child> {
 pub struct Load {
     pub transactions: u64,
     pub tps: f64,
+    /// Transactions that were tried again after a serialization failure or a deadlock.
+    pub retried: u64,
     /// Transactions a second, for every second.
     progress: Vec<f64>,
 }
@@ -98,6 +100,7 @@ pub fn finish(bench: Child) -> Result<Load> {
     Ok(Load {
         transactions: field(&text, "number of transactions actually processed: ")? as u64,
         tps: field(&text, "tps = ")?,
+        retried: field(&text, "number of transactions retried: ").unwrap_or(0.0) as u64,
         progress: seconds.map(|line| field(line, " s, ")).collect::<Result<_>>()?,
     })
 }

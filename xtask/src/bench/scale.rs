@@ -14,8 +14,9 @@ use clap::ValueEnum;
 use super::{
     Scratch, System,
     failover::{now, sleep},
-    locus, median, pgbench,
+    grow, locus, median, pgbench,
     postgres::{self, psql},
+    schemas,
 };
 
 #[derive(clap::Args)]
@@ -45,6 +46,12 @@ enum Case {
     Tables,
     /// The statements of a migration, beside one PostgreSQL
     Ddl,
+    /// The schemas of Roundcube, Icinga and Zabbix from their Debian packages, beside one PostgreSQL
+    Schemas,
+    /// A database backed up, dropped and restored, beside pg_basebackup of the same rows
+    Backup,
+    /// Three nodes become seven and three under pgbench and the bank workload
+    Grow,
     /// The processor time that idle ranges take
     Idle,
 }
@@ -56,8 +63,12 @@ const LINES_PER_CART: u64 = 4;
 
 pub fn run(arguments: &Arguments) -> Result<()> {
     let directory = Scratch::new("scale")?;
-    let mut cluster = locus::Cluster::start(&directory, arguments.single)?;
     let rows = arguments.size.unwrap_or(1_000_000);
+    if let Case::Grow = arguments.case {
+        ensure!(!arguments.single, "one process cannot grow");
+        return grow::run(&directory, rows);
+    }
+    let mut cluster = locus::Cluster::start(&directory, arguments.single)?;
     match arguments.case {
         Case::Bulk => bulk(&cluster, &directory, rows),
         Case::Load => load(&cluster, &directory, rows),
@@ -65,6 +76,9 @@ pub fn run(arguments: &Arguments) -> Result<()> {
         Case::Cores => cores(&cluster, &directory, rows),
         Case::Tables => tables(&mut cluster, arguments.size.unwrap_or(10_000)),
         Case::Ddl => ddl(&cluster, &directory),
+        Case::Schemas => schemas::run(&cluster, &directory),
+        Case::Backup => backup(&cluster, &directory, rows),
+        Case::Grow => unreachable!("it has started its own nodes"),
         Case::Idle => idle(&cluster, arguments.size.unwrap_or(1000)),
     }
 }
@@ -208,6 +222,34 @@ fn ddl(cluster: &locus::Cluster, directory: &Path) -> Result<()> {
         sums = (sums.0 + theirs, sums.1 + ours);
     }
     line("the whole migration", sums.0, sums.1);
+    Ok(())
+}
+
+fn backup(cluster: &locus::Cluster, directory: &Path, rows: u64) -> Result<()> {
+    const DIGEST: &str = "SELECT count(*), sum(hashtext(items::text)) FROM items";
+    let postgres = postgres::Cluster::start(directory, false)?;
+    psql(&cluster.url(), "CREATE DATABASE shop")?;
+    let (shop, copy) = (format!("{}?dbname=shop", cluster.url()), write_rows(directory, rows)?);
+    eprintln!("loading {rows} rows");
+    for url in [&postgres.url(), &shop] {
+        [TABLE, &copy].iter().try_for_each(|text| psql(url, text).map(drop))?;
+    }
+    let expected = psql(&shop, DIGEST)?;
+    psql(&postgres.url(), "CHECKPOINT")?;
+    let megabytes =
+        psql(&postgres.url(), "SELECT pg_database_size(current_database()) / 1e6")?.trim().parse::<f64>()?;
+    println!("{rows} rows, {megabytes:.0} MB in PostgreSQL, which all rates refer to; {}", cluster.name());
+    let report = |what: &str, seconds: f64| println!("{what:<16} {seconds:>7.1} s {:>7.0} MB/s", megabytes / seconds);
+    quiet(cluster);
+    let (begin, mut basebackup) = (now(), Command::new(postgres::program("pg_basebackup")?));
+    basebackup.args(["--checkpoint=fast", "--dbname", &postgres.url(), "--pgdata"]).arg(directory.join("basebackup"));
+    pgbench::output(&mut basebackup)?;
+    report("pg_basebackup", (now() - begin).as_secs_f64());
+    let location = format!("'file://{}'", directory.join("backup").display());
+    report("BACKUP", seconds(&cluster.url(), &format!("BACKUP DATABASE shop TO {location}"))?);
+    psql(&cluster.url(), "DROP DATABASE shop")?;
+    report("RESTORE", seconds(&cluster.url(), &format!("RESTORE DATABASE shop FROM {location}"))?);
+    ensure!(psql(&shop, DIGEST)? == expected, "the restored rows differ");
     Ok(())
 }
 

@@ -154,8 +154,8 @@ fn print(arguments: &Arguments, report: &Report, tps: f64, watch: &Watch, failur
     }
 }
 
-/// SplitMix64 (Steele, Lea and Flood, OOPSLA 2014).
-pub struct Rng(u64);
+/// SplitMix64 (Steele, Lea and Flood, OOPSLA 2014), from its seed.
+pub struct Rng(pub u64);
 
 impl Rng {
     pub fn below(&mut self, bound: usize) -> usize {

@@ -24,7 +24,7 @@ const FLOORS: &[&[&str]] = &[
     &["optimize"],
     &["exec"],
     &["security", "shared"],
-    &["views", "backup"],
+    &["views", "backup", "changes"],
     &["environment"],
     &["ddl"],
     &["copy"],

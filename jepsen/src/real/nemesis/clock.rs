@@ -20,7 +20,7 @@ impl Nemesis for Jump {
         Box::pin(async move {
             let member = match rng.below(3) {
                 0 => cluster.oracle(rng).await,
-                _ => rng.pick(&cluster.places.members()).copied().unwrap_or(Member::Node(1)),
+                _ => rng.pick(&cluster.members()).copied().unwrap_or(Member::Node(1)),
             };
             // As often by a fraction of a second as by hours.
             let magnitude = 10f64.powf(rng.unit() * 6.0 - 1.0).min(86_400.0);

@@ -18,7 +18,7 @@ impl Nemesis for Slow {
     fn begin<'a>(&'a mut self, cluster: &'a Cluster, rng: &'a mut Rng) -> BoxFuture<'a, Result<String>> {
         Box::pin(async move {
             let all = rng.chance(1, 4);
-            self.slow = if all { cluster.nodes().to_vec() } else { vec![cluster.leader(rng).await] };
+            self.slow = if all { cluster.nodes() } else { vec![cluster.leader(rng).await] };
             let millis = if all { rng.between(20, 150) } else { rng.between(50, 500) };
             self.slow.iter().try_for_each(|member| cluster.equipment.set_sync_delay(*member, millis))?;
             let who = if all { "all nodes".to_owned() } else { self.slow[0].to_string() };

@@ -13,15 +13,15 @@ pub struct Kill(pub Kind);
 
 impl Kill {
     async fn victims(&self, cluster: &Cluster, rng: &mut Rng) -> Vec<Member> {
-        let mut nodes = cluster.nodes().to_vec();
+        let mut nodes = cluster.nodes();
         rng.shuffle(&mut nodes);
         match self.0 {
             Kind::KillLeader => vec![cluster.leader(rng).await],
             Kind::KillOracle => vec![cluster.oracle(rng).await],
             Kind::KillMajority => nodes[..nodes.len() / 2 + 1].to_vec(),
-            Kind::KillAll => cluster.places.members(),
+            Kind::KillAll => cluster.members(),
             Kind::KillGateway => rng.pick(cluster.gateways()).copied().into_iter().collect(),
-            _ => rng.pick(&cluster.places.members()).copied().into_iter().collect(),
+            _ => rng.pick(&cluster.members()).copied().into_iter().collect(),
         }
     }
 }
@@ -40,12 +40,12 @@ impl Nemesis for Kill {
     }
 
     fn lasts(&self, rng: &mut Rng) -> Duration {
-        // A leader's successor is elected after one to two seconds; sometimes the dead come back before.
+        // A leader's successor is elected within a second; sometimes the dead come back before.
         Duration::from_millis(rng.between(300, 5000))
     }
 }
 
-/// SIGSTOP, mostly of a leader: a lease lasts for 0.8 s.
+/// SIGSTOP, mostly of a leader: a lease lasts for 0.55 s.
 #[derive(Default)]
 pub struct Pause {
     paused: Vec<Member>,
@@ -85,7 +85,7 @@ pub struct RollingRestart;
 impl Nemesis for RollingRestart {
     fn begin<'a>(&'a mut self, cluster: &'a Cluster, _rng: &'a mut Rng) -> BoxFuture<'a, Result<String>> {
         Box::pin(async move {
-            for member in cluster.places.members() {
+            for member in cluster.members() {
                 cluster.restart(member).await?;
                 // Beside another nemesis it may not come back soon; the tour goes on.
                 let _ = cluster.wait_until_ready(Duration::from_secs(5)).await;

@@ -3,8 +3,10 @@
 mod clock;
 mod disk;
 mod kill;
+mod membership;
 mod network;
 mod storm;
+mod upgrade;
 
 use std::{fmt, str::FromStr, sync::Arc, time::Duration};
 
@@ -44,6 +46,11 @@ pub enum Kind {
     KillAll,
     KillGateway,
     RollingRestart,
+    RollingUpgrade,
+    Join,
+    Remove,
+    Replace,
+    MoveStorm,
     Pause,
     Halves,
     Ring,
@@ -63,10 +70,11 @@ pub enum Kind {
     FullDisk,
     TransferLeader,
     Split,
+    MergeStorm,
 }
 
 impl Kind {
-    pub const ALL: [Kind; 27] = [
+    pub const ALL: [Kind; 33] = [
         Kind::None,
         Kind::KillOne,
         Kind::KillLeader,
@@ -75,6 +83,11 @@ impl Kind {
         Kind::KillAll,
         Kind::KillGateway,
         Kind::RollingRestart,
+        Kind::RollingUpgrade,
+        Kind::Join,
+        Kind::Remove,
+        Kind::Replace,
+        Kind::MoveStorm,
         Kind::Pause,
         Kind::Halves,
         Kind::Ring,
@@ -94,6 +107,7 @@ impl Kind {
         Kind::FullDisk,
         Kind::TransferLeader,
         Kind::Split,
+        Kind::MergeStorm,
     ];
 
     /// Name, and what it does in one line.
@@ -107,6 +121,13 @@ impl Kind {
             Kind::KillAll => ("kill-all", "kill -9 every process at once"),
             Kind::KillGateway => ("kill-gateway", "kill -9 one gateway"),
             Kind::RollingRestart => ("rolling-restart", "stop and start one process after the other"),
+            Kind::RollingUpgrade => {
+                ("rolling-upgrade", "the same with the next version, to which the cluster is raised")
+            }
+            Kind::Join => ("join", "a node joins and gets replicas"),
+            Kind::Remove => ("remove", "a running node is decommissioned"),
+            Kind::Replace => ("replace", "a node dies for good, another joins, the dead one is decommissioned"),
+            Kind::MoveStorm => ("move-storm", "replicas of all ranges are told to move, again and again"),
             Kind::Pause => ("pause", "SIGSTOP one node, mostly a leader, for longer than its lease"),
             Kind::Halves => ("halves", "all processes fall into two halves"),
             Kind::Ring => ("ring", "every process reaches its two neighbours only"),
@@ -126,6 +147,7 @@ impl Kind {
             Kind::FullDisk => ("full-disk", "the disk of one node is full"),
             Kind::TransferLeader => ("transfer-leader", "leaders of ranges change ten times a second"),
             Kind::Split => ("split", "ranges of the tables are split again and again"),
+            Kind::MergeStorm => ("merge-storm", "ranges of the tables are split and merged again and again"),
         }
     }
 
@@ -145,6 +167,9 @@ impl Kind {
             Kind::ClockJump | Kind::ClockStrobe => Needs { clocks: true, ..none },
             Kind::SlowDisk => Needs { slow_disks: true, ..none },
             Kind::FullDisk => Needs { small_disks: true, ..none },
+            Kind::RollingUpgrade | Kind::Join | Kind::Remove | Kind::Replace | Kind::MoveStorm => {
+                Needs { operator: true, ..none }
+            }
             _ => none,
         }
     }
@@ -160,6 +185,10 @@ impl Kind {
             | Kind::KillAll
             | Kind::KillGateway => Box::new(kill::Kill(self)),
             Kind::RollingRestart => Box::new(kill::RollingRestart),
+            Kind::RollingUpgrade => Box::new(upgrade::RollingUpgrade::default()),
+            Kind::Join | Kind::Remove | Kind::Replace | Kind::MoveStorm => {
+                Box::new(membership::Reshape::new(self, cluster))
+            }
             Kind::Pause => Box::new(kill::Pause::default()),
             Kind::Halves
             | Kind::Ring
@@ -177,6 +206,7 @@ impl Kind {
             Kind::FullDisk => Box::new(disk::Full::default()),
             Kind::TransferLeader => Box::new(storm::Transfers),
             Kind::Split => Box::new(storm::Splits(workload.clone())),
+            Kind::MergeStorm => Box::new(storm::Merges(workload.clone())),
         })
     }
 }

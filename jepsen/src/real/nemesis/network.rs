@@ -21,7 +21,7 @@ impl Filter {
     }
 
     async fn rules(&self, cluster: &Cluster, rng: &mut Rng) -> (Vec<Rule>, String) {
-        let (nodes, gateways) = (cluster.nodes(), cluster.gateways());
+        let (nodes, gateways) = (&cluster.nodes(), cluster.gateways());
         match self.kind {
             Kind::Halves => partition::halves(nodes, gateways, rng),
             Kind::Ring => partition::ring(nodes, gateways, rng),
@@ -75,7 +75,7 @@ impl Nemesis for Flapping {
             let until = Instant::now() + Duration::from_millis(rng.between(4000, 10_000));
             let mut times = 0;
             while Instant::now() < until {
-                let (rules, _) = partition::isolate(cluster.some_node(rng), cluster.nodes(), cluster.gateways(), true);
+                let (rules, _) = partition::isolate(cluster.some_node(rng), &cluster.nodes(), cluster.gateways(), true);
                 cluster.set_rules(self.owner, rules).await?;
                 sleep(Duration::from_millis(rng.between(50, 1200))).await;
                 cluster.set_rules(self.owner, Vec::new()).await?;

@@ -7,6 +7,7 @@ use sqlparser::ast::{self, AccessExpr, Expr as Syntax, FunctionArguments};
 use super::expr::{Binding, ExprPrinter, bare, operand_types};
 use crate::{
     bind::{
+        build::settle,
         call::{is_star, plain_arg},
         scope::{column_and_rest, qualified},
     },
@@ -267,9 +268,17 @@ impl ExprPrinter<'_> {
     /// Prints what is sorted or grouped by.
     pub fn key(&mut self, syntax: &Syntax) -> Option<()> {
         let (open, close) = match bare(syntax) {
-            // It would be taken for a position.
-            _ if matches!(self.bound(syntax)?, Expr::Const { .. }) => return None,
-            Syntax::Identifier(_) | Syntax::CompoundIdentifier(_) => ("", ""),
+            Syntax::Identifier(_) | Syntax::CompoundIdentifier(_) | Syntax::Tuple(_) => ("", ""),
+            _ if matches!(self.bound(syntax)?, Expr::Const { .. }) => {
+                let (constant, start) = (settle(self.bound(syntax)?).ok()?, self.out.text.len());
+                self.constant(&constant, -1)?;
+                // Without its type it would be taken for a position.
+                return if self.out.text[start..].contains("::") {
+                    Some(())
+                } else {
+                    self.type_suffix(constant.ty(), -1)
+                };
+            }
             Syntax::Cast { expr, .. } => {
                 let (from, to) = (self.type_of(expr)?, self.type_of(syntax)?);
                 self.around_cast(from, to)
@@ -324,9 +333,8 @@ impl ExprPrinter<'_> {
         self.expr(root)?;
         self.word(if is_plain { "" } else { ")" })?;
         chain.iter().try_for_each(|access| match access {
-            AccessExpr::Dot(Syntax::Identifier(field)) if field.value != "*" => {
-                self.word(&format!(".{}", quote_identifier(&fold(field))))
-            }
+            AccessExpr::Dot(Syntax::Identifier(field)) if field.value == "*" => self.word(".*"),
+            AccessExpr::Dot(Syntax::Identifier(field)) => self.word(&format!(".{}", quote_identifier(&fold(field)))),
             AccessExpr::Subscript(ast::Subscript::Index { index }) => {
                 self.list("[", std::slice::from_ref(index), DataType::ANY, "]")
             }

@@ -10,13 +10,14 @@ use super::{
     query::{QueryPrinter, SelectList},
 };
 use crate::{
-    bind::scope::{Scope, name_parts},
+    bind::scope::{Names, Scope, name_parts},
     catalog::{Column, Relation},
     names::{fold, quote_identifier},
 };
 
 impl QueryPrinter<'_> {
     pub fn statement(&mut self, statement: &Statement) -> Option<()> {
+        self.out.aliases.0.clear();
         if let Statement::Query(query) = statement {
             return self.query(query, None);
         }
@@ -116,6 +117,7 @@ impl QueryPrinter<'_> {
             alias.clone_into(&mut table.alias);
         }
         self.out.push(" DO UPDATE");
+        self.out.aliases.declare(&[], Names { scope: &scope, up: None });
         self.assignments(relation, &update.assignments, &scope)?;
         self.selection(update.selection.as_ref(), &scope)
     }
@@ -126,25 +128,26 @@ impl QueryPrinter<'_> {
             None => &[],
         };
         let TableFactor::Table { name, .. } = &update.table.relation else { return None };
-        let (relation, scope) = (self.binder.relation(name).ok()?, self.target(" UPDATE ", &update.table, others)?);
+        let tables = [std::slice::from_ref(&update.table), others].concat();
+        let (relation, scope) = (self.binder.relation(name).ok()?, self.target(" UPDATE ", &tables)?);
         self.assignments(&relation, &update.assignments, &scope)?;
-        self.tables(" FROM ", others, &scope)?;
+        self.tables(" FROM ", &tables, 1)?;
         self.selection(update.selection.as_ref(), &scope).map(|()| scope)
     }
 
     fn delete(&mut self, delete: &ast::Delete) -> Option<Scope> {
         let (ast::FromTable::WithFromKeyword(from) | ast::FromTable::WithoutKeyword(from)) = &delete.from;
-        let others = delete.using.as_deref().unwrap_or_default();
-        let scope = self.target(" DELETE FROM ", from.first()?, others)?;
-        self.tables(" USING ", others, &scope)?;
+        let tables = [from.get(..1)?, delete.using.as_deref().unwrap_or_default()].concat();
+        let scope = self.target(" DELETE FROM ", &tables)?;
+        self.tables(" USING ", &tables, 1)?;
         self.selection(delete.selection.as_ref(), &scope).map(|()| scope)
     }
 
-    /// Prints the table that is changed, and returns the scope of it and the others.
-    fn target(&mut self, words: &str, target: &TableWithJoins, others: &[TableWithJoins]) -> Option<Scope> {
-        let scope = self.scope(&[std::slice::from_ref(target), others].concat())?;
+    /// Prints the first of the tables, which is changed, and returns the scope of them all.
+    fn target(&mut self, words: &str, tables: &[TableWithJoins]) -> Option<Scope> {
+        let scope = self.declared_scope(tables)?;
         self.out.push(words);
-        self.factor(&target.relation, &scope).map(|()| scope)
+        self.factor(&tables.first()?.relation, &[]).map(|()| scope)
     }
 
     fn assignments(&mut self, relation: &Relation, assignments: &[ast::Assignment], scope: &Scope) -> Option<()> {

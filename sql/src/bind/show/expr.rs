@@ -4,17 +4,23 @@ use std::ops::ControlFlow;
 
 use sqlparser::ast::{self, BinaryOperator, Expr as Syntax, UnaryOperator};
 
-use super::{Text, query::QueryPrinter, row};
+pub(super) use crate::bind::expr::bare;
+
+use super::{
+    Text,
+    column::{reference, rename_starred},
+    query::QueryPrinter,
+    row,
+};
 use crate::{
     bind::{
         Binder,
-        expr::{Clause, ExprBinder, operator_name, quantified_patterns},
-        from::Ctes,
+        expr::{Clause, ExprBinder, interval_type, operator_name, quantified_patterns},
+        from::{Ctes, function_syntax},
         scope::Names,
     },
     expr::{Expr, cast, function},
     interrupt,
-    names::{fold, quote_identifier},
     parse::walk::{WalkerMut, walk_mut},
     search::UNACCENT,
     types::{DataType, FormatOptions, Value, convert::CastContext, registry, to_text, user::UserTypes},
@@ -128,10 +134,11 @@ impl<'p> ExprPrinter<'p> {
         if let Some(tests) = row::by_fields(syntax) {
             return self.expr(&tests);
         }
-        let (length, indent) = (self.out.text.len(), self.out.indent);
+        let (length, indent, declared) = (self.out.text.len(), self.out.indent, self.out.aliases.0.len());
         self.known_form(syntax).or_else(|| {
             self.out.text.truncate(length);
             self.out.indent = indent;
+            self.out.aliases.0.truncate(declared);
             let printed = if self.out.has_failed { None } else { self.as_written(bare(syntax)) };
             self.out.has_failed = printed.is_none();
             printed
@@ -141,27 +148,35 @@ impl<'p> ExprPrinter<'p> {
     /// Prints an expression in the parser's words, and its parts in ours.
     fn as_written(&mut self, syntax: &Syntax) -> Option<()> {
         let (open, close) = match syntax {
-            Syntax::Identifier(_) | Syntax::QualifiedWildcard(..) if !self.out.renamed.is_empty() => return None,
-            Syntax::Identifier(table) if self.expressions.is_table(syntax) => {
-                return self.word(&quote_identifier(&fold(table)));
-            }
             Syntax::Identifier(_) | Syntax::CompoundIdentifier(_) | Syntax::CompoundFieldAccess { .. } => return None,
             Syntax::Function(_) | Syntax::QualifiedWildcard(..) => ("", ""),
             _ => ("(", ")"),
         };
         let mut syntax = syntax.clone();
         walk_mut(&mut syntax, &mut Parts { printer: self, is_within: false }).continue_value()?;
+        match &mut syntax {
+            Syntax::QualifiedWildcard(name, _) => rename_starred(self, name),
+            Syntax::Function(ast::Function { args: ast::FunctionArguments::List(list), .. }) => {
+                for arg in &mut list.args {
+                    if let ast::FunctionArg::Unnamed(ast::FunctionArgExpr::QualifiedWildcard(name)) = arg {
+                        rename_starred(self, name);
+                    }
+                }
+            }
+            _ => {}
+        }
         self.word(&format!("{open}{syntax}{close}"))
     }
 
     fn known_form(&mut self, syntax: &Syntax) -> Option<()> {
         match bare(syntax) {
-            literal
-                if is_literal(literal)
-                    || matches!(literal, Syntax::Interval(ast::Interval { leading_field: None, .. })) =>
-            {
+            literal if is_literal(literal) => {
                 let constant = self.bound(literal)?;
                 self.constant(&constant, -1)
+            }
+            literal @ Syntax::Interval(interval) => {
+                let constant = self.bound(literal)?;
+                self.constant(&constant, interval_type(interval).ok()?.1)
             }
             Syntax::TypedString(typed) => {
                 self.cast(&Syntax::Value(typed.value.clone()), &typed.data_type).filter(|()| {
@@ -171,22 +186,20 @@ impl<'p> ExprPrinter<'p> {
                     )
                 })
             }
-            Syntax::Value(_) | Syntax::Identifier(_) | Syntax::CompoundIdentifier(_) => {
-                let column = self.bound(syntax)?;
-                self.column(&column).map(drop)
-            }
+            name @ (Syntax::Value(_) | Syntax::Identifier(_) | Syntax::CompoundIdentifier(_)) => reference(self, name),
             Syntax::Cast { expr, data_type, .. } => self.cast(expr, data_type),
             Syntax::BinaryOp { op: op @ (BinaryOperator::And | BinaryOperator::Or), .. } => {
                 self.enclosed(&mut |this| this.junction(syntax, op))
             }
-            Syntax::BinaryOp { left, op, right } if row::fields(left).is_some() => self.row_order(left, op, right),
+            Syntax::BinaryOp { left, op, right } if row::fields(left).is_some() => match bare(right) {
+                Syntax::Subquery(query) => self.against_subquery(left, &operator_name(op), Some(""), query),
+                _ => self.row_order(left, op, right),
+            },
             Syntax::BinaryOp { left, op, right } => self.operator(left, &operator_name(op), right),
             Syntax::UnaryOp { op: UnaryOperator::Not, expr } => {
                 self.negated(true, &mut |this| this.operand(expr, DataType::BOOL, Binding::Comparison))
             }
-            Syntax::UnaryOp { op, expr } if !matches!(**expr, Syntax::BinaryOp { .. }) => {
-                self.affixed(&format!("{op} "), expr, "")
-            }
+            Syntax::UnaryOp { op, expr } => self.affixed(&format!("{op} "), expr, ""),
             Syntax::IsNull(inner) => self.affixed("", inner, " IS NULL"),
             Syntax::IsNotNull(inner) => self.affixed("", inner, " IS NOT NULL"),
             Syntax::IsTrue(inner) => self.affixed("", inner, " IS TRUE"),
@@ -202,6 +215,10 @@ impl<'p> ExprPrinter<'p> {
             }
             Syntax::ILike { negated, any, expr, pattern, escape_char: None } => {
                 self.like(expr, if *negated { "!~~*" } else { "~~*" }, *any, pattern)
+            }
+            Syntax::Like { .. } | Syntax::ILike { .. } | Syntax::SimilarTo { .. } => {
+                let (left, name, pattern) = with_escaped_pattern(bare(syntax))?;
+                self.operator(left, &name, &pattern)
             }
             Syntax::Between { expr, negated, low, high } => {
                 if let Some(both) = crate::parse::both_orders(syntax) {
@@ -230,45 +247,6 @@ impl<'p> ExprPrinter<'p> {
             }
             other => self.call_like(other),
         }
-    }
-
-    /// Prints a reference to a column, and returns the name that it has now.
-    pub fn column(&mut self, column: &Expr) -> Option<String> {
-        let (depth, slot) = match *column {
-            Expr::Column { slot, .. } => (0, slot),
-            Expr::Outer { depth, slot, .. } => (depth, slot),
-            Expr::Parameter { index, .. } => {
-                self.out.push(&self.out.parameters.get(index)?.clone());
-                return Some(String::new());
-            }
-            _ => return None,
-        };
-        let levels = || std::iter::successors(Some(&self.expressions.names), |names| names.up).map(|names| names.scope);
-        let scope = levels().nth(depth)?;
-        let found = scope
-            .columns
-            .iter()
-            .find(|found| found.table.is_some() && found.expr == Expr::Column { slot, ty: column.ty() })?;
-        let table = &scope.tables[found.table?];
-        let stored = table
-            .relation
-            .iter()
-            .flat_map(|relation| relation.columns())
-            .find(|stored| found.origin.is_some_and(|(_, id)| id == stored.id.0));
-        let name = stored.map_or(&found.name, |stored| &stored.name);
-        let namesakes =
-            levels().take(depth + 1).flat_map(|scope| &scope.tables).filter(|other| other.alias == table.alias).count();
-        let twins =
-            scope.columns.iter().filter(|other| (other.table, &other.name) == (found.table, &found.name)).count();
-        let alias =
-            self.out.renamed.get(&table.alias).filter(|_| table.schema.is_some()).unwrap_or(&table.alias).clone();
-        self.out.push(&match (self.out.is_qualified, alias.as_str()) {
-            (false, "") => "VALUE".to_owned(),
-            (false, _) => quote_identifier(name),
-            (true, alias) if alias.is_empty() || namesakes > 1 || twins > 1 => return None,
-            (true, alias) => format!("{}.{}", quote_identifier(alias), quote_identifier(name)),
-        });
-        Some(name.clone())
     }
 
     /// Prints a literal with its type, unless it would be read as one of that type anyway.
@@ -325,8 +303,13 @@ impl<'p> ExprPrinter<'p> {
     fn cast(&mut self, inner: &Syntax, written: &ast::DataType) -> Option<()> {
         let (to, typmod) = self.expressions.binder.data_type(written).ok()?;
         if let (Syntax::Array(array), Some(element), -1) = (bare(inner), to.element(), typmod) {
-            self.list("ARRAY[", &array.elem, element, "]")?;
-            return if array.elem.is_empty() { self.type_suffix(to, -1) } else { Some(()) };
+            return self.array_of(&array.elem, element);
+        }
+        // An interval has done with its fields once it is read.
+        if (to, typmod) == (DataType::INTERVAL, -1)
+            && let Some(constant @ Expr::Const { ty: DataType::INTERVAL, .. }) = self.bound(inner)
+        {
+            return self.constant(&constant, -1);
         }
         // Without its cast a subquery would mean something else after ANY.
         if typmod < 0 && !(to.is_array() && matches!(bare(inner), Syntax::Subquery(_))) {
@@ -335,10 +318,28 @@ impl<'p> ExprPrinter<'p> {
         self.converted(inner, to, typmod)
     }
 
+    /// Prints `ARRAY[…]` under a cast, which reaches the elements of all its dimensions.
+    fn array_of(&mut self, items: &[Syntax], element: DataType) -> Option<()> {
+        if items.is_empty() {
+            return self.word("ARRAY[]").and_then(|()| self.type_suffix(element.array()?, -1));
+        }
+        self.word("ARRAY[")?;
+        for (position, item) in items.iter().enumerate() {
+            self.out.separate(position);
+            match bare(item) {
+                Syntax::Array(inner) => self.array_of(&inner.elem, element)?,
+                _ => self.list("", std::slice::from_ref(item), element, "")?,
+            }
+        }
+        self.word("]")
+    }
+
     fn converted(&mut self, inner: &Syntax, to: DataType, typmod: i32) -> Option<()> {
         let bound = self.bound(inner)?;
-        if bound.ty() == DataType::UNKNOWN && (to != DataType::INTERVAL || typmod < 0) {
-            return self.constant(&cast::coerce(bound, to, -1, CastContext::Explicit).ok()?, typmod);
+        if bound.ty() == DataType::UNKNOWN {
+            // The fields of an interval tell how its text is read.
+            let read_with = if to == DataType::INTERVAL { typmod } else { -1 };
+            return self.constant(&cast::coerce(bound, to, read_with, CastContext::Explicit).ok()?, typmod);
         }
         self.enclosed(&mut |this| this.operand(inner, DataType::ANY, Binding::Atom))?;
         self.type_suffix(to, typmod)
@@ -410,6 +411,9 @@ impl<'p> ExprPrinter<'p> {
         if let [only] = list {
             return self.operator(left, name, only);
         }
+        if let Some(tests) = self.by_items(left, list, is_negated) {
+            return self.expr(&tests);
+        }
         let types = std::iter::once(left).chain(list).map(|item| self.type_of(item)).collect::<Option<Vec<_>>>()?;
         let common = cast::common_type(&types).ok().filter(|ty| !ty.is_array())?;
         let [left_type, element] = operand_types(name, types[0], common)?;
@@ -432,7 +436,8 @@ impl<'p> ExprPrinter<'p> {
         }
     }
 
-    /// Prints `left name quantifier (query)`; without a quantifier it is IN, unless the operator needs its schema.
+    /// Prints `left name quantifier (query)`; without a quantifier it is IN, unless the operator needs its schema. An
+    /// empty one compares with the only row.
     fn against_subquery(
         &mut self,
         left: &Syntax,
@@ -447,10 +452,14 @@ impl<'p> ExprPrinter<'p> {
         });
         let words = match (qualified.as_deref(), quantifier) {
             (None, None) => " IN (".to_owned(),
+            (symbol, Some("")) => format!(" {} (", symbol.unwrap_or(name)),
             (symbol, _) => format!(" {} {} (", symbol.unwrap_or(name), quantifier.unwrap_or("ANY")),
         };
         self.word("(")?;
-        self.operand(left, DataType::ANY, Binding::Atom)?;
+        match row::fields(left).filter(|fields| fields.len() > 1) {
+            Some(fields) => self.list("(", &Vec::from_iter(fields.into_iter().cloned()), DataType::ANY, ")")?,
+            None => self.operand(left, DataType::ANY, Binding::Atom)?,
+        }
         self.subquery(&words, query, "))")
     }
 
@@ -499,6 +508,27 @@ impl WalkerMut for Parts<'_, '_> {
     }
 }
 
+/// Returns `SIMILAR TO`, or `LIKE` with `ESCAPE`, as an operator whose pattern a function makes.
+fn with_escaped_pattern(test: &Syntax) -> Option<(&Syntax, String, Syntax)> {
+    let (name, function, negated, left, pattern, escape) = match test {
+        Syntax::Like { negated, expr, pattern, escape_char, .. } => {
+            ("~~", "like_escape", negated, expr, pattern, escape_char)
+        }
+        Syntax::ILike { negated, expr, pattern, escape_char, .. } => {
+            ("~~*", "like_escape", negated, expr, pattern, escape_char)
+        }
+        Syntax::SimilarTo { negated, expr, pattern, escape_char } => {
+            ("~", "similar_to_escape", negated, expr, pattern, escape_char)
+        }
+        _ => return None,
+    };
+    let args = std::iter::once(pattern).chain(escape);
+    let args =
+        Vec::from_iter(args.map(|arg| ast::FunctionArg::Unnamed(ast::FunctionArgExpr::Expr(Syntax::clone(arg)))));
+    let call = function_syntax(&ast::Ident::new(function).into(), &args);
+    Some((left, format!("{}{name}", if *negated { "!" } else { "" }), Syntax::Function(call)))
+}
+
 const DISTINCT: &str = "IS DISTINCT FROM";
 
 /// Returns the types that PostgreSQL's operator takes. It has more of them between related types than we do.
@@ -507,8 +537,7 @@ pub(super) fn operand_types(name: &str, left: DataType, right: DataType) -> Opti
     let both = |family: &[T]| family.contains(&left) && family.contains(&right);
     let compares = ["=", "<>", "<", "<=", ">", ">="].contains(&name);
     let are_numbers = both(&[T::INT2, T::INT4, T::INT8]) || both(&[T::FLOAT4, T::FLOAT8]);
-    if are_numbers && (compares || "+-*/".contains(name))
-        || compares && (both(&[T::DATE, T::TIMESTAMP, T::TIMESTAMPTZ]) || both(&[T::NAME, T::TEXT]))
+    if are_numbers && (compares || "+-*/".contains(name)) || compares && both(&[T::DATE, T::TIMESTAMP, T::TIMESTAMPTZ])
     {
         return Some([left, right]);
     }
@@ -520,13 +549,6 @@ pub(super) fn operand_types(name: &str, left: DataType, right: DataType) -> Opti
         return None;
     }
     function::resolve_operator(name, Some(left), right).ok()?.arg_types.try_into().ok()
-}
-
-pub(super) fn bare(syntax: &Syntax) -> &Syntax {
-    match syntax {
-        Syntax::Nested(inner) => bare(inner),
-        other => other,
-    }
 }
 
 pub(super) fn is_literal(syntax: &Syntax) -> bool {

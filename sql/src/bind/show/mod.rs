@@ -2,28 +2,35 @@
 //! implicit casts written out, columns with their tables, and its layout. Tools compare these texts with those that they expect.
 //!
 //! The printer follows the syntax and asks the binder for types. An expression of a form that it does not know keeps that form
-//! around its parts. Where it cannot name a column, or does not know a clause, it gives up (`None`),
-//! and the caller shows the text as it is kept, which means the same.
+//! around its parts. It knows all clauses of queries, but not all of statements that change rows: there it gives up (`None`),
+//! and the caller shows the text as it is kept.
 
+mod aliases;
 mod call;
 mod change;
+mod column;
 mod expr;
 mod extension;
+mod from;
 mod query;
 mod row;
 
 pub use extension::extension_of;
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
-use self::{expr::ExprPrinter, query::QueryPrinter};
+use self::{
+    aliases::{Aliases, name_subqueries},
+    expr::ExprPrinter,
+    query::QueryPrinter,
+};
 use super::{
     Arguments, Binder, body_text,
     scope::{Names, Scope},
     view::query_of,
 };
 use crate::{
-    catalog::{Relation, Routine, SessionCatalog, descriptor::NamedRelation},
+    catalog::{Relation, Routine, SessionCatalog},
     names::quote_identifier,
     parse,
     plan::OutputColumn,
@@ -31,7 +38,7 @@ use crate::{
     types::{DataType, format_type, name::exact_type_name, user::UserTypes},
 };
 
-/// A longer text is shown as it is kept: each part is bound once for every part around it.
+/// A longer expression or body is shown as it is kept: each part is bound once for every part around it.
 const TEXT_BYTES_MAX: usize = 32 << 10;
 
 /// What the names of a kept expression are about.
@@ -68,40 +75,18 @@ pub fn show_expression(text: &str, subject: Subject<'_>, is_pretty: bool, catalo
     Some(out.text)
 }
 
-/// Returns the query of a view as it is shown, without the semicolon.
+/// Returns the query of a view as it is shown, without the semicolon; `None` if it cannot be bound, or the statement was cancelled.
 pub fn show_view(view: &Arc<Relation>, is_pretty: bool, catalog: &SessionCatalog) -> Option<String> {
-    view.query().filter(|(query, _)| query.len() <= TEXT_BYTES_MAX)?;
-    let renamed = renamed_relations(view, catalog);
-    let print = |renamed| view_text(view, Text { renamed, ..Text::new(catalog, is_pretty, true) });
-    // Where the new names cannot be put everywhere, the old ones stay as aliases.
-    (!renamed.is_empty()).then(|| print(renamed)).flatten().or_else(|| print(BTreeMap::new()))
-}
-
-/// Returns the present names of the relations that a view knows by others, unless such a name means something else in it.
-fn renamed_relations(view: &Relation, catalog: &SessionCatalog) -> BTreeMap<String, String> {
-    let Some((query, meanings)) = view.query() else { return BTreeMap::new() };
-    let words: Vec<String> = query.split(|c: char| !c.is_alphanumeric() && c != '_').map(str::to_lowercase).collect();
-    let named: Vec<(&NamedRelation, &String)> =
-        meanings.relations.iter().filter_map(|then| Some((then, &catalog.snapshot.get(then.id)?.name))).collect();
-    let is_free = |(then, now): &&(&NamedRelation, &String)| {
-        let is_word = now.chars().all(|c| c.is_alphanumeric() || c == '_');
-        let is_used = if is_word { words.contains(&now.to_lowercase()) } else { query.contains(*now) };
-        let has_namesake =
-            named.iter().any(|(other, name)| other.id != then.id && (other.name == then.name || name == now));
-        then.name != **now && !is_used && !has_namesake
-    };
-    named.iter().filter(is_free).map(|(then, now)| (then.name.clone(), (*now).clone())).collect()
-}
-
-fn view_text(view: &Arc<Relation>, mut out: Text) -> Option<String> {
-    let catalog = &out.catalog.clone();
+    let mut out = Text::new(catalog, is_pretty, true);
     let outputs: Vec<_> = view.columns().iter().map(|column| (column.name.clone(), column.ty)).collect();
     stack::with_all(|| {
         let binder = Binder::new(catalog, "", Vec::new());
         binder.is_definition.set(true);
         binder.view.replace(Some(Arc::clone(view)));
+        let mut query = query_of(view).ok()?;
+        name_subqueries(&mut query);
         QueryPrinter { binder: &binder, up: None, ctes: None, out: &mut out, shows_names: true }
-            .query(&query_of(view).ok()?, Some(&outputs))
+            .query(&query, Some(&outputs))
     })?;
     Some(out.text)
 }
@@ -124,14 +109,17 @@ pub fn show_body(routine: &Routine, catalog: &SessionCatalog) -> Option<String> 
         if let Some(expression) = expression {
             out.push("RETURN ");
             let names = Names { scope: &Scope::default(), up: None };
-            return ExprPrinter::new(&binder, names, &None, &mut out).expr(&parse::parse_expression(expression).ok()?);
+            let mut syntax = parse::parse_expression(expression).ok()?;
+            name_subqueries(&mut syntax);
+            return ExprPrinter::new(&binder, names, &None, &mut out).expr(&syntax);
         }
         out.push("BEGIN ATOMIC\n");
         out.indent = 1;
         for parsed in parse::parse(&text).ok()? {
-            let parse::Body::Sql(syntax) = &parsed.body else { continue };
+            let parse::Body::Sql(mut syntax) = parsed.body else { continue };
+            name_subqueries(&mut syntax);
             QueryPrinter { binder: &binder, up: None, ctes: None, out: &mut out, shows_names: true }
-                .statement(syntax)?;
+                .statement(&syntax)?;
             out.push(";\n");
         }
         out.push("END");
@@ -153,8 +141,7 @@ struct Text {
     is_qualified: bool,
     /// Those of a routine, as they are shown.
     parameters: Vec<String>,
-    /// The names that relations without an alias go by now, by those in the text.
-    renamed: BTreeMap<String, String>,
+    aliases: Aliases,
 }
 
 impl Text {
@@ -170,7 +157,7 @@ impl Text {
             is_pretty,
             is_qualified,
             parameters: Vec::new(),
-            renamed: BTreeMap::new(),
+            aliases: Aliases::default(),
         }
     }
 

@@ -2,11 +2,12 @@
 
 use std::rc::Rc;
 
-use sqlparser::ast::{self, Expr as Syntax, SelectItem, SetExpr, TableFactor};
+use sqlparser::ast::{self, Expr as Syntax, SelectItem, SetExpr};
 
 use super::{
     Text,
     call::direction,
+    column::{column, is_column},
     expr::{Binding, ExprPrinter, bare},
 };
 use crate::{
@@ -14,13 +15,16 @@ use crate::{
         Binder,
         call::plain_args,
         clauses::ordinal,
-        from::{Ctes, Surroundings, function_syntax, join_kind},
+        from::{Ctes, Surroundings},
         output,
-        scope::{Names, Scope, qualified},
-        table_function::unnest,
+        scope::{Names, Scope},
+        sets::quantified,
     },
     names::{fold, quote_identifier},
-    plan::JoinKind,
+    parse::{
+        VALUES_ALIAS,
+        traversal::{Traversal, TraversalKind, traversals},
+    },
     types::DataType,
 };
 
@@ -38,19 +42,22 @@ pub(super) struct QueryPrinter<'p> {
 
 impl QueryPrinter<'_> {
     pub fn query(&mut self, query: &ast::Query, outputs: Option<&Outputs>) -> Option<()> {
-        if !query.locks.is_empty() {
-            return None;
+        if let Some(merged) = without_parentheses(query) {
+            return self.query(&merged, outputs);
         }
         let (_, columns) = self.binder.settled_query(query, self.up, &self.ctes).ok()?;
         let own: Vec<_> = columns.into_iter().map(|column| (column.name, column.ty)).collect();
         let outputs = Some(outputs.unwrap_or(&own)).filter(|outputs| outputs.len() == own.len())?;
-        let (indent, ctes) = (self.out.indent, self.ctes.clone());
+        let (indent, ctes, declared) = (self.out.indent, self.ctes.clone(), self.out.aliases.0.len());
         query.with.iter().try_for_each(|with| self.with(with))?;
         let order = match query.order_by.as_ref().map(|order| &order.kind) {
             Some(ast::OrderByKind::Expressions(keys)) => &keys[..],
             _ => &[],
         };
         self.body(&query.body, outputs, order)?;
+        if query.body.as_select().is_none() {
+            self.output_order(order, &own, matches!(*query.body, SetExpr::Values(_)))?;
+        }
         if let Some(ast::LimitClause::LimitOffset { limit, offset, .. }) = &query.limit_clause {
             for (word, count) in
                 [(" OFFSET ", offset.as_ref().map(|offset| &offset.value)), (" LIMIT ", limit.as_ref())]
@@ -61,10 +68,32 @@ impl QueryPrinter<'_> {
             }
         }
         if let Some(fetch) = &query.fetch {
-            self.out
-                .line(-8, &format!(" LIMIT {}", fetch.quantity.as_ref().map_or("1".to_owned(), ToString::to_string)));
+            let count = fetch.quantity.as_ref().map_or("1".to_owned(), ToString::to_string);
+            let (head, tail) = if fetch.with_ties { (" FETCH FIRST (", ") ROWS WITH TIES") } else { (" LIMIT ", "") };
+            self.out.line(-8, &format!("{head}{count}{tail}"));
+        }
+        for lock in &query.locks {
+            self.lock(lock, &query.body.as_select()?.from)?;
         }
         (self.out.indent, self.ctes) = (indent, ctes);
+        self.out.aliases.0.truncate(declared);
+        Some(())
+    }
+
+    /// Prints the ORDER BY of what is no SELECT, which knows its output `columns` only.
+    fn output_order(&mut self, order: &[ast::OrderByExpr], columns: &Outputs, is_values: bool) -> Option<()> {
+        for (position, key) in order.iter().enumerate() {
+            if position == 0 {
+                self.out.line(-7, " ORDER BY ");
+            }
+            self.out.separate(position);
+            let number = 1 + match crate::bind::select::output_name(&key.expr) {
+                Some(name) => columns.iter().position(|(column, _)| *column == name)?,
+                None => ordinal(&key.expr, columns.len(), "").ok()??,
+            };
+            let name = if is_values { format!("\"{VALUES_ALIAS}\".column") } else { String::new() };
+            self.out.push(&format!("{name}{number}{}", direction(&key.options)?));
+        }
         Some(())
     }
 
@@ -81,19 +110,29 @@ impl QueryPrinter<'_> {
         )
     }
 
+    /// Returns the scope of a FROM clause that is about to be printed, and names its tables.
+    pub fn declared_scope(&mut self, from: &[ast::TableWithJoins]) -> Option<Scope> {
+        let scope = self.scope(from)?;
+        self.out.aliases.declare(from, Names { scope: &scope, up: self.up });
+        Some(scope)
+    }
+
     fn with(&mut self, with: &ast::With) -> Option<()> {
         self.out.push(if with.recursive { " WITH RECURSIVE " } else { " WITH " });
         self.out.indent += Text::STEP;
-        for (position, cte) in with.cte_tables.iter().enumerate() {
+        for (position, cte) in crate::bind::recursion::in_order(with, &mut self.ctes).into_iter().enumerate() {
             let known = Some(Rc::new(self.binder.cte(cte, with.recursive, self.up, &self.ctes).ok()?.0));
             let how = cte.materialized.as_ref().map_or(String::new(), |how| format!("{how} "));
             self.out.separate(position);
             self.out.push(&format!("{} AS {how}(", alias_text(&cte.alias)?));
             self.out.line(0, "");
             let ctes = if with.recursive { known.clone() } else { self.ctes.clone() };
+            let clauses = traversals(&cte.query);
+            let bare = (!clauses.is_empty()).then(|| ast::Query { order_by: None, ..ast::Query::clone(&cte.query) });
             QueryPrinter { binder: self.binder, up: self.up, ctes, out: self.out, shows_names: true }
-                .query(&cte.query, None)?;
+                .query(bare.as_ref().unwrap_or(&cte.query), None)?;
             self.out.line(0, ")");
+            clauses.iter().try_for_each(|clause| self.traversal(clause))?;
             self.ctes = known;
         }
         self.out.indent -= Text::STEP;
@@ -101,10 +140,27 @@ impl QueryPrinter<'_> {
         Some(())
     }
 
+    /// Prints SEARCH or CYCLE.
+    fn traversal(&mut self, Traversal { kind, column, by }: &Traversal<'_>) -> Option<()> {
+        let head = match kind {
+            TraversalKind::DepthFirst => "SEARCH DEPTH FIRST BY",
+            TraversalKind::BreadthFirst => "SEARCH BREADTH FIRST BY",
+            TraversalKind::Cycle { .. } => "CYCLE",
+        };
+        let by: Vec<String> = by.iter().map(|name| quote_identifier(name)).collect();
+        self.out.push(&format!(" {head} {} SET {}", by.join(", "), quote_identifier(column)));
+        let TraversalKind::Cycle { path, marks } = kind else { return Some(()) };
+        if marks.map(ToString::to_string) != ["true", "false"] {
+            // Only a plain constant may stand there.
+            self.out.push(&format!(" TO {} DEFAULT {}", marks[0], marks[1]));
+        }
+        self.out.push(&format!(" USING {}", quote_identifier(path)));
+        Some(())
+    }
+
     fn body(&mut self, body: &SetExpr, outputs: &Outputs, order: &[ast::OrderByExpr]) -> Option<()> {
         match body {
             SetExpr::Select(select) => self.select(select, outputs, order),
-            _ if !order.is_empty() => None,
             SetExpr::Query(query) => {
                 self.out.push("(");
                 self.query(query, Some(outputs))?;
@@ -112,35 +168,57 @@ impl QueryPrinter<'_> {
                 Some(())
             }
             SetExpr::SetOperation { op, set_quantifier, left, right } => {
-                let indent = self.out.indent;
+                let (indent, declared) = (self.out.indent, self.out.aliases.0.len());
                 self.body(left, outputs, &[])?;
                 self.out.indent = indent;
+                self.out.aliases.0.truncate(declared);
                 self.out
                     .line(0, &format!("{op}{}", if *set_quantifier == ast::SetQuantifier::All { " ALL" } else { "" }));
                 self.out.line(0, "");
                 self.shows_names = false;
                 self.body(right, outputs, &[])
             }
-            SetExpr::Values(values) if (1..).zip(outputs).all(|(at, (name, _))| *name == format!("column{at}")) => {
-                let scope = Scope::default();
-                let mut printer = self.printer(&scope);
-                for (position, row) in values.rows.iter().enumerate() {
-                    printer.word(if position == 0 { " VALUES " } else { ", " })?;
-                    for (at, (value, (_, ty))) in row.content.iter().zip(outputs).enumerate() {
-                        printer.word(if at == 0 { "(" } else { "," })?;
-                        output(&mut printer, value, *ty)?;
-                    }
-                    printer.word(")")?;
-                }
-                Some(())
-            }
+            SetExpr::Values(values) => self.values(values, outputs),
             _ => None,
         }
     }
 
+    /// Prints VALUES, within a SELECT if its columns are to have other names.
+    fn values(&mut self, values: &ast::Values, outputs: &Outputs) -> Option<()> {
+        let is_renamed = (1..).zip(outputs).any(|(at, (name, _))| *name != format!("column{at}"));
+        self.out.indent += Text::STEP;
+        if is_renamed {
+            for (at, (name, _)) in (1..).zip(outputs) {
+                self.out.push(if at == 1 { " SELECT " } else { "," });
+                if at > 1 {
+                    self.out.line(-4, "");
+                }
+                self.out.push(&format!("\"{VALUES_ALIAS}\".column{at}"));
+                if *name != format!("column{at}") {
+                    self.out.push(&format!(" AS {}", quote_identifier(name)));
+                }
+            }
+            self.out.line(-6, " FROM ");
+        }
+        self.out.push(if is_renamed { "(VALUES " } else { " VALUES " });
+        let scope = Scope::default();
+        let mut printer = self.printer(&scope);
+        for (position, row) in values.rows.iter().enumerate() {
+            printer.word(if position == 0 { "(" } else { ", (" })?;
+            for (at, value) in row.content.iter().enumerate() {
+                printer.word(if at == 0 { "" } else { "," })?;
+                // `table.*` stands for any number of columns.
+                let column = outputs.get(at).filter(|_| row.content.len() == outputs.len());
+                output(&mut printer, value, column.map_or(DataType::ANY, |(_, ty)| *ty))?;
+            }
+            printer.word(")")?;
+        }
+        if is_renamed { printer.word(&format!(") \"{VALUES_ALIAS}\"")) } else { Some(()) }
+    }
+
     fn select(&mut self, select: &ast::Select, outputs: &Outputs, order: &[ast::OrderByExpr]) -> Option<()> {
         let ast::GroupByExpr::Expressions(groups, _) = &select.group_by else { return None };
-        let (scope, shows_names) = (self.scope(&select.from)?, self.shows_names);
+        let (scope, shows_names) = (self.declared_scope(&select.from)?, self.shows_names);
         let mut printer = self.printer(&scope);
         printer.expressions.windows = &select.named_window;
         let list = SelectList::new(&mut printer, &select.projection)?;
@@ -157,7 +235,7 @@ impl QueryPrinter<'_> {
         }
         list.print(&mut printer, outputs, shows_names)?;
         drop(printer);
-        self.tables(" FROM ", &select.from, &scope)?;
+        self.tables(" FROM ", &select.from, 0)?;
         let mut printer = self.printer(&scope);
         printer.expressions.windows = &select.named_window;
         if let Some(selection) = &select.selection {
@@ -165,8 +243,13 @@ impl QueryPrinter<'_> {
             printer.expr(selection)?;
         }
         if !groups.is_empty() {
-            printer.out.line(-7, " GROUP BY ");
-            list.keys(&mut printer, &Vec::from_iter(groups.iter().map(|key| (key, ""))), false)?;
+            let (is_distinct, groups) = quantified(groups);
+            printer.out.line(-7, if is_distinct { " GROUP BY DISTINCT " } else { " GROUP BY " });
+            let keys = groups.iter().flat_map(|key| match key {
+                Syntax::Tuple(keys) if !keys.is_empty() => &keys[..],
+                key => std::slice::from_ref(key),
+            });
+            list.keys(&mut printer, &Vec::from_iter(keys.map(|key| (key, ""))), false)?;
         }
         if let Some(having) = &select.having {
             printer.out.line(-8, " HAVING ");
@@ -190,156 +273,27 @@ impl QueryPrinter<'_> {
             true,
         )
     }
+}
 
-    /// Prints the list behind FROM or USING.
-    pub fn tables(&mut self, word: &str, tables: &[ast::TableWithJoins], all: &Scope) -> Option<()> {
-        for (position, table) in tables.iter().enumerate() {
-            if position == 0 {
-                self.out.line(-6, word);
-            } else {
-                self.out.push(",");
-                self.out.line(-4, "");
-            }
-            self.joins(table, all)?;
-        }
-        Some(())
+/// Returns `(query) ORDER BY …` as one query, unless that would have a clause twice or in another order.
+fn without_parentheses(query: &ast::Query) -> Option<ast::Query> {
+    let SetExpr::Query(inner) = &*query.body else { return None };
+    let is_cut = |query: &ast::Query| query.limit_clause.is_some() || query.fetch.is_some();
+    let is_sorted_twice = query.order_by.is_some() && inner.order_by.is_some();
+    if query.with.is_some() && inner.with.is_some()
+        || is_sorted_twice
+        || is_cut(inner) && (is_cut(query) || query.order_by.is_some())
+    {
+        return None;
     }
-
-    fn joins(&mut self, table: &ast::TableWithJoins, all: &Scope) -> Option<()> {
-        self.out.parenthesis(&"(".repeat(table.joins.len()));
-        self.factor(&table.relation, all)?;
-        for (position, join) in table.joins.iter().enumerate() {
-            let (kind, constraint) = join_kind(&join.join_operator).ok()?;
-            self.out.line(
-                -4,
-                match (kind, constraint) {
-                    (JoinKind::Left, _) => " LEFT JOIN ",
-                    (JoinKind::Right, _) => " RIGHT JOIN ",
-                    (JoinKind::Full, _) => " FULL JOIN ",
-                    (_, ast::JoinConstraint::None) => " CROSS JOIN ",
-                    _ => " JOIN ",
-                },
-            );
-            let (open, close) = if self.out.is_pretty && matches!(join.relation, TableFactor::NestedJoin { .. }) {
-                ("(", ")")
-            } else {
-                ("", "")
-            };
-            self.out.push(open);
-            self.factor(&join.relation, all)?;
-            self.out.push(close);
-            let scope = self.scope(&[ast::TableWithJoins {
-                relation: table.relation.clone(),
-                joins: table.joins[..=position].to_vec(),
-            }])?;
-            match constraint {
-                ast::JoinConstraint::None => {}
-                ast::JoinConstraint::On(condition) => {
-                    self.out.push(" ON ");
-                    self.out.parenthesis("(");
-                    self.printer(&scope).expr(condition)?;
-                    self.out.parenthesis(")");
-                }
-                ast::JoinConstraint::Using(columns) => {
-                    let names = columns.iter().map(|name| {
-                        qualified(name)
-                            .ok()
-                            .filter(|(_, name)| is_unchanged(&scope, name))
-                            .map(|(_, name)| quote_identifier(&name))
-                    });
-                    self.out.push(&format!(" USING ({})", names.collect::<Option<Vec<_>>>()?.join(", ")));
-                }
-                ast::JoinConstraint::Natural => return None,
-            }
-            self.out.parenthesis(")");
-        }
-        Some(())
-    }
-
-    pub fn factor(&mut self, factor: &TableFactor, all: &Scope) -> Option<()> {
-        let (call, alias, has_ordinality) = match factor {
-            TableFactor::Table { name, alias, args: None, .. } => return self.table(name, alias.as_ref()),
-            TableFactor::NestedJoin { table_with_joins, alias: None } => return self.joins(table_with_joins, all),
-            TableFactor::Derived { lateral, subquery, alias: Some(alias), .. } => {
-                let beside = Names { scope: all, up: self.up };
-                self.out.push(if *lateral { "LATERAL (" } else { "(" });
-                QueryPrinter {
-                    binder: self.binder,
-                    up: if *lateral { Some(&beside) } else { self.up },
-                    ctes: self.ctes.clone(),
-                    out: self.out,
-                    shows_names: true,
-                }
-                .query(subquery, None)?;
-                self.out.push(&format!(") {}", alias_text(alias)?));
-                return Some(());
-            }
-            TableFactor::Table {
-                name,
-                alias,
-                args: Some(ast::TableFunctionArgs { args, .. }),
-                with_ordinality,
-                ..
-            }
-            | TableFactor::Function { name, args, alias, with_ordinality, .. } => {
-                (function_syntax(name, args), alias, with_ordinality)
-            }
-            TableFactor::UNNEST { alias, array_exprs, with_ordinality, .. } if array_exprs.len() == 1 => {
-                (unnest(&array_exprs[0]), alias, with_ordinality)
-            }
-            _ => return None,
-        };
-        let (_, name) = qualified(&call.name).ok().filter(|(_, name)| name != crate::parse::ROWS_FROM)?;
-        let name = alias.as_ref().map_or(name, |alias| fold(&alias.name));
-        let table = all.find_table(None, &name);
-        let mut columns: Vec<String> = all
-            .columns
-            .iter()
-            .filter(|column| column.table == table)
-            .map(|column| quote_identifier(&column.name))
-            .collect();
-        for (column, written) in columns.iter_mut().zip(alias.iter().flat_map(|alias| &alias.columns)) {
-            let Some(written) = &written.data_type else { continue };
-            let (ty, typmod) = self.binder.data_type(written).ok()?;
-            column.extend([" ", &self.out.type_name(ty, typmod)]);
-        }
-        let is_lateral = self.scope(&[ast::TableWithJoins { relation: factor.clone(), joins: Vec::new() }]).is_none();
-        self.out.push(if is_lateral { "LATERAL " } else { "" });
-        self.printer(all).call(&call)?;
-        self.out.push(&format!(
-            "{} {}({})",
-            if *has_ordinality { " WITH ORDINALITY" } else { "" },
-            quote_identifier(&name),
-            columns.join(", ")
-        ));
-        Some(())
-    }
-
-    /// Prints a relation by the name that it has now. The one that the view knows it by becomes an alias.
-    pub fn table(&mut self, written: &ast::ObjectName, alias: Option<&ast::TableAlias>) -> Option<()> {
-        if alias.is_some_and(|alias| !alias.columns.is_empty()) {
-            return None;
-        }
-        let (schema, mut name) = qualified(written).ok()?;
-        let mut known_as = alias.map_or(name.clone(), |alias| fold(&alias.name));
-        let is_cte =
-            |name: &str| std::iter::successors(self.ctes.as_ref(), |cte| cte.up.as_ref()).any(|cte| cte.name == name);
-        if schema.is_some() || !is_cte(&name) {
-            let relation = self.binder.relation(written).ok()?;
-            if alias.is_none() && self.out.renamed.contains_key(&name) {
-                known_as.clone_from(&relation.name);
-            }
-            name.clone_from(&relation.name);
-            if is_cte(&name) || self.binder.catalog.relation(None, &name).is_none_or(|found| found.id != relation.id) {
-                self.out.push(&format!("{}.", quote_identifier(&relation.schema)));
-            }
-        }
-        self.out.push(&quote_identifier(&name));
-        if alias.is_some() || known_as != name {
-            self.out.push(&format!(" {}", quote_identifier(&known_as)));
-        }
-        Some(())
-    }
+    let (outer, inner) = (query.clone(), ast::Query::clone(inner));
+    Some(ast::Query {
+        with: outer.with.or(inner.with),
+        order_by: outer.order_by.or(inner.order_by),
+        limit_clause: outer.limit_clause.or(inner.limit_clause),
+        fetch: outer.fetch.or(inner.fetch),
+        ..inner
+    })
 }
 
 /// The output columns, each with its expression unless it is a plain column.
@@ -358,7 +312,7 @@ impl SelectList {
                 };
                 match &mut syntax {
                     Some(name @ (Syntax::Identifier(_) | Syntax::CompoundIdentifier(_)))
-                        if !printer.expressions.is_table(name) =>
+                        if is_column(&item.expr) && !printer.expressions.is_table(name) =>
                     {
                         syntax = None
                     }
@@ -402,7 +356,7 @@ impl SelectList {
             }
             let is_named = match syntax {
                 Some(syntax) => output(printer, syntax, *ty).map(|()| !shows_names && name == "?column?")?,
-                None => printer.column(&item.expr)? == *name,
+                None => column(printer, &item.expr)? == *name,
             };
             if !is_named {
                 printer.word(&format!(" AS {}", quote_identifier(name)))?;
@@ -416,19 +370,24 @@ impl SelectList {
         for (position, (key, words)) in keys.iter().enumerate() {
             printer.out.separate(position);
             let item = match key {
-                Syntax::Tuple(_) => return None,
+                Syntax::Tuple(_) => None,
                 Syntax::Identifier(name) if items_first || printer.bound(key).is_none() => {
                     self.items.iter().find(|(item, _)| item.column.name == fold(name))
                 }
                 _ => ordinal(key, self.items.len(), "").ok()?.map(|at| &self.items[at]),
             };
             match item {
-                Some((item, None)) => printer.column(&item.expr).map(drop)?,
+                Some((item, None)) => column(printer, &item.expr).map(drop)?,
                 Some((_, Some(syntax))) => printer.key(syntax)?,
                 None => match key {
                     Syntax::GroupingSets(sets) => self.sets(printer, "GROUPING SETS (", sets)?,
                     Syntax::Rollup(sets) => self.sets(printer, "ROLLUP(", sets)?,
                     Syntax::Cube(sets) => self.sets(printer, "CUBE(", sets)?,
+                    Syntax::Tuple(set) if !items_first => {
+                        printer.word("(")?;
+                        self.keys(printer, &Vec::from_iter(set.iter().map(|key| (key, ""))), false)?;
+                        printer.word(")")?;
+                    }
                     key => printer.key(key)?,
                 },
             }
@@ -442,15 +401,6 @@ impl SelectList {
 pub(super) fn output(printer: &mut ExprPrinter<'_>, syntax: &Syntax, ty: DataType) -> Option<()> {
     let is_unknown = printer.type_of(syntax)? == DataType::UNKNOWN;
     printer.operand(syntax, if is_unknown { ty } else { DataType::ANY }, Binding::Loosest)
-}
-
-/// Returns true if the same columns have this name as when the view was made.
-fn is_unchanged(scope: &Scope, name: &str) -> bool {
-    scope.tables.iter().enumerate().all(|(at, table)| {
-        let then = scope.columns.iter().filter(|column| column.table == Some(at));
-        then.zip(table.relation.iter().flat_map(|relation| relation.columns()))
-            .all(|(then, now)| (then.name == name) == (now.name == name))
-    })
 }
 
 /// Returns `name(column, …)`; `None` if the columns have types.

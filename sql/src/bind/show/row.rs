@@ -5,6 +5,7 @@ use sqlparser::ast::{BinaryOperator, Expr as Syntax, UnaryOperator};
 use super::expr::{Binding, ExprPrinter, bare, operand_types};
 use crate::{
     bind::{expr::operator_name, special::row_fields},
+    expr::Expr,
     parse::depth::{CHAIN_KEPT, by_halves},
     types::DataType,
 };
@@ -64,6 +65,25 @@ fn joined(tests: Vec<Syntax>, joint: &BinaryOperator) -> Option<Syntax> {
 }
 
 impl ExprPrinter<'_> {
+    /// Spells out an `IN` whose list reads columns: each such item is compared by the operator of its own type. `None`: there is none.
+    pub fn by_items(&mut self, left: &Syntax, list: &[Syntax], negated: bool) -> Option<Syntax> {
+        let (read, fixed): (Vec<Syntax>, Vec<Syntax>) = list.iter().cloned().partition(|item| {
+            self.bound(item).is_some_and(|item| item.any(&mut |part| matches!(part, Expr::Column { .. })))
+        });
+        let (op, joint) = if negated {
+            (BinaryOperator::NotEq, BinaryOperator::And)
+        } else {
+            (BinaryOperator::Eq, BinaryOperator::Or)
+        };
+        let (mut tests, singles) = match fixed.len() {
+            _ if read.is_empty() => return None,
+            0 | 1 => (Vec::new(), list),
+            _ => (vec![Syntax::InList { expr: Box::new(left.clone()), list: fixed, negated }], &read[..]),
+        };
+        tests.extend(singles.iter().map(|item| compared((left, item), &op)));
+        joined(tests, &joint)
+    }
+
     /// Prints `<` or one of its kin between rows. Where no one name fits the operators of all fields, it is spelled out.
     pub fn row_order(&mut self, left: &Syntax, op: &BinaryOperator, right: &Syntax) -> Option<()> {
         let strict = match op {

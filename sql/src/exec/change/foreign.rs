@@ -183,9 +183,7 @@ impl Pending {
         let table = target.relation.id;
         for (number, outgoing) in target.outgoing.iter().enumerate() {
             let Some(values) = referring(&target.relation, outgoing, new)? else { continue };
-            // SET DEFAULT may leave a row with the very key that has gone.
-            let resets = [outgoing.key.on_delete, outgoing.key.on_update].contains(&ForeignKeyAction::SetDefault);
-            if resets || old.is_none_or(|old| values_at(old, &outgoing.slots).as_ref() != Some(&values)) {
+            if old.is_none_or(|old| values_at(old, &outgoing.slots).as_ref() != Some(&values)) {
                 self.needed.add((table, number), values).await?;
             }
         }
@@ -193,8 +191,8 @@ impl Pending {
         for (number, incoming) in target.incoming.iter().enumerate() {
             let Some(values) = values_at(old, &incoming.referenced_slots) else { continue };
             let replaced: Row = incoming.referenced_slots.iter().map(|&slot| new[slot].clone()).collect();
-            let cascades = incoming.key.on_update == ForeignKeyAction::Cascade;
-            if values != replaced || cascades && values.iter().zip(&replaced).any(is_respelled) {
+            let acts = incoming.key.on_update != ForeignKeyAction::NoAction;
+            if values != replaced || acts && values.iter().zip(&replaced).any(is_respelled) {
                 self.gone.push(Gone { which: (table, number), values, replaced: Some(replaced) }).await?;
             }
         }
@@ -295,6 +293,9 @@ impl Pending {
                 let new = trigger::before_row(child, Event::Update, Some(&old), Some(new), assigned, run).await?;
                 let Some(mut new) = new else { continue };
                 validate(child, &mut new, run).await?;
+                if action == ForeignKeyAction::SetDefault {
+                    self.need_parent(child, incoming.key.oid, &new).await?;
+                }
                 changes.push(ChangedRow::new(child, old, key, new, run).await?);
             }
             for change in &changes {
@@ -303,6 +304,13 @@ impl Pending {
             apply(child, &changes, self, run).await?;
         }
         Ok(())
+    }
+
+    /// Has a foreign key of a row checked even if it stays the same: SET DEFAULT may leave it with the very key that has gone.
+    async fn need_parent(&mut self, child: &Target, key: u32, row: &Row) -> Result<()> {
+        let Some(number) = child.outgoing.iter().position(|outgoing| outgoing.key.oid == key) else { return Ok(()) };
+        let Some(values) = referring(&child.relation, &child.outgoing[number], row)? else { return Ok(()) };
+        self.needed.add((child.relation.id, number), values).await
     }
 }
 

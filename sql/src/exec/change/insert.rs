@@ -290,11 +290,13 @@ pub struct Inserter {
     /// Both since the first call.
     state: Option<StatementState>,
     progress: Option<(Outcome, Touched)>,
+    /// Positions of the rows of the last batch that WHERE has left out, ascending.
+    left_out: Vec<usize>,
 }
 
 impl Inserter {
     pub fn new(insert: Insert) -> Inserter {
-        Inserter { change: Change::Insert(insert), state: None, progress: None }
+        Inserter { change: Change::Insert(insert), state: None, progress: None, left_out: Vec::new() }
     }
 
     /// Checks and writes rows of the columns that were given to `bind_insert`. One batch (a few hundred rows) per call.
@@ -304,8 +306,9 @@ impl Inserter {
         run.step().await?;
         let (outcome, touched) = progress(&self.change, &mut self.progress, &mut run).await?;
         outcome.streaming.next_portion(&self.change, rows.len(), &mut run).await?;
+        self.left_out.clear();
         if !insert.source.calls_volatile_routine() && !insert.source.any(&sequence::asks_for_last_value) {
-            let rows = feed(&insert.source, rows, &mut run).await?;
+            let rows = feed(&insert.source, rows, 0, &mut self.left_out, &mut run).await?;
             return Inserting { insert, outcome, touched }.insert(rows, 0, &mut run).await;
         }
         run.foresee(&insert.source, insert.target.relation.id);
@@ -313,9 +316,9 @@ impl Inserter {
         let (count, mut ready) = (rows.len(), Vec::new());
         for (fed, row) in (1..).zip(rows) {
             let calls = run.state.calls;
-            ready.extend(feed(&insert.source, vec![row], &mut run).await?);
+            ready.extend(feed(&insert.source, vec![row], fed - 1, &mut self.left_out, &mut run).await?);
             if fed == count || run.is_looked_at(calls, insert.target.relation.id) {
-                let first = fed - ready.len();
+                let first = fed - self.left_out.len() - ready.len();
                 Inserting { insert, outcome, touched }.insert(std::mem::take(&mut ready), first, &mut run).await?;
             }
         }
@@ -324,7 +327,8 @@ impl Inserter {
 
     /// Returns the position, in its batch, of the row that the last error was about, if that is known.
     pub fn failed_row(&self) -> Option<usize> {
-        self.progress.as_ref().and_then(|(_, touched)| touched.current)
+        let among_kept = self.progress.as_ref()?.1.current?;
+        Some(self.left_out.iter().fold(among_kept, |position, out| position + usize::from(*out <= position)))
     }
 
     /// Checks the foreign keys of all rows; the number of rows inserted.
@@ -348,15 +352,22 @@ async fn progress<'p>(
     }
 }
 
-/// Sends rows through the plan that fills in defaults, in place of its `Values`.
-async fn feed(plan: &Plan, rows: Vec<Row>, run: &mut Run<'_>) -> Result<Vec<Row>> {
+/// Sends rows through the plan that fills in defaults, in place of its `Values`. `left_out` gets the positions of those that its
+/// filter drops, counted from `first`.
+async fn feed(
+    plan: &Plan,
+    rows: Vec<Row>,
+    first: usize,
+    left_out: &mut Vec<usize>,
+    run: &mut Run<'_>,
+) -> Result<Vec<Row>> {
     // From the root down to `Values`, then back up.
     let mut nodes = Vec::new();
     let mut node = plan;
     loop {
         nodes.push(node);
         node = match node {
-            Plan::Project { input, .. } | Plan::Sequence { input, .. } => input,
+            Plan::Project { input, .. } | Plan::Sequence { input, .. } | Plan::Filter { input, .. } => input,
             _ => break,
         };
     }
@@ -370,6 +381,14 @@ async fn feed(plan: &Plan, rows: Vec<Row>, run: &mut Run<'_>) -> Result<Vec<Row>
                 }
             }
             Plan::Sequence { calls, .. } => sequence::extend(&mut rows, calls, run).await?,
+            Plan::Filter { predicate, .. } => {
+                for (position, row) in (first..).zip(std::mem::take(&mut rows)) {
+                    match run.holds(predicate, &row).await? {
+                        true => rows.push(row),
+                        false => left_out.push(position),
+                    }
+                }
+            }
             Plan::Values { types, .. } => {
                 if rows.iter().any(|row: &Vec<Value>| row.len() != types.len()) {
                     return Err(SqlError::internal("rows of another width than the INSERT was bound for"));

@@ -106,7 +106,16 @@ pub(super) fn keys_shown(target: &Target, index: usize, values: &[Value], eval: 
     for ((at, part), value) in table.key_order(index).into_iter().zip(layout.columns()).zip(values) {
         texts[at] = shown(value, part.ty, eval);
     }
-    Some(format!("({})=({})", table.key_parts(index, str::to_owned).join(", "), texts.join(", ")))
+    let as_shown = |kept: String| {
+        let args = [Value::text(kept.as_str()), Value::Oid(relation.id.0), Value::Bool(true)];
+        match eval.catalog.as_ref().map(|catalog| catalog.call("pg_get_expr", &args, &eval.session)) {
+            Some(Ok(Value::Text(shown))) if kept.starts_with('(') && *shown != *kept => format!("({shown})"),
+            Some(Ok(Value::Text(shown))) => shown.to_string(),
+            _ => kept,
+        }
+    };
+    let parts = Vec::from_iter(table.key_parts(index, crate::names::quote_identifier).into_iter().map(as_shown));
+    Some(format!("({})=({})", parts.join(", "), texts.join(", ")))
 }
 
 /// 23505 for an index.

@@ -100,7 +100,7 @@ fn convert(
         }
         (Value::Text(text), DataType::NAME) => Value::text(truncate_name(text)),
         (Value::Text(_), DataType::TEXT | DataType::VARCHAR) => value.into_owned(),
-        (Value::Text(text), DataType::INTERNAL_CHAR) => Value::Char(text.as_bytes().first().copied().unwrap_or(0)),
+        (Value::Text(text), DataType::INTERNAL_CHAR) => Value::Char(crate::types::text::internal_char(text)),
         // A literal is read as its type's input function does; a value of type text is read first and then adjusted.
         (Value::Text(text), to) => {
             let typmod = if from == DataType::UNKNOWN { input_typmod(to, typmod) } else { -1 };

@@ -39,15 +39,14 @@ fn subscripts(_: &Call<'_>, args: &[Value]) -> Result<Vec<Value>> {
 }
 
 /// The element under one subscript for each dimension; NULL where there is none.
-fn element_at(_: &Call<'_>, args: &[Value]) -> Result<Value> {
-    let Some((array, subscripts)) = args.split_first() else { return Ok(Value::Null) };
+fn element_at(array: &Value, subscripts: &[Value]) -> Value {
     let mut found = array;
     for subscript in subscripts {
-        let (Value::Array(array), Some(index)) = (found, subscript.as_integer()) else { return Ok(Value::Null) };
-        let Some(position) = array.position(index) else { return Ok(Value::Null) };
+        let (Value::Array(array), Some(index)) = (found, subscript.as_integer()) else { return Value::Null };
+        let Some(position) = array.position(index) else { return Value::Null };
         found = &array.values[position];
     }
-    Ok(if matches!(found, Value::Array(_)) { Value::Null } else { found.clone() })
+    if matches!(found, Value::Array(_)) { Value::Null } else { found.clone() }
 }
 
 /// `array[from:to][from:to]`, which begins at 1. Dimensions without bounds are taken whole.
@@ -83,7 +82,17 @@ fn access(registry: &mut Registry) {
         .add("array_subscript_assign(anyarray, anyelement, variadic int4) anyarray", Body::Many(with_element))
         .null_aware();
     registry.add("array_slice_assign(anyarray, anyarray, variadic int4) anyarray", Body::Many(with_slice)).null_aware();
-    registry.add("array_subscript(anyarray, variadic int4) anyelement", Body::Many(element_at));
+    // The usual case has a body of its own, which borrows the array.
+    registry.add(
+        "array_subscript(anyarray, int4) anyelement",
+        Body::Two(|_, array, at| Ok(element_at(array, std::slice::from_ref(at)))),
+    );
+    registry.add(
+        "array_subscript(anyarray, int4, variadic int4) anyelement",
+        Body::Many(|_, args| {
+            Ok(args.split_first().map_or(Value::Null, |(array, subscripts)| element_at(array, subscripts)))
+        }),
+    );
     // Names can be read letter by letter, from 0.
     define!(registry, "array_subscript(name, int4) \"char\"", |_, name: &str, position: i32| {
         let letter = usize::try_from(position).ok().and_then(|position| name.as_bytes().get(position).copied());

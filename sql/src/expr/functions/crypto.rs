@@ -2,7 +2,7 @@
 
 use ring::{digest, hmac};
 
-use super::md5;
+use super::{md5, sha224};
 use crate::{
     error::{Result, SqlError, SqlState},
     expr::function::{Call, Registry, define},
@@ -18,7 +18,7 @@ const GREGORIAN: u64 = 0x01b2_1dd2_1381_4000;
 const NAMESPACES: [(&str, u8); 4] = [("dns", 0x10), ("url", 0x11), ("oid", 0x12), ("x500", 0x14)];
 
 pub(super) fn register(registry: &mut Registry) {
-    for name in ["sha256", "sha384", "sha512"] {
+    for name in ["sha224", "sha256", "sha384", "sha512"] {
         define!(registry, super::leak(format!("{name}(bytea) bytea")), |call, input: &[u8]| {
             digest_by(call.name, input)
         });
@@ -69,6 +69,7 @@ fn unknown(name: &str) -> SqlError {
 fn digest_by(name: &str, input: &[u8]) -> Result<Vec<u8>> {
     let algorithm = match name.to_ascii_lowercase().as_str() {
         "md5" => return Ok(md5::digest(input).to_vec()),
+        "sha224" => return Ok(sha224::digest(input)),
         "sha1" => &digest::SHA1_FOR_LEGACY_USE_ONLY,
         "sha256" => &digest::SHA256,
         "sha384" => &digest::SHA384,

@@ -1,6 +1,8 @@
 //! Texts that are nearly the same: the extensions `pg_trgm` and `unaccent`.
 
-use unicode_normalization::char::decompose_canonical;
+use std::ops::RangeInclusive;
+
+use unicode_normalization::char::{decompose_canonical, decompose_compatible};
 
 use crate::{
     error::{Result, SqlError, SqlState},
@@ -94,22 +96,49 @@ pub(crate) fn similarity_threshold(operator: &str, context: &EvalContext) -> f64
 #[rustfmt::skip]
 const PLAIN: &[(&str, &str)] = &[
     ("Æ", "AE"), ("æ", "ae"), ("Œ", "OE"), ("œ", "oe"), ("Ø", "O"), ("ø", "o"), ("ÐĐ", "D"), ("ðđ", "d"), ("Þ", "TH"), ("þ", "th"),
-    ("ŁĿ", "L"), ("łŀ", "l"), ("Ħ", "H"), ("ħ", "h"), ("Ŋ", "N"), ("ŋ", "n"), ("Ŧ", "T"), ("ŧ", "t"), ("Ĳ", "IJ"), ("ĳ", "ij"),
-    ("ẞ", "SS"), ("ß", "ss"), ("ı", "i"), ("ſ", "s"), ("ﬀ", "ff"), ("ﬁ", "fi"), ("ﬂ", "fl"), ("Ё", "Е"), ("ё", "е"),
-    ("‘’", "'"), ("“”", "\""), ("‐‑‒–—", "-"), ("…", "..."), ("«", "<<"), ("»", ">>"), ("©", "(C)"), ("®", "(R)"), ("¡", "!"), ("¿", "?"),
+    ("ŁĿ", "L"), ("łŀ", "l"), ("Ħ", "H"), ("ħ", "h"), ("Ŋ", "N"), ("ŋ", "n"), ("Ŧ", "T"), ("ŧ", "t"), ("Ɗ", "D"), ("ɗɖ", "d"),
+    ("ẞ", "SS"), ("ß", "ss"), ("ı", "i"), ("ſ", "s"), ("Ɓ", "B"), ("ɓ", "b"), ("Ƙ", "K"), ("ƙ", "k"), ("Ё", "Е"), ("ё", "е"),
+    ("Ɛ", "E"), ("ɛ", "e"), ("Ƒ", "F"), ("ƒ", "f"), ("Ɨ", "I"), ("ɨ", "i"), ("Ʉ", "U"), ("ʉ", "u"), ("Ƴ", "Y"), ("ƴ", "y"), ("ĸ", "q"),
+    ("‘’‛′ʹʻʼ", "'"), ("“”‟″ʺ", "\""), ("‐‑‒–—―−\u{ad}", "-"), ("‚、", ","), ("„", ",,"), ("。", "."), ("«", "<<"), ("»", ">>"), ("‹", "<"),
+    ("›", ">"), ("©", "(C)"), ("®", "(R)"), ("℗", "(P)"), ("¡", "!"), ("¿", "?"), ("±", "+/-"), ("×", "*"), ("÷⁄", "/"), ("ŉ", "'n"),
 ];
+
+/// Fractions, ligatures, Roman numerals, wide forms and the like: they are spelled out as Unicode decomposes them. Raised and
+/// encircled signs are not.
+#[rustfmt::skip]
+const SPELLED_OUT: [RangeInclusive<char>; 14] = [
+    '¼'..='¾', 'Ĳ'..='ĳ', 'Ǆ'..='ǌ', 'Ǳ'..='ǳ', '․'..='…', '‼'..='‼', '⁇'..='⁉', '℀'..='ℝ', '℡'..='℡', 'ℤ'..='↉', '⑴'..='⒵', 'ﬀ'..='ﬆ',
+    '﹐'..='﹫', '！'..='～',
+];
+
+/// Returns the plain form of a sign that is no letter with diacritics, if it has one.
+fn spelled_out(letter: char) -> Option<String> {
+    if let Some((_, form)) = PLAIN.iter().find(|(letters, _)| letters.contains(letter)) {
+        return Some((*form).to_owned());
+    }
+    SPELLED_OUT.iter().find(|range| range.contains(&letter))?;
+    let mut form = String::new();
+    decompose_compatible(letter, |part| form.push(if part == '⁄' { '/' } else { part }));
+    form.retain(|part| !is_diacritic(part));
+    form.is_ascii().then_some(form)
+}
+
+fn is_diacritic(letter: char) -> bool {
+    ('\u{300}'..='\u{362}').contains(&letter)
+}
 
 /// Takes the diacritics off Latin and Greek letters.
 fn unaccent(text: &str) -> Result<String> {
     let mut plain = String::with_capacity(text.len());
-    for letter in text.chars().filter(|letter| !('\u{300}'..='\u{362}').contains(letter)) {
+    for letter in text.chars().filter(|letter| !is_diacritic(*letter)) {
         interrupt::check()?;
         let mut base = None;
         decompose_canonical(letter, |part| base = base.or(Some(part)));
         match base.filter(|base| base.is_ascii_alphabetic() || ('Α'..='ω').contains(base)) {
             Some(base) => plain.push(base),
-            None => match PLAIN.iter().find(|(letters, _)| letters.contains(letter)) {
-                Some((_, form)) => plain.push_str(form),
+            None if letter.is_ascii() => plain.push(letter),
+            None => match spelled_out(letter) {
+                Some(form) => plain.push_str(&form),
                 None => plain.push(letter),
             },
         }

@@ -20,7 +20,7 @@ pub(super) fn register(registry: &mut Registry) {
 
 type State = [u32; 3];
 
-fn hash(bytes: &[u8], seed: u64) -> u64 {
+pub(super) fn hash(bytes: &[u8], seed: u64) -> u64 {
     let mut state = [(0x9e37_79b9_u32 + 3_923_095).wrapping_add(bytes.len() as u32); 3];
     if seed != 0 {
         state = mix(add(state, [(seed >> 32) as u32, seed as u32, 0]));

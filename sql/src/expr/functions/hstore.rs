@@ -130,6 +130,10 @@ fn reading(registry: &mut Registry) {
     define!(registry, "hstore_to_array(hstore) text[]", |_, h: &Hstore| array(
         h.pairs().flat_map(|(key, value)| [Some(key), value])
     ));
+    define!(registry, "hstore_to_matrix(hstore) text[]", |_, h: &Hstore| {
+        let pairs = h.pairs().map(|(key, value)| array([Some(key), value].into_iter()));
+        Array::nested(DataType::TEXT, pairs.collect()).unwrap_or_else(|| array(std::iter::empty()))
+    });
     define!(registry, "hstore_to_json(hstore) json", |_, h: &Hstore| h.to_json());
     define!(registry, "hstore_to_jsonb(hstore) jsonb", |_, h: &Hstore| parse_jsonb(&h.to_json()));
     define!(registry, "hstore_to_json_loose(hstore) json", |_, h: &Hstore| loose_json(h));

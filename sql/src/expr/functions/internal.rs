@@ -12,6 +12,7 @@ use crate::{
 pub(super) fn register(registry: &mut Registry) {
     registry.add("<current row>(text, oid, text) record", Body::Three(find_current_row)).null_aware().stable().local();
     registry.add("<variadic call>(int8, variadic any) any", Body::Many(spread)).null_aware().stable();
+    registry.add("<sample>(float8, float8, bytea) bool", Body::Three(choose_row)).null_aware().stable().local();
 }
 
 fn call(name: &str, args: Vec<Expr>, ty: DataType) -> Result<Expr> {
@@ -78,4 +79,22 @@ fn spread(call: &Call<'_>, args: &[Value]) -> Result<Value> {
         _ => return Ok(Value::Null),
     }
     Expr::Call { function, args, ty: call.ty }.eval(&[], call.context)
+}
+
+/// Returns whether the row with this key is among the `percent` that `seed` chooses; without one, among those that chance does.
+pub fn is_sampled(percent: Expr, seed: Option<Expr>, key: Expr) -> Result<Expr> {
+    let seed = seed.map_or_else(|| function::call("random", None, Vec::new()), Ok)?;
+    call("<sample>", vec![percent, seed, key], DataType::BOOL)
+}
+
+fn choose_row(_: &Call<'_>, percent: &Value, seed: &Value, key: &Value) -> Result<Value> {
+    let invalid = |state, message| SqlError::new(SqlState(state), message);
+    let percent = percent.as_float().ok_or_else(|| invalid("2202H", "TABLESAMPLE parameter cannot be null"))?;
+    let seed = seed.as_float().ok_or_else(|| invalid("2202G", "TABLESAMPLE REPEATABLE parameter cannot be null"))?;
+    if !(0.0..=100.0).contains(&percent) {
+        return Err(invalid("2202H", "sample percentage must be between 0 and 100"));
+    }
+    let Value::Bytea(key) = key else { return Err(SqlError::internal("a sample of rows without keys")) };
+    let drawn = f64::from(super::hash::hash(key, seed.to_bits()) as u32) / 2_f64.powi(32);
+    Ok(Value::Bool(drawn < percent / 100.0))
 }

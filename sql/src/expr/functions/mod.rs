@@ -33,6 +33,7 @@ pub mod record;
 mod search;
 mod search_json;
 mod search_steps;
+mod sha224;
 mod size;
 mod spelling;
 pub mod system;

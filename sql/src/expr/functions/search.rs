@@ -11,6 +11,7 @@ use crate::{
         Array, DataType, Record, RowType, Value,
         convert::{FromValue, IntoValue, Oid},
         described::{Item, Place, TsQuery, TsVector, parse_query, parse_typed, weight},
+        to_text,
         user::Attribute,
     },
 };
@@ -144,6 +145,10 @@ fn queries(registry: &mut Registry) {
         }
     );
     define!(registry, "numnode(tsquery) int4", |_, a: &TsQuery| a.items().len() as i32);
+    define!(registry, "querytree(tsquery) text", |call, a: &TsQuery| match a.indexable() {
+        part if part.items().is_empty() && !a.items().is_empty() => "T".to_owned(),
+        part => to_text(&part.into_value(), DataType::TSQUERY, call.context.format()),
+    });
 }
 
 fn words_of(vector: &TsVector) -> impl Iterator<Item = (String, Vec<Place>)> + '_ {
@@ -279,15 +284,14 @@ fn style(options: &str) -> Result<Style> {
     let mut style = Style::default();
     let mut rest = options.trim_start_matches(|c: char| c.is_whitespace() || c == ',');
     while !rest.is_empty() {
-        let malformed = || invalid(format!("invalid parameter list format: \"{options}\""));
+        let malformed =
+            || SqlError::new(SqlState::SYNTAX_ERROR, format!("invalid parameter list format: \"{options}\""));
         let (name, value) = rest.split_once('=').ok_or_else(malformed)?;
-        let value = value.trim_start();
-        let quoted = value.strip_prefix('"').and_then(|value| value.split_once('"'));
-        let (value, after) = quoted.unwrap_or_else(|| {
-            value.split_at(value.find(|c: char| c.is_whitespace() || c == ',').unwrap_or(value.len()))
-        });
+        let name = name.trim().trim_matches('"');
+        let (value, after) = option_value(value.trim_start()).ok_or_else(malformed)?;
+        let value = value.as_str();
         let number = || value.parse::<usize>().map_err(|_| crate::types::text::invalid_input("integer", value));
-        match name.trim().to_ascii_lowercase().as_str() {
+        match name.to_ascii_lowercase().as_str() {
             "startsel" => style.start = value.to_owned(),
             "stopsel" => style.stop = value.to_owned(),
             "maxwords" => style.words_max = number()?,
@@ -298,7 +302,7 @@ fn style(options: &str) -> Result<Style> {
             }
             "maxfragments" => style.fragments_max = number()?,
             "fragmentdelimiter" => style.delimiter = value.to_owned(),
-            _ => return Err(invalid(format!("unrecognized headline parameter: \"{}\"", name.trim()))),
+            _ => return Err(invalid(format!("unrecognized headline parameter: \"{name}\""))),
         }
         rest = after.trim_start_matches(|c: char| c.is_whitespace() || c == ',');
     }
@@ -311,6 +315,29 @@ fn style(options: &str) -> Result<Style> {
         }
     }
     Ok(style)
+}
+
+/// Returns the value of an option at the beginning of a text, and what follows it. Within quotes of either kind a doubled quote is one,
+/// and within single quotes a doubled backslash too.
+fn option_value(text: &str) -> Option<(String, &str)> {
+    let text = text.strip_prefix('E').filter(|rest| rest.starts_with('\'')).unwrap_or(text);
+    let quote = text.chars().next()?;
+    if !matches!(quote, '\'' | '"') {
+        let end = text.char_indices().skip(1).find(|(_, letter)| letter.is_whitespace() || *letter == ',');
+        let (value, after) = text.split_at(end.map_or(text.len(), |(at, _)| at));
+        return Some((value.to_owned(), after));
+    }
+    let (mut value, mut letters) = (String::new(), text[1..].chars());
+    loop {
+        let letter = letters.next()?;
+        let may_be_doubled = letter == quote || (letter == '\\' && quote == '\'');
+        if may_be_doubled && letters.as_str().starts_with(letter) {
+            letters.next();
+        } else if letter == quote {
+            return Some((value, letters.as_str()));
+        }
+        value.push(letter);
+    }
 }
 
 fn headlines(registry: &mut Registry) {

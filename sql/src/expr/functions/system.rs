@@ -5,9 +5,14 @@ use crate::{
     expr::{
         advisory::Advisory,
         function::{Body, Call, Registry, define},
+        slots::SlotFunction,
     },
     names::{RESERVED, TEMPORARY, is_temporary, split_identifiers},
-    types::{Array, DataType, SessionView, Value, convert::Oid, described::Inet, parse_type_name, registry as types},
+    parse::is_bare_label,
+    types::{
+        Array, DataType, Numeric, SessionView, Value, convert::Oid, described::Inet, described::Lsn, parse_type_name,
+        registry as types,
+    },
 };
 
 /// What `version()` says: drivers look for the first number.
@@ -55,6 +60,9 @@ fn session(registry: &mut Registry) {
     .stable();
     define!(registry, "pg_backend_pid() int4", |call| call.context.session.backend_pid).stable();
     define!(registry, "pg_is_in_recovery() bool", |_| false);
+    for signature in ["pg_wal_lsn_diff(pg_lsn, pg_lsn) numeric", "-(pg_lsn, pg_lsn) numeric"] {
+        define!(registry, signature, |_, a: &Lsn, b: &Lsn| Numeric::from(i128::from(a.0) - i128::from(b.0)));
+    }
     define!(registry, "pg_trigger_depth() int4", |call| call.context.trigger_depth).stable().local();
     let channels =
         Body::Set(|call, _| Ok(call.context.channels.iter().flat_map(|list| list()).map(Value::text).collect()));
@@ -68,14 +76,18 @@ fn session(registry: &mut Registry) {
         define!(registry, super::leak(format!("{name}(oid) int4")), |_, _number: Oid| 0_i32);
     }
     registry.add(
-        "pg_reserved_words() setof text",
-        Body::Set(|_, _| Ok(RESERVED.iter().map(|word| Value::text(*word)).collect())),
+        "pg_reserved_words(bool) setof text",
+        // Those that can name an output column without AS, or the others.
+        Body::Set(|_, args| {
+            let is_asked = |word: &&&str| matches!(args, [Value::Bool(bare)] if *bare == is_bare_label(word));
+            Ok(RESERVED.iter().filter(is_asked).map(|word| Value::text(*word)).collect())
+        }),
     );
     define!(registry, "getdatabaseencoding() name", |_| "UTF8");
-    define!(registry, "inet_server_addr() inet", |_| None::<Inet>).stable();
+    define!(registry, "inet_server_addr() inet", |call| server(call).map(|own| Inet::host(own.ip()))).stable();
     define!(registry, "inet_client_addr() inet", |call| call.context.session.client.address.map(Inet::host)).stable();
-    define!(registry, "inet_server_port() int4", |_| None::<i32>).stable();
-    define!(registry, "inet_client_port() int4", |_| None::<i32>).stable();
+    define!(registry, "inet_server_port() int4", |call| server(call).map(|own| i32::from(own.port()))).stable();
+    define!(registry, "inet_client_port() int4", |call| call.context.session.client.port.map(i32::from)).stable();
 }
 
 fn types_and_settings(registry: &mut Registry) {
@@ -121,7 +133,7 @@ fn types_and_settings(registry: &mut Registry) {
 fn setting(call: &Call<'_>, name: &str, missing_ok: bool) -> Result<Option<String>> {
     let session = &call.context.session;
     let lower = name.to_ascii_lowercase();
-    let pending = call.context.catalog.as_ref().and_then(|catalog| catalog.pending_setting(&lower));
+    let pending = call.context.catalog.as_ref().and_then(|catalog| catalog.newer_setting(&lower, session));
     if let Some(value) = pending.or_else(|| session.settings.get(&lower).cloned()) {
         return Ok(Some(value));
     }
@@ -181,6 +193,7 @@ pub const CATALOG_FUNCTIONS: &[&str] = &[
     "pg_relation_is_updatable(regclass, bool) int4",
     "pg_column_is_updatable(regclass, int2, bool) bool",
     "pg_relation_is_publishable(regclass) bool",
+    "pg_get_replica_identity_index(regclass) regclass",
     "pg_relation_size(regclass) int8",
     "pg_relation_size(regclass, text) int8",
     "pg_total_relation_size(regclass) int8",
@@ -258,12 +271,19 @@ fn ask_catalog(call: &Call<'_>, args: &[Value]) -> Result<Value> {
     catalog.call(call.name, args, &call.context.session)
 }
 
+/// The address that the client has reached.
+fn server(call: &Call<'_>) -> Option<std::net::SocketAddr> {
+    call.context.session.client.listener.map(|listener| listener.address)
+}
+
 /// Functions that wait or write. The binder makes steps of a plan of them; here they are for their signatures.
 fn planned(registry: &mut Registry) {
-    const SIGNATURES: [&str; 10] = [
+    const SIGNATURES: [&str; 12] = [
         "pg_export_snapshot() text",
         "txid_current() int8",
         "pg_current_xact_id() int8",
+        "txid_current_if_assigned() int8",
+        "pg_current_xact_id_if_assigned() int8",
         "nextval(regclass) int8",
         "currval(regclass) int8",
         "lastval() int8",
@@ -273,7 +293,8 @@ fn planned(registry: &mut Registry) {
         "pg_notify(text, text) void",
     ];
     let refused = |call: &Call<'_>, _: &[Value]| Err(SqlError::unsupported(format!("{} in this place", call.name)));
-    for signature in SIGNATURES.into_iter().chain(Advisory::signatures().map(super::leak)) {
+    let of_slots = SlotFunction::ALL.map(|(_, signature)| signature);
+    for signature in SIGNATURES.into_iter().chain(of_slots).chain(Advisory::signatures().map(super::leak)) {
         registry.add(signature, Body::Many(refused)).volatile().local();
     }
 }

@@ -33,8 +33,12 @@ impl Scope<'_> {
         text
     }
 
+    pub fn each(self, exprs: &[Expr]) -> Vec<String> {
+        exprs.iter().map(|expr| self.show(expr)).collect()
+    }
+
     pub fn list(self, exprs: &[Expr]) -> String {
-        exprs.iter().map(|expr| self.show(expr)).collect::<Vec<_>>().join(", ")
+        self.each(exprs).join(", ")
     }
 }
 

@@ -243,6 +243,7 @@ fn set_mark(session: &mut Session, name: &str) -> Result<()> {
 fn release_mark(session: &mut Session, name: &str) {
     if let Some(transaction) = session.transaction() {
         transaction.release(name);
+        mirror_characteristics(session);
     }
 }
 

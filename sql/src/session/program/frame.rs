@@ -108,6 +108,16 @@ impl Slot {
     }
 }
 
+fn source_value(slots: &[Slot], source: &Source) -> Value {
+    match *source {
+        Source::Variable(variable) => slots[variable].value.clone(),
+        Source::Field(variable, field) => match &slots[variable].value {
+            Value::Record(record) => record.get(field).clone(),
+            _ => Value::Null,
+        },
+    }
+}
+
 pub(super) fn shape_of(columns: &[OutputColumn]) -> Arc<RowType> {
     let field = |column: &OutputColumn| Attribute { name: column.name.clone(), ty: column.ty, typmod: column.typmod };
     Arc::new(RowType(columns.iter().map(field).collect()))
@@ -255,14 +265,7 @@ impl<'s> Frame<'s> {
     }
 
     fn values_of(&self, sources: &[Source]) -> Arc<[Value]> {
-        let value = |source: &Source| match *source {
-            Source::Variable(variable) => self.slots[variable].value.clone(),
-            Source::Field(variable, field) => match &self.slots[variable].value {
-                Value::Record(record) => record.get(field).clone(),
-                _ => Value::Null,
-            },
-        };
-        sources.iter().map(value).collect()
+        sources.iter().map(|source| source_value(&self.slots, source)).collect()
     }
 
     /// The value of an expression.
@@ -274,9 +277,9 @@ impl<'s> Frame<'s> {
             return single(ran.map_err(|error| error.in_statement("expression", &sql.text))?);
         };
         self.refresh().await?;
-        self.eval.parameters = self.parameters(&inner);
-        let value = match expr.eval(&[], &self.eval) {
+        let value = match self.eval_in_place(expr, &inner.sources) {
             Err(error) if error.is_routine_call() => {
+                self.eval.parameters = self.parameters(&inner);
                 begin_within(self.session)?;
                 let eval = self.eval.clone();
                 evaluate(expr, &[], &eval, &mut *self.session).await?
@@ -286,6 +289,24 @@ impl<'s> Frame<'s> {
         // `set_config`
         crate::session::set::apply_pending_settings(self.session)?;
         Ok(Typed { value, ty: expr.ty() })
+    }
+
+    /// Evaluates an expression that calls no routine. Arrays are lent to it: with a copy for each `a[i]` a loop over one would be quadratic.
+    fn eval_in_place(&mut self, expr: &Expr, sources: &[Source]) -> Result<Value> {
+        let lend = |source: &Source| match *source {
+            Source::Variable(variable) if matches!(self.slots[variable].value, Value::Array(_)) => {
+                std::mem::take(&mut self.slots[variable].value)
+            }
+            _ => source_value(&self.slots, source),
+        };
+        self.eval.parameters = sources.iter().map(lend).collect();
+        let value = expr.eval(&[], &self.eval);
+        for (source, lent) in sources.iter().zip(Arc::make_mut(&mut self.eval.parameters)) {
+            if let (Source::Variable(variable), Value::Array(_)) = (source, &*lent) {
+                self.slots[*variable].value = std::mem::take(lent);
+            }
+        }
+        value
     }
 
     pub async fn condition(&mut self, sql: &Sql) -> Result<bool> {
@@ -334,6 +355,11 @@ impl<'s> Frame<'s> {
             values.resize(slot.shape.as_ref().map_or(0, |shape| shape.0.len()), Value::Null);
             values[position] =
                 self.with_part(&values[position], (column.ty, column.typmod), subscripts, target, typed)?;
+            // The check of a table's whole row lets NULLs pass.
+            let mut parts = slot.checks.iter().flat_map(|checks| &checks.parts);
+            if let Some((_, checks)) = parts.find(|(at, _)| *at == position && values[position].is_null()) {
+                Box::pin(check_domain(checks, &Value::Null, &self.eval, &mut *self.session)).await?;
+            }
             return self.put(target.variable, record(values, slot.ty, slot.shape.as_ref())).await;
         }
         // Loops fill arrays this way, so it is done in place.

@@ -174,7 +174,8 @@ struct Outside {
     view: Option<View>,
     identity: Option<Identity>,
     transition_tables: Vec<TransitionTable>,
-    settings: Vec<(String, Option<String>)>,
+    /// Those of the SET clauses: the name, the value, and the value beyond the transaction.
+    settings: Vec<(String, Option<String>, Option<String>)>,
 }
 
 /// Calls a function; its value, or those of its set.
@@ -258,7 +259,7 @@ fn adopt(session: &mut Session, routine: &Routine, outside: &mut Outside) -> Res
     for (name, value) in &routine.settings {
         let before = session.variables.settings.show(name);
         session.variables.settings.set(name, Some(value.as_str()), true)?;
-        outside.settings.push((name.clone(), before));
+        outside.settings.push((name.clone(), before, session.variables.settings.lasting(name)));
     }
     Ok(())
 }
@@ -270,7 +271,10 @@ fn leave(session: &mut Session, outside: Outside) -> Result<()> {
     (session.programs.operation, session.programs.view) = (outside.operation, outside.view);
     session.programs.trigger_depth = outside.trigger_depth;
     session.programs.transition_tables = outside.transition_tables;
-    for (name, value) in outside.settings.into_iter().rev() {
+    for (name, value, lasting) in outside.settings.into_iter().rev() {
+        // What the body has set without LOCAL outlives the call.
+        let now = session.variables.settings.lasting(&name);
+        let value = if now == lasting { value } else { now };
         session.variables.settings.set(&name, value.as_deref(), true)?;
     }
     if let (Some(identity), Some(catalog)) = (outside.identity, session.variables.last_catalog().cloned()) {
@@ -481,7 +485,7 @@ impl Routines for Host<'_> {
         Box::pin(async move {
             self.switch()?;
             let mut whole = Whole::new(&mut *self.session, txn);
-            let time = whole.time().await?;
+            let (time, generation) = (whole.time().await?, whole.session.variables.settings.generation());
             // A schema change evaluates what tables and domains have been given by their owners.
             let is_confined = matches!(whole.session.programs.operation, Some(Operation::SchemaChange));
             let confinement = is_confined.then(|| Confinement::begin(whole.session)).transpose()?;
@@ -489,6 +493,7 @@ impl Routines for Host<'_> {
                 (values, Some(confinement)) => confinement.end(whole.session, values)?,
                 (values, None) => values?,
             };
+            whole.session.variables.publish_since(generation);
             whole.return_to(time).await?;
             Ok(values)
         })
@@ -498,8 +503,9 @@ impl Routines for Host<'_> {
         Box::pin(async move {
             self.switch()?;
             let mut whole = Whole::new(&mut *self.session, txn);
-            let time = whole.time().await?;
+            let (time, generation) = (whole.time().await?, whole.session.variables.settings.generation());
             let row = fire_trigger(whole.session, firing).await?;
+            whole.session.variables.publish_since(generation);
             whole.return_to(time).await?;
             Ok(row)
         })
@@ -509,6 +515,11 @@ impl Routines for Host<'_> {
 /// Calls that an expression of a body makes.
 impl Caller for Session {
     fn call<'a>(&'a mut self, call: &'a RoutineCall, args: Vec<Value>) -> BoxFuture<'a, Result<Vec<Value>>> {
-        call_routine(self, call, args)
+        Box::pin(async move {
+            let generation = self.variables.settings.generation();
+            let values = call_routine(self, call, args).await?;
+            self.variables.publish_since(generation);
+            Ok(values)
+        })
     }
 }

@@ -69,7 +69,7 @@ impl Frame<'_> {
             return Err(error);
         }
         let error = error.within(self.place());
-        self.session.notices.raise(Notice { severity: raise.level, error });
+        self.session.notices.raise(Notice { severity: raise.level, error }, &self.session.variables.settings);
         Ok(())
     }
 
@@ -128,7 +128,9 @@ impl Frame<'_> {
     pub fn report(&mut self, check: &str, error: SqlError) -> Result<()> {
         match self.extra_check(check) {
             Some("plpgsql.extra_errors") => return Err(error),
-            Some(_) => self.session.notices.raise(Notice { severity: "WARNING", error }),
+            Some(_) => {
+                self.session.notices.raise(Notice { severity: "WARNING", error }, &self.session.variables.settings)
+            }
             None => {}
         }
         Ok(())

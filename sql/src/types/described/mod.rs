@@ -8,6 +8,7 @@ mod bits;
 mod citext;
 mod hstore;
 mod inet;
+mod lsn;
 mod mac;
 mod money;
 mod padded;
@@ -34,6 +35,7 @@ pub use bits::{BITS_MAX, Bits};
 pub use citext::CiText;
 pub use hstore::Hstore;
 pub use inet::Inet;
+pub use lsn::Lsn;
 pub use mac::Mac;
 pub use money::{Money, out_of_range as money_out_of_range};
 pub use padded::Padded;
@@ -187,6 +189,7 @@ described! {
     Hstore(Hstore): DataType::HSTORE,
     Padded(Padded): DataType::BPCHAR,
     RefCursor(RefCursor): DataType::REFCURSOR,
+    Lsn(Lsn): DataType::PG_LSN,
 }
 
 static CONVERSIONS: LazyLock<BTreeMap<(DataType, DataType), &'static Conversion>> = LazyLock::new(|| {

@@ -7,7 +7,7 @@ use super::*;
 /// Types that [`samples`] has values of.
 #[rustfmt::skip]
 pub(crate) const SAMPLED: &[DataType] = &[
-    DataType::INET, DataType::CIDR, DataType::MACADDR, DataType::MACADDR8, DataType::TIMETZ, DataType::BIT, DataType::VARBIT,
+    DataType::INET, DataType::CIDR, DataType::MACADDR, DataType::MACADDR8, DataType::TIMETZ, DataType::BIT, DataType::VARBIT, DataType::PG_LSN,
     DataType::MONEY, DataType::TSVECTOR, DataType::INT4RANGE, DataType::NUMRANGE, DataType::TSRANGE, DataType::DATEMULTIRANGE, DataType::NUMMULTIRANGE,
 ];
 
@@ -65,6 +65,7 @@ pub(crate) fn samples(ty: DataType) -> BoxedStrategy<Value> {
             let made = |words: Vec<(String, Vec<Place>)>| TsVector::new(words).unwrap().into_value();
             prop::collection::vec(word, 0..4).prop_map(made).boxed()
         }
+        DataType::PG_LSN => any::<u64>().prop_map(|place| Lsn(place).into_value()).boxed(),
         DataType::MONEY => any::<i64>().prop_map(|cents| Money(cents).into_value()).boxed(),
         ty if ty.is_range() => range(ty).prop_map(IntoValue::into_value).boxed(),
         ty if ty.is_multirange() => {

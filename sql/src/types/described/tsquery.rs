@@ -119,6 +119,31 @@ impl TsQuery {
         TsQuery { items: self.items.iter().cloned().chain(not).collect() }
     }
 
+    /// Returns the part of the query that an index can search for: no negation, and no alternative to one.
+    pub fn indexable(&self) -> TsQuery {
+        let mut items = Vec::new();
+        // Where what is left of each operand begins.
+        let mut starts = Vec::new();
+        for item in &self.items {
+            match item {
+                Item::Word { .. } => {
+                    starts.push(items.len());
+                    items.push(item.clone());
+                }
+                Item::Not => items.truncate(starts.last().copied().unwrap_or(0)),
+                _ => {
+                    let (right, left) = (starts.pop().unwrap_or(0), starts.last().copied().unwrap_or(0));
+                    if left < right && right < items.len() {
+                        items.push(item.clone());
+                    } else if *item == Item::Or {
+                        items.truncate(left);
+                    }
+                }
+            }
+        }
+        TsQuery { items: items.into() }
+    }
+
     /// PostgreSQL's order: by size, then from the last operator on. Prefixes and weights do not count.
     fn order(&self) -> impl Ord + Hash + '_ {
         let word = |item: &Item| match item {

@@ -21,7 +21,8 @@ const NAMES: &str = "SELECT n.nspname AS schema, c.relname AS name, a.attname AS
 FROM pg_catalog.pg_class c
 JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
 JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
-WHERE c.relkind IN ('r', 'v', 'm') AND n.nspname NOT IN ('pg_catalog', 'information_schema')";
+WHERE c.relkind IN ('r', 'v', 'm') AND n.nspname NOT IN ('pg_catalog', 'information_schema', 'locus')
+UNION ALL SELECT 'locus', view_name, column_name FROM locus.view_columns";
 
 /// A stretch of the text that the server complains about.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,0 +1,194 @@
+//! A scan that runs for each outer row, and has no index that leads to its rows, reads them once and hashes them. SQLite calls this an
+//! automatic index. System views are read in the same way.
+//!
+//! The hash only names candidates: the whole filter is applied to them, in the order of the scan. Rows that do not fit into `work_mem`,
+//! or whose keys cannot be computed, are scanned each time as before. So the answer never depends on the way.
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use bytes::Bytes;
+
+use super::{
+    Run,
+    basic::row_count,
+    mismatch,
+    operator::{Batch, Held, Operator},
+    pairs,
+    scan::project,
+};
+use crate::{
+    error::{Result, SqlState},
+    expr::{EvalContext, Expr},
+    plan::{HashKeys, Plan, Scan},
+    types::{Row, Value, row_bytes},
+};
+
+/// Scans after which hashing is worth its cost.
+const SCANS_BEFORE_HASHING: u32 = 8;
+
+/// The scans of a statement that can be hashed. Each is known by its keys, which its copies share.
+#[derive(Default)]
+pub(super) struct Hashes(Vec<(Arc<HashKeys>, State)>);
+
+enum State {
+    Scanned { times: u32 },
+    Hashed(Arc<Table>),
+    Unfit,
+}
+
+impl Hashes {
+    /// Counts a start of the scan. Returns true if its rows are to come from a hash table.
+    pub fn is_due(&mut self, keys: &Arc<HashKeys>) -> bool {
+        match self.state(keys) {
+            State::Scanned { times } => {
+                *times = times.saturating_add(1);
+                *times > SCANS_BEFORE_HASHING
+            }
+            State::Hashed(_) => true,
+            State::Unfit => false,
+        }
+    }
+
+    fn state(&mut self, keys: &Arc<HashKeys>) -> &mut State {
+        let position = self.0.iter().position(|(known, _)| Arc::ptr_eq(known, keys)).unwrap_or_else(|| {
+            self.0.push((Arc::clone(keys), State::Scanned { times: 0 }));
+            self.0.len() - 1
+        });
+        &mut self.0[position].1
+    }
+}
+
+struct Table {
+    layout: Layout,
+    rows: pairs::Table,
+}
+
+/// Which columns of a relation the hashed rows have.
+struct Layout {
+    columns: Vec<usize>,
+    width: usize,
+}
+
+impl Layout {
+    /// Returns a row of the relation, with NULL for the other columns.
+    fn widened(&self, values: &Row) -> Row {
+        let mut row = vec![Value::Null; self.width];
+        self.columns.iter().zip(values).for_each(|(slot, value)| row[*slot] = value.clone());
+        row
+    }
+}
+
+/// Returns a plan for all the rows that a scan looks at, and their layout.
+fn unfiltered(plan: &Plan) -> Result<(Plan, Layout)> {
+    match plan {
+        Plan::Scan(scan) => {
+            let mut columns = scan.filter.as_ref().map(Expr::columns).unwrap_or_default();
+            columns.extend(scan.columns.iter().filter(|slot| !scan.unread.contains(slot)));
+            columns.sort_unstable();
+            columns.dedup();
+            let layout = Layout { columns: columns.clone(), width: scan.layouts[scan.index].width() };
+            let all =
+                Scan { columns, filter: None, limit: None, hash_keys: None, unread: Vec::new(), ..Scan::clone(scan) };
+            Ok((Plan::Scan(Box::new(all)), layout))
+        }
+        Plan::System { relation, types, .. } => {
+            let all = Plan::System { relation: Arc::clone(relation), types: types.clone(), hash_keys: None };
+            Ok((all, Layout { columns: (0..types.len()).collect(), width: types.len() }))
+        }
+        _ => Err(mismatch()),
+    }
+}
+
+impl Table {
+    /// Reads the rows of a scan. Returns `None` if they are too many, or the key of one cannot be computed.
+    async fn load(plan: &Plan, keys: &HashKeys, run: &mut Run<'_>) -> Result<Option<Table>> {
+        let (all, layout) = unfiltered(plan)?;
+        let (mut input, mut rows, mut memory) = (run.build_unmeasured(&all), Vec::new(), run.reservation());
+        while let Some(batch) = input.batch(&all, run).await? {
+            memory.absorb(batch.memory);
+            rows.extend(batch.rows);
+            if memory.is_excessive() {
+                return Ok(None);
+            }
+        }
+        // A scan may never meet the error of a key: another condition can come first.
+        let mut has_failed = false;
+        let key = |_, row: &Row, eval: &EvalContext| {
+            let key = pairs::key(keys.own.iter(), &layout.widened(row), eval);
+            has_failed |= key.is_err();
+            Ok(key.unwrap_or_default())
+        };
+        match pairs::Table::keyed(rows, memory, run, key).await {
+            Ok(rows) => Ok((!has_failed).then_some(Table { layout, rows })),
+            Err(error) if error.state() == SqlState::OUT_OF_MEMORY => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Returns the output of the scan, where `key` is what the outer row asks for.
+    async fn find(&self, plan: &Plan, key: Option<Row>, run: &mut Run<'_>) -> Result<Batch> {
+        let Plan::Scan(scan) = plan else { return run.charged(self.rows.with_key(key).cloned().collect()) };
+        let limit = row_count(scan.limit.as_ref(), "LIMIT", run.eval)?;
+        let mut found = Batch { rows: Vec::new(), memory: run.reservation() };
+        for row in self.rows.with_key(key) {
+            if limit == Some(found.rows.len() as u64) {
+                break;
+            }
+            run.step().await?;
+            let row = self.layout.widened(row);
+            if scan.filter.as_ref().map_or(Ok(true), |filter| filter.eval_filter(&row, run.eval))? {
+                let row = project(scan, row, Bytes::new());
+                found.memory.add_bytes(row_bytes(&row))?;
+                found.rows.push(row);
+            }
+        }
+        Ok(found)
+    }
+}
+
+/// One run of a scan that has [`HashKeys`].
+pub(super) struct HashedScan {
+    keys: Arc<HashKeys>,
+    /// Gives the rows unless they are hashed.
+    scan: Box<dyn Operator>,
+    is_started: bool,
+    found: Option<Held>,
+}
+
+#[async_trait]
+impl Operator for HashedScan {
+    async fn next(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Batch>> {
+        if !std::mem::replace(&mut self.is_started, true) {
+            self.found = self.look_up(plan, run).await?.map(Held::from);
+        }
+        match &mut self.found {
+            Some(rows) => Ok(rows.next()),
+            None => self.scan.next(plan, run).await,
+        }
+    }
+}
+
+impl HashedScan {
+    /// Returns `scan` itself where there are no keys.
+    pub fn around(scan: Box<dyn Operator>, keys: Option<&Arc<HashKeys>>) -> Box<dyn Operator> {
+        match keys {
+            Some(keys) => Box::new(HashedScan { keys: Arc::clone(keys), scan, is_started: false, found: None }),
+            None => scan,
+        }
+    }
+
+    async fn look_up(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Batch>> {
+        let keys = &self.keys;
+        if run.state.hashes.is_due(keys) && matches!(run.state.hashes.state(keys), State::Scanned { .. }) {
+            let table = Table::load(plan, keys, run).await?;
+            if let Some(table) = &table {
+                run.tell(plan, "Hashed", || format!("{} rows", table.rows.rows.len()));
+            }
+            *run.state.hashes.state(keys) = table.map_or(State::Unfit, |table| State::Hashed(Arc::new(table)));
+        }
+        let State::Hashed(table) = run.state.hashes.state(keys) else { return Ok(None) };
+        let Ok(key) = pairs::key(keys.outer.iter(), &[], run.eval) else { return Ok(None) };
+        Arc::clone(table).find(plan, key, run).await.map(Some)
+    }
+}
