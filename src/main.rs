@@ -64,7 +64,7 @@ struct Global {
     /// Run with a bug that tests must find
     #[arg(long, global = true, hide = true, value_name = "NAME")]
     planted_fault: Option<planted::PlantedFault>,
-    /// Pass for a release that speaks these versions, as in 6-7: for tests of upgrades. Never on data that is needed
+    /// Pass for a release that speaks these versions, as in 6 or 7-8: for tests of upgrades. Never on data that is needed
     #[arg(long, global = true, hide = true, env = "LOCUS_SPEAK_VERSIONS", value_name = "OLDEST-NEWEST")]
     speak_versions: Option<storage::Versions>,
 }

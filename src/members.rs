@@ -159,7 +159,7 @@ async fn change(order: Order, change: fn(NodeId) -> MemberChange, file: &File) -
         last = Some(row);
         // The only copy of a range has nobody to hand over to.
         let may_lead = |range: &RangeStatus| {
-            range.descriptor.replicas.len() > 1
+            range.descriptor.voters().count() > 1
                 && range.leader.map_or(range.descriptor.is_held_by(node), |leader| leader == node)
         };
         let is_done = match members.state(node) {

@@ -218,7 +218,7 @@ fn node(node: &NodeStatus) -> Value {
 
 /// With the names of the system view `locus.ranges`.
 fn range(range: &RangeStatus) -> Value {
-    let voters: Vec<String> = range.descriptor.replicas.iter().map(|node| node.0.to_string()).collect();
+    let voters: Vec<String> = range.descriptor.voters().map(|node| node.0.to_string()).collect();
     json!({
         "replicas": format!("{{{}}}", voters.join(",")),
         "range_id": range.descriptor.id.0,

@@ -54,10 +54,12 @@ pub enum Fault {
     Stop,
     /// Ranges are merged and split again at the same keys, again and again.
     MergeStorm,
+    /// A voter restarts just after it has elected a leader; then it can reach only the leader before, which knows of no election.
+    SecondBallot,
 }
 
 impl Fault {
-    pub const ALL: [Fault; 25] = [
+    pub const ALL: [Fault; 26] = [
         Fault::Crash,
         Fault::CrashAll,
         Fault::IsolateNode,
@@ -83,6 +85,7 @@ impl Fault {
         Fault::Strand,
         Fault::Stop,
         Fault::MergeStorm,
+        Fault::SecondBallot,
     ];
 }
 

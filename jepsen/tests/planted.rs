@@ -94,6 +94,11 @@ fn forgetting_errors_is_found() {
 }
 
 #[test]
+fn forgetting_a_vote_on_restart_is_found() {
+    Bug::new(Planted::ForgetVote, "kv-append", &[Fault::SecondBallot]).must_be_found();
+}
+
+#[test]
 fn ignoring_conflicts_is_found() {
     // Locks that get lost: otherwise they keep conflicts from coming up.
     Bug::new(Planted::IgnoreConflicts, "kv-append", &[Fault::Crash]).must_be_found();

@@ -6,7 +6,7 @@
 //! | has more voters than it should | the least wanted one leaves | 1 |
 //! | has too few voters that stay and are not dead | the best node gets a replica | 2 |
 //! | reaches across a border of the policies | it is split there | 3 |
-//! | could lie better | that node gets a replica; then the first row applies | 4 |
+//! | could lie better | that node gets a replica, in the place of the least wanted one | 4 |
 //! | could be led from a better node | that voter takes over | 5 |
 //!
 //! *Better* is, for a replica: in the locality of its policy; else farther from the other copies; else relieving a node by load,
@@ -41,7 +41,8 @@ use crate::{
     locality::Locality,
     members::{COPIES, MemberState},
     policy::Policies,
-    range::{Descriptor, SYSTEM_RANGE},
+    range::{Descriptor, SYSTEM_RANGE, Swap},
+    version::Version,
 };
 
 /// Copies of the system range, where there are so many nodes: every transaction needs it.
@@ -106,7 +107,8 @@ pub enum Order {
     Lead(NodeId),
 }
 
-/// A new replica, and the one that it is to replace. If this is forgotten the move ends all the same, perhaps without gain.
+/// A new replica, and the one that it is to replace. If the two are not swapped and this is forgotten, the move ends all the same,
+/// perhaps without gain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Intent {
     pub onto: NodeId,
@@ -127,6 +129,24 @@ pub enum Step {
     Onto(NodeId),
     /// The node gives up its replica.
     Off(NodeId),
+    /// The incoming node gets a replica, which takes the place of the outgoing voter once it has caught up.
+    Replace(Swap),
+}
+
+impl Intent {
+    pub fn step(self) -> Step {
+        self.off.map_or(Step::Onto(self.onto), |outgoing| Step::Replace(Swap { incoming: self.onto, outgoing }))
+    }
+}
+
+impl Step {
+    /// The step as a cluster of this version takes it. Without joint consensus the outgoing voter leaves by a later order.
+    pub fn at(self, version: Version) -> Step {
+        match self {
+            Step::Replace(swap) if version < Version::JOINT_CONSENSUS => Step::Onto(swap.incoming),
+            step => step,
+        }
+    }
 }
 
 /// The orders to give now, at most one for each range, with the position of that in [`View::ranges`].

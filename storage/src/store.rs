@@ -57,7 +57,7 @@ use crate::{
     message::{Effects, Event, ResponseBody},
     peer::{self, Envelope, Heartbeat, PeerMessage},
     placement::Survey,
-    range::{Change, SYSTEM_RANGE, admin, apply::ReplicaState, inbound, replica::Replica, shed::ShedSpans},
+    range::{Change, SYSTEM_RANGE, Swap, admin, apply::ReplicaState, inbound, replica::Replica, shed::ShedSpans},
     store::{
         asks::Asks,
         checks::{Checker, Checks},
@@ -499,12 +499,14 @@ impl Store {
     /// Makes known a change of the replicas of a range that is led here.
     fn changed(&mut self, range: RangeId, change: Change, epoch: u64) {
         match change {
-            Change::Promote(node) => self.host.note(EventKind::ReplicaAdded, Some(range), Some(node)),
+            Change::Promote(node) | Change::EnterJoint(Swap { incoming: node, .. }) => {
+                self.host.note(EventKind::ReplicaAdded, Some(range), Some(node))
+            }
             Change::Remove(node) => {
                 self.host.note(EventKind::ReplicaRemoved, Some(range), Some(node));
                 self.host.out.messages.push((node, PeerMessage::Removed { range, epoch }));
             }
-            Change::Add(_) | Change::Demote(_) => {}
+            Change::Add(_) | Change::AddFor(_) | Change::Demote(_) | Change::LeaveJoint(_) => {}
         }
         if let Some(replica) = self.replicas.get(range) {
             self.oracle.report(replica, &self.replicas, &mut self.host);

@@ -56,11 +56,13 @@ pub struct NodeVersions {
 impl Version {
     /// The first version that can be mixed with another. Data from before it is read as data of this version.
     pub const FIRST: Version = Version(6);
+    /// A replacement swaps two voters at once: [`Swap`](crate::range::Swap) in orders, entries and descriptors.
+    pub const JOINT_CONSENSUS: Version = Version(7);
 }
 
 impl Versions {
     /// What this binary speaks.
-    pub const BINARY: Versions = Versions { oldest: Version::FIRST, newest: Version::FIRST };
+    pub const BINARY: Versions = Versions { oldest: Version::FIRST, newest: Version::JOINT_CONSENSUS };
 
     /// Returns, in one line for people, why a binary of these versions cannot work with `what`, which is at `version`.
     pub fn objection(self, what: impl fmt::Display, version: Version) -> Option<String> {

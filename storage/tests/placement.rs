@@ -16,10 +16,11 @@ use base::{Monotonic, NodeId, RangeId, Rng, Span};
 use bytes::Bytes;
 use goldenscript::{Command, Context, Runner};
 use storage::{
-    Descriptor, Locality, MemberState, Policies, Policy,
+    Descriptor, Locality, MemberState, Policies, Policy, Version, Versions,
     map::ClusterMap,
     placement::{
-        Health, Intent, Known, MOVES_PER_NODE, NodeView, Order, RangeView, Shares, Survey, View, Weight, placement,
+        Health, Intent, Known, MOVES_PER_NODE, NodeView, Order, RangeView, Shares, Step, Survey, View, Weight,
+        placement,
     },
     range::{Change, Learner, SYSTEM_RANGE, admin},
 };
@@ -34,7 +35,7 @@ fn run(path: &Path) {
 #[test]
 fn orders_end_in_any_cluster_and_no_wish_costs_a_copy() {
     for seed in 0..150 {
-        let mut script = Script::random(&mut Rng::new(seed));
+        let mut script = Script { is_old: seed % 3 == 0, ..Script::random(&mut Rng::new(seed)) };
         script.settle();
         for range in script.ranges.values().map(|range| &range.descriptor) {
             let policy = script.policies.at(&range.span.start);
@@ -67,7 +68,8 @@ fn a_survey_heals_a_map_that_is_larger_than_a_round() {
         let now = Monotonic::default() + Duration::from_millis(200) * round;
         let orders = survey.round(&map, &nodes, &Policies::default(), now);
         quiet_rounds = if orders.is_empty() { quiet_rounds + 1 } else { 0 };
-        let changed: Vec<Descriptor> = orders.iter().map(|(range, order)| moved(range, order)).collect();
+        let changed: Vec<Descriptor> =
+            orders.iter().map(|(range, order)| moved(range, order, Versions::BINARY.newest)).collect();
         for range in changed {
             let leader = range.replicas.iter().copied().find(|node| *node != dead);
             map.put(range, leader);
@@ -89,6 +91,8 @@ struct Script {
     ranges: BTreeMap<RangeId, Range>,
     policies: Policies,
     places_leaders: bool,
+    /// The cluster is at a version without joint consensus.
+    is_old: bool,
 }
 
 struct Range {
@@ -185,8 +189,15 @@ impl Script {
         let child = RangeId(self.ranges.keys().last().map_or(0, |last| last.0) + 1);
         let range = self.ranges.get_mut(&id).expect("a known range");
         match order {
-            Order::Add(intent) => (range.descriptor, range.intent) = (moved(&range.descriptor, &order), Some(intent)),
-            Order::Remove(_) => (range.descriptor, range.intent) = (moved(&range.descriptor, &order), None),
+            Order::Add(_) | Order::Remove(_) => {
+                let version = if self.is_old { Version::FIRST } else { Versions::BINARY.newest };
+                range.descriptor = moved(&range.descriptor, &order, version);
+                // As in the survey: it is kept until a voter has left.
+                range.intent = match order {
+                    Order::Add(intent) if intent.step().at(version) == Step::Onto(intent.onto) => Some(intent),
+                    _ => None,
+                };
+            }
             Order::Lead(heir) => range.leader = heir,
             Order::Split(key) => {
                 let (left, right) = admin::split(&range.descriptor, &key, child).expect("a key inside");
@@ -291,14 +302,26 @@ fn descriptor(id: RangeId, replicas: Vec<NodeId>) -> Descriptor {
     Descriptor { id, epoch: 1, span: Span::new(start, key(id.0 * 10 + 10)), replicas, learner: None }
 }
 
-/// The range after the two changes of an order to add or to remove.
-fn moved(range: &Descriptor, order: &Order) -> Descriptor {
-    let [first, second] = match *order {
-        Order::Add(Intent { onto: node, .. }) => [Change::Add(node), Change::Promote(node)],
-        Order::Remove(node) => [Change::Demote(node), Change::Remove(node)],
+/// The range after all changes of an order to add or to remove, in a cluster of this version.
+fn moved(range: &Descriptor, order: &Order, version: Version) -> Descriptor {
+    let step = match *order {
+        Order::Add(intent) => intent.step().at(version),
+        Order::Remove(node) => Step::Off(node),
         _ => panic!("{order:?} is no move"),
     };
-    range.changed(first).and_then(|range| range.changed(second)).expect("a move that fits")
+    let changes = match step {
+        Step::Onto(node) => vec![Change::Add(node), Change::Promote(node)],
+        Step::Off(node) => vec![Change::Demote(node), Change::Remove(node)],
+        Step::Replace(swap) => {
+            vec![
+                Change::AddFor(swap),
+                Change::EnterJoint(swap),
+                Change::LeaveJoint(swap),
+                Change::Remove(swap.outgoing),
+            ]
+        }
+    };
+    changes.into_iter().try_fold(range.clone(), |range, change| range.changed(change)).expect("a move that fits")
 }
 
 fn show((range, order): &(RangeId, Order)) -> String {

@@ -1,6 +1,6 @@
 //! Golden scripts of a small cluster (`scripts/range`): three stores with one-millisecond networks and disks.
 //!
-//! - `nodes 1`: begins anew with so many; `closing`: begins anew, and leaders close timestamps; `run MS`: lets time pass
+//! - `nodes 1 [VERSIONS]`: begins anew with so many, which speak these; `closing`: begins anew, and leaders close timestamps; `run MS`: lets time pass
 //! - `append KEY ITEM`, `get KEY`, `await KEY`, `fill KEY BYTES`, `stamp`, `fence open|close ID`, `split KEY`, `transfer rN nN`, `lookup KEY`:
 //!   sends a request to the node of the prefix (`n1: get a`) and prints its answer; without an answer after `within=MS`
 //!   (default 100) prints `…`, and the answer comes with a later command
@@ -10,6 +10,8 @@
 //! - `crash nN`, `start nN`, `wipe nN`, `pause nN MS`, `isolate nN`, `cut nA nB`, `heal`: faults; `stopping nN`: announces a stop
 //! - `join nN`, `drain nN`, `decommission nN`, `recommission nN`: changes of the members, which start a node that has joined;
 //!   `replicas`: the members, and who holds and leads each range
+//! - `zone nN NAME`: where a node stands from its next start on; `until voting nN`: lets time pass until a leader counts its vote;
+//!   `moves MS`: lets time pass, and prints each configuration that a leader has meanwhile
 //! - `unsplit KEY`: a request; `until frozen`: lets time pass until a range is; `load key|sequence|spread MS`: 80 writes a second
 //! - `ranges`: what their leaders say of them; `compare`: whether all copies are equal, and no node has other keys
 //! - `check rN`: a request; `checks`: the last check of each range, and the ERROR lines since; `corrupt nN KEY`: a fault;
@@ -24,9 +26,10 @@ use base::{NodeId, RangeId, Span, Timestamp};
 use bytes::Bytes;
 use goldenscript::{Command, Context, Runner};
 use storage::{
-    Descriptor, FenceOp, MemberChange, Members, Version,
+    Descriptor, FenceOp, MemberChange, Members, Version, Versions,
     check::CheckReport,
     message::{ClientId, RequestBody, ResponseBody},
+    range::Learner,
     store::audit,
 };
 use test_each_file::test_each_path;
@@ -39,7 +42,7 @@ use crate::world::{
 test_each_path! { in "./storage/tests/scripts/range" as scripts => run }
 
 fn run(path: &Path) {
-    goldenscript::run(&mut Script::new(3, None), path).expect("golden script");
+    goldenscript::run(&mut Script::new(3, None, None), path).expect("golden script");
 }
 
 struct Script {
@@ -53,8 +56,9 @@ struct Script {
 
 impl Script {
     /// Without `close_after` nothing happens while nobody asks for anything.
-    fn new(nodes: u64, close_after: Option<Duration>) -> Script {
+    fn new(nodes: u64, versions: Option<Versions>, close_after: Option<Duration>) -> Script {
         let mut world = World::new(1, nodes, |options| {
+            options.versions = versions.unwrap_or(options.versions);
             options.close_after = close_after;
             options.spread_leaders = false;
             options.log_bytes_max = 4 << 10;
@@ -135,8 +139,15 @@ impl Script {
 
     fn fault(&mut self, name: &str, args: &[String]) -> Result<(), Box<dyn Error>> {
         match name {
-            "nodes" => *self = Script::new(args.first().ok_or("how many?")?.parse()?, None),
-            "closing" => *self = Script::new(3, Some(Duration::from_secs(3))),
+            "nodes" => {
+                let versions = args.get(1).map(|versions| versions.parse()).transpose()?;
+                *self = Script::new(args.first().ok_or("how many?")?.parse()?, versions, None);
+            }
+            "zone" => {
+                let locality = format!("zone={}", args.get(1).ok_or("which zone?")?).parse()?;
+                self.world.localities.insert(node(args.first())?, locality);
+            }
+            "closing" => *self = Script::new(3, None, Some(Duration::from_secs(3))),
             "run" => self.world.run(Duration::from_millis(args.first().ok_or("how long?")?.parse()?)),
             "crash" => self.world.crash(node(args.first())?),
             "stopping" => self.world.announce_stop(node(args.first())?),
@@ -157,6 +168,11 @@ impl Script {
             "corrupt" => self.world.corrupt(node(args.first())?, args.get(1).ok_or("which key?")?.as_bytes()),
             "heal" => self.world.heal(),
             "load" => self.load(args.first().ok_or("which?")?, args.get(1).ok_or("how long?")?.parse()?),
+            "until" if args.first().is_some_and(|what| what == "voting") => {
+                let voter = NodeId(node(args.get(1))?);
+                let votes = |world: &World| led(world).iter().any(|(_, range)| range.is_voter(voter));
+                self.world.run_until(Duration::from_secs(60), votes).then_some(()).ok_or("it does not vote")?;
+            }
             "until" => {
                 let is_frozen = |world: &World| {
                     world.holders().values().flat_map(|holder| &holder.replicas).any(|replica| replica.is_frozen)
@@ -296,6 +312,21 @@ impl Script {
         format!("{}\n{}", show_members(&self.world.members), rows.collect::<String>())
     }
 
+    fn moves(&mut self, millis: u64) -> String {
+        let mut lines: Vec<String> = Vec::new();
+        self.world.run_until(Duration::from_millis(millis), |world| {
+            for line in led(world).iter().map(|(leader, range)| show_configuration(*leader, range)) {
+                if !lines.contains(&line) {
+                    lines.push(line);
+                }
+            }
+            false
+        });
+        // By range, and for each in the order of time.
+        lines.sort_by_key(|line| line.split(' ').next().map(str::to_owned));
+        lines.join("\n")
+    }
+
     fn versions(&mut self) -> String {
         let mut lines = std::mem::take(&mut self.world.outdated);
         for (id, node) in &self.world.nodes {
@@ -358,6 +389,7 @@ impl Runner for Script {
             "status" => return Ok(self.status()),
             "versions" => return Ok(self.versions()),
             "replicas" => return Ok(self.replicas()),
+            "moves" => return Ok(self.moves(words.first().ok_or("how long?")?.parse()?)),
             "ranges" => return Ok(self.ranges()),
             "compare" => return Ok(audit::divergence(&self.world.holders())?.unwrap_or("all copies are equal".into())),
             "checks" => return Ok(self.checks()),
@@ -396,6 +428,27 @@ fn node(name: Option<&String>) -> Result<u64, Box<dyn Error>> {
 
 fn show_descriptor(descriptor: &Descriptor) -> String {
     format!("{} epoch {} {:?}", descriptor.id, descriptor.epoch, descriptor.span)
+}
+
+/// The leaders, with their descriptors.
+fn led(world: &World) -> Vec<(NodeId, Descriptor)> {
+    let of_node = |(node, holder): (NodeId, audit::Holder<'_>)| {
+        let led = holder.replicas.into_iter().filter(|replica| replica.is_leader);
+        led.filter_map(move |replica| Some((node, replica.descriptor?)))
+    };
+    world.holders().into_iter().flat_map(of_node).collect()
+}
+
+fn show_configuration(leader: NodeId, range: &Descriptor) -> String {
+    let electorates = range.electorates().map(|voters| format!("[{}]", list(voters.iter().map(NodeId::to_string))));
+    let learner = match range.learner {
+        Some(Learner::Joining(node)) => format!(", {node} joins"),
+        Some(Learner::Leaving(node)) => format!(", {node} leaves"),
+        Some(Learner::Replacing(swap)) => format!(", {} joins for {}", swap.incoming, swap.outgoing),
+        Some(Learner::Joint(_)) | None => String::new(),
+    };
+    let voters = electorates.collect::<Vec<_>>().join(" jointly with ");
+    format!("{} epoch {}, led by {leader}: {voters}{learner}", range.id, range.epoch)
 }
 
 fn show_check(report: &CheckReport) -> String {

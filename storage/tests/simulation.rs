@@ -9,7 +9,10 @@ mod policies;
 mod splits;
 mod upgrades;
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 use base::{RangeId, Rng};
 use bytes::Bytes;
@@ -119,6 +122,12 @@ fn finds(faults: Faults) {
     assert!(found.is_some(), "{faults:?} stayed hidden");
 }
 
+/// The runs must have met joint configurations, unless a single seed is replayed.
+fn assert_swapped(joints: usize) {
+    println!("{joints} joint configurations");
+    assert!(joints > 0 || std::env::var_os("LOCUS_SEED").is_some(), "no range had a joint configuration");
+}
+
 /// `LOCUS_SEED` replays one; `LOCUS_SEEDS` runs more.
 fn seeds(count: u64) -> std::ops::RangeInclusive<u64> {
     let number = |name| std::env::var(name).ok().and_then(|value| value.parse::<u64>().ok());
@@ -131,6 +140,8 @@ fn seeds(count: u64) -> std::ops::RangeInclusive<u64> {
 struct Outcome {
     problems: Vec<String>,
     acknowledged: u64,
+    /// Joint configurations that were seen.
+    joints: usize,
     trace: u64,
     /// Of the nodes that run at the end.
     counters: Vec<BTreeMap<&'static str, u64>>,
@@ -162,7 +173,8 @@ fn play(mut run: Run, nemesis: fn(&mut Run), repair: fn(&mut Run)) -> Outcome {
     repair(&mut run);
     run.finish();
     let counters = run.world.nodes.values().filter_map(|node| Some(node.store.as_ref()?.counters().clone())).collect();
-    Outcome { problems: run.problems, acknowledged: run.acknowledged, trace: run.world.trace, counters }
+    let Run { problems, acknowledged, joints, world, .. } = run;
+    Outcome { problems, acknowledged, joints: joints.len(), trace: world.trace, counters }
 }
 
 /// Isolation, healing, pauses, weather, transfers, splits, and all nodes without power: see [`Run::nemesis`].
@@ -184,6 +196,8 @@ struct Run {
     acknowledged: u64,
     finishing: bool,
     elections: Elections,
+    /// The ranges and epochs that were seen with a joint configuration.
+    joints: BTreeSet<(RangeId, u64)>,
     /// The node whose machine is gone for good.
     lost: Option<u64>,
 }
@@ -223,6 +237,7 @@ impl Run {
         let liking = *rng.pick(&LIKINGS).expect("not empty");
         let mut world = World::new(seed, founders, |options| {
             options.faults = faults;
+            options.versions = audit::RELEASES[seed as usize % audit::RELEASES.len()];
             options.dead_after = Duration::from_secs(3);
             options.sleep_after = Some(Duration::from_millis(100));
             if small_log {
@@ -248,6 +263,7 @@ impl Run {
             acknowledged: 0,
             finishing: false,
             elections: Elections::default(),
+            joints: BTreeSet::new(),
             lost: None,
         }
     }
@@ -259,6 +275,9 @@ impl Run {
         for (id, node) in &self.world.nodes {
             for replica in node.store.iter().flat_map(|store| store.status()) {
                 self.world.fatal.extend(self.elections.observe(storage_node(*id), &replica));
+                self.world.fatal.extend(audit::premature(&self.world.members, &replica));
+                let joint = replica.descriptor.filter(|range| range.joint().is_some());
+                self.joints.extend(joint.map(|range| (range.id, range.epoch)));
             }
         }
     }

@@ -1,7 +1,7 @@
 //! Every process of a cluster is upgraded under writes, one after the other.
 //!
-//! `LOCUS_PREVIOUS=path` names the binary of the previous release. No release before version 6 can run beside another, so without it
-//! both releases are this binary, which for the newer one is told that it speaks one version more. No format differs then.
+//! `LOCUS_PREVIOUS=path` names the binary of the previous release. Without it that is this binary, told that it speaks one version
+//! less: it then writes only the old formats, though it could read the new ones.
 
 use std::{
     cell::{Cell, RefCell},
@@ -33,7 +33,7 @@ enum Release {
 impl Release {
     fn command(self) -> Command {
         let previous = std::env::var_os("LOCUS_PREVIOUS");
-        let is_pretended = previous.is_none() && self == Release::Next;
+        let is_pretended = previous.is_none() && self == Release::Previous;
         let mut command = Command::new(previous.filter(|_| self == Release::Previous).unwrap_or_else(|| LOCUS.into()));
         if is_pretended {
             command.arg(format!("--speak-versions={}-{}", Versions::BINARY.oldest, self.newest()));
@@ -43,8 +43,7 @@ impl Release {
 
     /// Each release speaks one version more than the one before.
     fn newest(self) -> u16 {
-        let next = Versions::BINARY.newest.0 + u16::from(std::env::var_os("LOCUS_PREVIOUS").is_none());
-        next - u16::from(self == Release::Previous)
+        Versions::BINARY.newest.0 - u16::from(self == Release::Previous)
     }
 }
 

@@ -32,10 +32,10 @@ pub use command::{
     Change, Command, Expected, HistoryScan, LockMode, Pushdown, RowSink, SpanMode, Verdict, WaitEdge, WaitPolicy,
 };
 pub use error::{Error, Result, RetryReason};
+/// And what it needs to show and change who holds the ranges.
+pub use storage::MemberChange;
 /// What the layer above sees of the cluster besides transactions: fences, and the views of ranges and nodes.
 pub use storage::{
     BUCKET_MS, Cluster, Duplicate, EventKind, FenceOp, Heat, Hot, Locality, Metric, NodeEvent, NodeStatus, PeerView,
     Policies, Policy, RangeStatus, ReplicaView, Stamp, Version, check::Finding,
 };
-/// And what it needs to show and change who holds the ranges.
-pub use storage::{MemberChange, range::Learner};

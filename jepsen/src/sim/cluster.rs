@@ -5,8 +5,9 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use base::{NodeId, Rng};
 use sql::Database;
 use storage::{
+    Versions,
     router::{Router, RouterOptions},
-    store::{self, Joined},
+    store::{self, Joined, audit},
 };
 use txn::TxnClient;
 
@@ -74,7 +75,8 @@ impl Cluster {
         let ids: Vec<NodeId> = (1..=NODES).map(NodeId).collect();
         let close_after = CLOSE_AFTER[rng.below(2) as usize];
         let early_write_bytes = EARLY_WRITE_BYTES[rng.clone().below(3) as usize];
-        let node = |id: &NodeId| node(founder(*id, &ids), options.planted, close_after, rng);
+        let versions = audit::RELEASES[rng.clone().split().below(audit::RELEASES.len() as u64) as usize];
+        let node = |id: &NodeId| node(founder(*id, &ids, versions), options.planted, close_after, rng);
         let nodes = ids.iter().map(node).collect();
         let tick = store::Options::new(ids[0], ids.clone()).tick;
         let mut world = World::new(nodes, tick, Network::new(rng.split()), Trace::new(options.keep_trace));
@@ -203,8 +205,8 @@ fn addresses() -> BTreeMap<NodeId, String> {
     (1..=NODES).map(NodeId).map(|id| (id, id.to_string())).collect()
 }
 
-fn founder(id: NodeId, ids: &[NodeId]) -> store::Options {
-    store::Options { addresses: addresses(), ..store::Options::new(id, ids.to_vec()) }
+fn founder(id: NodeId, ids: &[NodeId], versions: Versions) -> store::Options {
+    store::Options { addresses: addresses(), versions, ..store::Options::new(id, ids.to_vec()) }
 }
 
 fn node(mut options: store::Options, planted: Option<Planted>, close_after: Duration, rng: &mut Rng) -> SimNode {

@@ -8,6 +8,7 @@ use storage::{
     Descriptor, MemberChange, MemberState,
     members::COPIES,
     placement::{Move, Step},
+    store::audit,
 };
 
 use super::{cluster::Cluster, nemesis::settle, network::Endpoint};
@@ -95,11 +96,8 @@ fn storm(cluster: &mut Cluster, rng: &mut Rng) {
         let end = clock.now() + PATIENCE;
         while clock.now() < end {
             for status in storage::Cluster::ranges(&operator, clock.now() + ROUND).await.unwrap_or_default() {
-                let (range, node) = (status.descriptor, NodeId(rng.between(1, nodes)));
-                let step = if range.is_held_by(node) { Step::Off(node) } else { Step::Onto(node) };
-                let _ = operator
-                    .begin_move(Move { range: range.id, epoch: range.epoch, step }, end.min(clock.now() + ROUND))
-                    .await;
+                let order = audit::stir(&status.descriptor, NodeId(rng.between(1, nodes)));
+                let _ = operator.begin_move(order, end.min(clock.now() + ROUND)).await;
             }
             clock.sleep(ROUND).await;
         }
@@ -133,13 +131,13 @@ fn strand(cluster: &mut Cluster, rng: &mut Rng) {
     cluster.world.network.heal();
 }
 
-fn let_pass(cluster: &mut Cluster, duration: Duration) {
+pub(super) fn let_pass(cluster: &mut Cluster, duration: Duration) {
     let until = cluster.world.now() + duration;
     cluster.world.run_until(until, || false);
 }
 
 /// The newest descriptors of the ranges that have a leader.
-fn ranges(cluster: &Cluster) -> Vec<Descriptor> {
+pub(super) fn ranges(cluster: &Cluster) -> Vec<Descriptor> {
     let replicas = cluster.world.holders().into_values().flat_map(|holder| holder.replicas);
     let mut ranges: Vec<Descriptor> =
         replicas.filter(|replica| replica.is_leader).filter_map(|replica| replica.descriptor).collect();

@@ -2,6 +2,7 @@
 
 mod archive;
 mod backups;
+mod ballots;
 pub mod cluster;
 pub mod executor;
 pub mod gateways;

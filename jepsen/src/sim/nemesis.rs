@@ -6,6 +6,7 @@ use base::{Monotonic, NodeId, Rng, Runtime};
 use storage::Version;
 
 use super::{
+    ballots,
     cluster::{Cluster, GATEWAYS},
     membership, merges,
     network::{Endpoint, Weather},
@@ -171,6 +172,7 @@ impl Nemesis {
             }
             Fault::Split | Fault::TransferLeader => self.move_ranges(cluster, fault, node),
             Fault::MergeStorm => merges::storm(cluster, self.rng.split()),
+            Fault::SecondBallot => ballots::hold_twice(cluster, &mut self.rng),
             Fault::OldCopy => self.forget(cluster, Harm::OldCopy, node),
             Fault::LostLogEnd => self.forget(cluster, Harm::LostLogEnd, node),
             Fault::LostDisk => self.forget(cluster, Harm::LostDisk, node),

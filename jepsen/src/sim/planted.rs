@@ -19,6 +19,8 @@ pub enum Planted {
     DropSavepointUndo,
     /// SQL: a block is run again though its client was told of an error in it.
     ForgetErrors,
+    /// Storage: a restarted replica has forgotten its vote.
+    ForgetVote,
     /// Transactions: a commit does not look for newer versions than it has seen.
     IgnoreConflicts,
     /// Backups: garbage is collected whoever still needs it.
@@ -62,7 +64,7 @@ pub enum Planted {
 }
 
 impl Planted {
-    pub const ALL: [Planted; 28] = [
+    pub const ALL: [Planted; 29] = [
         Planted::AckBeforeFsync,
         Planted::AckBeforeQuorum,
         Planted::ApplyTwice,
@@ -71,6 +73,7 @@ impl Planted {
         Planted::DecideBelowReads,
         Planted::DropSavepointUndo,
         Planted::ForgetErrors,
+        Planted::ForgetVote,
         Planted::IgnoreConflicts,
         Planted::IgnoreHolds,
         Planted::IgnoreTimestampCache,
@@ -104,6 +107,7 @@ impl Planted {
             Planted::DecideBelowReads => "decide-below-reads",
             Planted::DropSavepointUndo => "drop-savepoint-undo",
             Planted::ForgetErrors => "forget-errors",
+            Planted::ForgetVote => "forget-vote",
             Planted::IgnoreConflicts => "ignore-conflicts",
             Planted::IgnoreHolds => "ignore-holds",
             Planted::IgnoreTimestampCache => "ignore-timestamp-cache",
@@ -145,6 +149,7 @@ impl Planted {
             raise_at_once: false,
             stale_configuration: is(Planted::StaleConfiguration),
             trust_own_memory: is(Planted::TrustOwnMemory),
+            forget_vote: is(Planted::ForgetVote),
             check_replays: false,
         }
     }

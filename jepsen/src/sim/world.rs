@@ -7,7 +7,7 @@ use bytes::Bytes;
 use futures::channel::oneshot;
 use parking_lot::Mutex;
 use storage::{
-    Members, Version,
+    ClusterVersion, Members, Version,
     job::{Done, Job},
     message::{ClientId, Effects, Event, Reply, Request, RequestBody, Response, ResponseBody},
     router::{CallError, NodeClient},
@@ -136,8 +136,10 @@ pub struct World {
 impl World {
     pub fn new(nodes: Vec<SimNode>, tick: Duration, network: Network, trace: Trace) -> World {
         let founders: Vec<NodeId> = nodes.iter().map(|node| node.id).collect();
+        let mut members = Members::founding(&founders, &BTreeMap::new());
+        members.cluster_version = ClusterVersion::at(nodes[0].versions().oldest);
         World {
-            members: Members::founding(&founders, &BTreeMap::new()),
+            members,
             elections: Elections::default(),
             executor: Executor::new(),
             network,
@@ -337,7 +339,10 @@ impl World {
     /// Checks a node's replicas against Raft's promises, and tells the members to the gateways that it reaches.
     fn audit(&mut self, id: NodeId) {
         let node = &self.nodes[&id];
-        self.fatal.extend(node.status().iter().filter_map(|replica| self.elections.observe(id, replica)));
+        for replica in node.status() {
+            self.fatal
+                .extend(self.elections.observe(id, &replica).or_else(|| audit::premature(&self.members, &replica)));
+        }
         self.fatal.extend(audit::outrun(&self.members, id, node.versions()));
         let Some(members) = node.members().filter(|members| members.version > 0) else { return };
         let told = &mut self.calls.lock().members;

@@ -167,7 +167,7 @@ impl SystemViews {
         for range in client.cluster.ranges(deadline).await.map_err(txn::Error::from)? {
             let span = &range.descriptor.span;
             let (table, index) = self.names_at(&span.start);
-            let replicas = range.descriptor.replicas.iter().map(|node| int8(node.0 as i64)).collect();
+            let replicas = range.descriptor.voters().map(|node| int8(node.0 as i64)).collect();
             output.row([
                 ("range_id", int8(range.descriptor.id.0 as i64)),
                 ("epoch", int8(range.descriptor.epoch as i64)),

@@ -139,7 +139,7 @@ impl SystemViews {
                 let range = ranges.get(&replica.range.0);
                 let followers = range.map(|range| &range.followers[..]).unwrap_or_default();
                 let matched = followers.iter().find(|known| known.node == node.id).map(|known| known.matched_index);
-                let votes = range.is_none_or(|range| range.descriptor.replicas.contains(&node.id));
+                let votes = range.is_none_or(|range| range.descriptor.is_voter(node.id));
                 output.row([
                     ("range_id", count(replica.range.0)),
                     ("node_id", count(node.id.0)),

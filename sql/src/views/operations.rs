@@ -3,7 +3,6 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use base::NodeId;
-use txn::Learner;
 
 use super::{
     Output, SystemViews, flag, int4,
@@ -44,11 +43,8 @@ pub(super) async fn members(views: &SystemViews, output: &mut Output<'_>) -> Res
 
 pub(super) async fn moves(views: &SystemViews, output: &mut Output<'_>) -> Result<()> {
     for range in views.range_statuses().await? {
-        let (node, direction) = match range.descriptor.learner {
-            Some(Learner::Joining(node)) => (node, "joining"),
-            Some(Learner::Leaving(node)) => (node, "leaving"),
-            None => continue,
-        };
+        let Some(learner) = range.descriptor.learner else { continue };
+        let (node, direction) = (learner.node(), if learner.joining().is_some() { "joining" } else { "leaving" });
         let (table, index) = views.names_at(&range.descriptor.span.start);
         let follower = range.followers.iter().find(|follower| follower.node == node);
         let behind = follower.map(|follower| range.applied_index.saturating_sub(follower.matched_index));

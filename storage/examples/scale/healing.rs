@@ -7,7 +7,7 @@ use bytes::Bytes;
 use storage::{
     Descriptor, MemberState, Policies,
     map::ClusterMap,
-    placement::{Health, Intent, NodeView, Order, Survey},
+    placement::{Health, Intent, NodeView, Order, Step, Survey},
     range::{Change, SYSTEM_RANGE},
 };
 
@@ -150,14 +150,18 @@ impl Model {
     fn obey(&mut self, start: Bytes, order: Order) {
         let (range, leader) = self.range(&start);
         match order {
-            Order::Add(Intent { onto: node, .. }) => {
+            Order::Add(intent @ Intent { onto: node, .. }) => {
                 let free = [self.sending.get(&leader), self.receiving.get(&node)].into_iter().flatten().copied();
                 let arrives_at = free.fold(self.now + ROUND, Monotonic::max) + self.snapshot_takes;
                 self.sending.insert(leader, arrives_at);
                 self.receiving.insert(node, arrives_at);
                 self.costs.snapshots += 1;
-                self.change(&start, Change::Add(node));
-                self.endings.insert((arrives_at + ROUND, start), Change::Promote(node));
+                let (first, second) = match intent.step() {
+                    Step::Replace(swap) => (Change::AddFor(swap), Change::EnterJoint(swap)),
+                    _ => (Change::Add(node), Change::Promote(node)),
+                };
+                self.change(&start, first);
+                self.endings.insert((arrives_at + ROUND, start), second);
             }
             Order::Remove(node) if node == leader => {
                 let is_heir = |heir: &NodeId| *heir != node && self.nodes[heir].health == Health::Live;
@@ -178,8 +182,14 @@ impl Model {
 
     fn end_moves(&mut self, until: Monotonic) {
         while let Some(ending) = self.endings.first_entry().filter(|ending| ending.key().0 <= until) {
-            let ((_, start), change) = ending.remove_entry();
+            let ((at, start), change) = ending.remove_entry();
             self.change(&start, change);
+            let next = match change {
+                Change::EnterJoint(swap) => Some(Change::LeaveJoint(swap)),
+                Change::LeaveJoint(swap) => Some(Change::Remove(swap.outgoing)),
+                _ => None,
+            };
+            self.endings.extend(next.map(|next| ((at + ROUND, start), next)));
             if matches!(change, Change::Remove(node) if self.nodes[&node].health == Health::Dead) {
                 self.replicas_lost = self.replicas_lost.saturating_sub(1);
             }
@@ -188,7 +198,12 @@ impl Model {
 
     fn change(&mut self, start: &Bytes, change: Change) {
         self.costs.map_changes += 1;
-        self.map.put(self.range(start).0.changed(change).expect("a change that fits"), None);
+        let (range, leader) = self.range(start);
+        let range = range.changed(change).expect("a change that fits");
+        // An outgoing leader hands over.
+        let heir = range.joint().filter(|swap| swap.outgoing == leader).map(|swap| swap.incoming);
+        self.costs.map_changes += u64::from(heir.is_some());
+        self.map.put(range, heir);
     }
 
     fn range(&self, start: &Bytes) -> (Descriptor, NodeId) {

@@ -1,7 +1,8 @@
 //! The rules that add and remove replicas.
 //!
-//! A move is two orders: a node gets a replica, and later `trim` chooses the one that leaves. Among voters that suit equally it keeps
-//! to the [`Intent`] of the first: the sums of the nodes then hold the halves of other moves, and choosing by them can go round in circles.
+//! A move is one order, which swaps two voters. Where the range only promotes the new one (`range::membership`, `Step::at`),
+//! `trim` later chooses the one that leaves. Among voters that suit equally it keeps
+//! to the [`Intent`] of the first order: the sums of the nodes then hold the halves of other moves, and choosing by them can go round in circles.
 
 use base::NodeId;
 
@@ -10,7 +11,7 @@ use super::{
     plan::{Case, MOVES_PER_NODE, Node, Plan},
     weight::Pressure,
 };
-use crate::{locality::TIERS_MAX, range::Learner};
+use crate::locality::TIERS_MAX;
 
 /// How badly a node suits a range; the less the better, in the order of the fields. It goes before balance: a zone with one node
 /// holds a copy of everything, however many nodes the other zones have.
@@ -24,8 +25,8 @@ struct Misfit {
 /// Counts a move that is under way as ended.
 pub(super) fn foresee(plan: &mut Plan<'_>, case: &Case<'_>) {
     match case.descriptor.learner {
-        Some(Learner::Joining(node)) => _ = count_sending(plan, case, node),
-        Some(Learner::Leaving(node)) => relieve(plan, case, node),
+        Some(learner) if learner.joining().is_some() => _ = count_sending(plan, case, learner.node()),
+        Some(learner) => relieve(plan, case, learner.node()),
         None => {}
     }
 }

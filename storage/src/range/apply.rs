@@ -73,7 +73,7 @@ impl Proposal {
     /// The epoch from which an entry gives `node` a replica, if it is such an entry.
     pub(super) fn adds(entry: &Entry, node: NodeId) -> Option<u64> {
         let proposal = Proposal::decode(&entry.context).ok()?;
-        (proposal.body == Body::Change(Change::Add(node))).then_some(proposal.epoch + 1)
+        matches!(proposal.body, Body::Change(change) if change.added() == Some(node)).then_some(proposal.epoch + 1)
     }
 
     pub fn decode(bytes: &[u8]) -> Result<Proposal> {
@@ -236,6 +236,6 @@ impl Replica {
         cx.out.upcalls.push_back(Upcall::Changed { range: self.id, change, epoch });
         self.raft.broadcast_commit();
         // Proposed by an earlier leader, and committed by this one.
-        if change == Change::Demote(cx.options.node) { self.step_down(cx) } else { self.resume(cx) }
+        if change.demoted() == Some(cx.options.node) { self.step_down(cx) } else { self.resume(cx) }
     }
 }

@@ -3,7 +3,7 @@
 use base::{Monotonic, NodeId};
 use bytes::Bytes;
 use protobuf::Message as _;
-use raft::eraftpb::{EntryType, Message, MessageType};
+use raft::eraftpb::{Message, MessageType};
 
 use crate::{
     error::Result,
@@ -165,9 +165,9 @@ impl Replica {
         let (range, term) = (self.id, self.term());
         self.step_down(cx)?;
         cx.out.count("leaders_resigned");
-        let voters = self.descriptor().into_iter().flat_map(|descriptor| &descriptor.replicas);
-        for voter in voters.filter(|voter| **voter != cx.options.node) {
-            cx.out.messages.push((*voter, PeerMessage::Resigned { range, term, stands_again }));
+        let voters = self.descriptor().into_iter().flat_map(Descriptor::voters);
+        for voter in voters.filter(|voter| *voter != cx.options.node) {
+            cx.out.messages.push((voter, PeerMessage::Resigned { range, term, stands_again }));
         }
         Ok(())
     }
@@ -211,10 +211,9 @@ fn parse(bytes: &Bytes, from: NodeId, to: NodeId) -> Option<Message> {
             | MessageType::MsgTimeoutNow
     );
     let addressed = message.from == from.0 && message.to == to.0 && message.term > 0;
-    let in_order = message.entries.iter().zip(1..).all(|(entry, offset)| {
-        matches!(entry.get_entry_type(), EntryType::EntryNormal | EntryType::EntryConfChange)
-            && Some(entry.index) == message.index.checked_add(offset)
-            && entry.term <= message.term
-    });
+    let in_order =
+        message.entries.iter().zip(1..).all(|(entry, offset)| {
+            Some(entry.index) == message.index.checked_add(offset) && entry.term <= message.term
+        });
     (known && addressed && in_order && message.snapshot.is_none() && message.request_snapshot == 0).then_some(message)
 }

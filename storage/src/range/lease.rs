@@ -17,6 +17,8 @@ use std::{collections::BTreeMap, time::Duration};
 
 use base::{Monotonic, NodeId};
 
+use crate::range::Descriptor;
+
 /// The leader's side. One per term of leadership.
 #[derive(Debug, Default)]
 pub struct Lease {
@@ -40,19 +42,18 @@ impl Lease {
         self.forfeited
     }
 
-    /// The moment at which the lease ends; `None` when there is none.
-    pub fn valid_until(&self, me: NodeId, voters: &[NodeId], now: Monotonic, duration: Duration) -> Option<Monotonic> {
-        if self.forfeited {
-            return None;
-        }
-        let mut stamps: Vec<Option<Monotonic>> = voters
-            .iter()
-            .map(|node| if *node == me { Some(now) } else { self.acknowledged.get(node).copied() })
-            .collect();
-        stamps.sort_unstable_by(|a, b| b.cmp(a));
-        let quorum = voters.len() / 2 + 1;
-        let end = stamps.get(quorum - 1).copied().flatten()? + duration;
-        (now < end).then_some(end)
+    /// The moment at which the lease ends; `None` when there is none. It rests on both halves of a joint configuration.
+    pub fn valid_until(&self, me: NodeId, range: &Descriptor, now: Monotonic, duration: Duration) -> Option<Monotonic> {
+        let heard_by_majority = |voters: &[NodeId]| {
+            let mut stamps: Vec<Option<Monotonic>> = voters
+                .iter()
+                .map(|node| if *node == me { Some(now) } else { self.acknowledged.get(node).copied() })
+                .collect();
+            stamps.sort_unstable_by(|a, b| b.cmp(a));
+            stamps.get(voters.len() / 2).copied().flatten()
+        };
+        let end = range.electorates().map(|voters| heard_by_majority(&voters)).min().flatten()? + duration;
+        (now < end && !self.forfeited).then_some(end)
     }
 }
 
@@ -79,14 +80,19 @@ impl Echo {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::range::{Learner, Swap, admin::bootstrap};
 
     const LEASE: Duration = Duration::from_nanos(10);
 
+    fn on(nodes: &[u64]) -> Descriptor {
+        bootstrap(&nodes.iter().copied().map(NodeId).collect::<Vec<_>>())[1].clone()
+    }
+
     #[test]
     fn the_quorum_decides() {
-        let nodes = [NodeId(1), NodeId(2), NodeId(3)];
+        let range = on(&[1, 2, 3]);
         let mut lease = Lease::default();
-        let until = |lease: &Lease, now| lease.valid_until(NodeId(1), &nodes, Monotonic(now), LEASE).map(|end| end.0);
+        let until = |lease: &Lease, now| lease.valid_until(NodeId(1), &range, Monotonic(now), LEASE).map(|end| end.0);
         assert_eq!(until(&lease, 5), None, "nobody has answered");
         lease.acknowledge(NodeId(2), Monotonic(4));
         assert_eq!(until(&lease, 5), Some(14));
@@ -100,9 +106,24 @@ mod tests {
     }
 
     #[test]
+    fn the_slower_half_of_a_joint_configuration_decides() {
+        let swap = Swap { incoming: NodeId(4), outgoing: NodeId(3) };
+        let range = Descriptor { learner: Some(Learner::Joint(swap)), ..on(&[1, 2, 4]) };
+        let mut lease = Lease::default();
+        let mut until_after = |node, stamp| {
+            lease.acknowledge(NodeId(node), Monotonic(stamp));
+            lease.valid_until(NodeId(1), &range, Monotonic(9), LEASE).map(|end| end.0)
+        };
+        assert_eq!(until_after(4, 5), None, "only the new half");
+        assert_eq!(until_after(3, 3), Some(13));
+        assert_eq!(until_after(3, 7), Some(15));
+        assert_eq!(until_after(2, 8), Some(18));
+    }
+
+    #[test]
     fn alone_it_always_holds() {
         let lease = Lease::default();
-        assert_eq!(lease.valid_until(NodeId(1), &[NodeId(1)], Monotonic(7), LEASE), Some(Monotonic(17)));
+        assert_eq!(lease.valid_until(NodeId(1), &on(&[1]), Monotonic(7), LEASE), Some(Monotonic(17)));
     }
 
     #[test]

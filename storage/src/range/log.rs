@@ -15,7 +15,7 @@ use raft::{
 use crate::{
     error::{Error, Result},
     log::{HardState, LogState},
-    range::Descriptor,
+    range::{Descriptor, configuration::conf_state},
 };
 
 /// Where the log of every range begins: as if one entry of term 1 had been committed and truncated. So an initialised
@@ -67,8 +67,7 @@ impl Log {
     }
 
     pub fn set_configuration(&mut self, descriptor: &Descriptor) {
-        self.configuration.set_voters(descriptor.replicas.iter().map(|node| node.0).collect());
-        self.configuration.set_learners(descriptor.learner.iter().map(|learner| learner.node().0).collect());
+        self.configuration = conf_state(descriptor);
     }
 
     /// The entries after `index`.

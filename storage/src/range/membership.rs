@@ -6,7 +6,7 @@ use base::NodeId;
 
 use crate::{
     placement::Step,
-    range::{Change, Descriptor, Learner},
+    range::{Change, Descriptor, Learner, Swap},
 };
 
 /// What a leader knows of another replica of its range, or of a node that may get one.
@@ -23,7 +23,7 @@ pub struct Standing {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
     Propose(Change),
-    /// A leader does not demote itself: it hands over, and its heir gets the order again.
+    /// A leader does not demote itself: it hands over. Its heir gets the order again, or finds the joint configuration.
     HandOver(NodeId),
 }
 
@@ -36,32 +36,53 @@ pub fn begin(
     copies: usize,
     standing: impl Fn(NodeId) -> Standing,
 ) -> Option<Action> {
-    let works = |node| node == me || standing(node).works();
+    let add = |change: Change| {
+        let is_fit = change.added().is_some_and(|node| standing(node).is_fit());
+        range.changed(change).filter(|_| is_fit).map(|_| Action::Propose(change))
+    };
     match step {
-        Step::Onto(node) => {
-            let is_fit = standing(node).is_sound && standing(node).is_active;
-            range.changed(Change::Add(node)).filter(|_| is_fit).map(|_| Action::Propose(Change::Add(node)))
-        }
+        Step::Onto(node) => add(Change::Add(node)),
+        Step::Replace(swap) => add(Change::AddFor(swap)),
         Step::Off(node) => {
+            let works = |node| node == me || standing(node).works();
             let rest = range
                 .changed(Change::Demote(node))
                 .filter(|rest| rest.replicas.len() >= copies && rest.has_quorum(works))?;
-            if node != me {
-                return Some(Action::Propose(Change::Demote(node)));
-            }
-            let heirs = rest.replicas.into_iter().filter(|heir| works(*heir));
-            heirs.max_by_key(|heir| standing(*heir).is_active).map(Action::HandOver)
+            if node == me { hand_over(&rest, standing) } else { Some(Action::Propose(Change::Demote(node))) }
         }
     }
 }
 
-/// The change that ends the move under way, when it is time for it.
-pub fn end(range: &Descriptor, has_caught_up: bool, standing: impl Fn(NodeId) -> Standing) -> Option<Change> {
-    match range.learner? {
-        Learner::Leaving(node) => Some(Change::Remove(node)),
-        Learner::Joining(node) if !standing(node).is_sound || !standing(node).is_active => Some(Change::Remove(node)),
-        Learner::Joining(node) => (has_caught_up && standing(node).follows).then_some(Change::Promote(node)),
-    }
+/// The next action of the move under way, when it is time for it.
+pub fn end(
+    range: &Descriptor,
+    me: NodeId,
+    has_caught_up: bool,
+    standing: impl Fn(NodeId) -> Standing,
+) -> Option<Action> {
+    // A voter that has failed since the move began should go instead of one that works. Placement sees to that after a promotion.
+    let may_swap = |swap: Swap| {
+        let works = |node| node == me || standing(node).works();
+        !works(swap.outgoing) || range.voters().all(works)
+    };
+    let learner = range.learner?;
+    let node = learner.node();
+    Some(Action::Propose(match learner {
+        Learner::Joint(_) if node == me => return hand_over(range, standing),
+        // Whoever has failed: each quorum of the joint configuration is one of the new voters too.
+        Learner::Joint(swap) => Change::LeaveJoint(swap),
+        Learner::Leaving(_) => Change::Remove(node),
+        _ if !standing(node).is_fit() => Change::Remove(node),
+        _ if !has_caught_up || !standing(node).follows => return None,
+        Learner::Replacing(swap) if may_swap(swap) => Change::EnterJoint(swap),
+        Learner::Replacing(_) | Learner::Joining(_) => Change::Promote(node),
+    }))
+}
+
+/// Chooses an heir among the voters that stay.
+fn hand_over(rest: &Descriptor, standing: impl Fn(NodeId) -> Standing) -> Option<Action> {
+    let heirs = rest.replicas.iter().copied().filter(|heir| standing(*heir).works());
+    heirs.max_by_key(|heir| standing(*heir).is_active).map(Action::HandOver)
 }
 
 /// The epoch in which the range is known to have no replica on `me`, if that is the newest that this replica knows of it.
@@ -83,6 +104,10 @@ impl Standing {
     fn works(self) -> bool {
         self.is_sound && self.follows
     }
+
+    fn is_fit(self) -> bool {
+        self.is_sound && self.is_active
+    }
 }
 
 #[cfg(test)]
@@ -94,11 +119,27 @@ mod tests {
         bootstrap(&nodes.iter().copied().map(NodeId).collect::<Vec<_>>())[1].clone()
     }
 
+    fn without(down: &'static [u64]) -> impl Fn(NodeId) -> Standing {
+        move |node| Standing { is_sound: !down.contains(&node.0), is_active: true, follows: true }
+    }
+
+    #[test]
+    fn a_swap_costs_no_working_voter_and_always_ends() {
+        let swap = Swap { incoming: NodeId(4), outgoing: NodeId(3) };
+        let replacing = on(&[1, 2, 3]).changed(Change::AddFor(swap)).unwrap();
+        let joint = replacing.changed(Change::EnterJoint(swap)).unwrap();
+        let next = |range, me, down| end(range, NodeId(me), true, without(down)).unwrap();
+        assert_eq!(end(&replacing, NodeId(1), false, without(&[])), None, "it has not caught up");
+        assert_eq!(next(&replacing, 1, &[]), Action::Propose(Change::EnterJoint(swap)));
+        assert_eq!(next(&replacing, 1, &[3]), Action::Propose(Change::EnterJoint(swap)));
+        assert_eq!(next(&replacing, 1, &[2]), Action::Propose(Change::Promote(swap.incoming)));
+        assert_eq!(next(&replacing, 1, &[4]), Action::Propose(Change::Remove(swap.incoming)));
+        assert_eq!(next(&joint, 1, &[3, 4]), Action::Propose(Change::LeaveJoint(swap)));
+        assert_eq!(next(&joint, 3, &[4]), Action::HandOver(NodeId(2)));
+    }
+
     #[test]
     fn no_voter_leaves_that_the_quorum_needs() {
-        let without = |down: &'static [u64]| {
-            move |node: NodeId| Standing { is_sound: !down.contains(&node.0), is_active: true, follows: true }
-        };
         let off = |nodes, node, down| begin(&on(nodes), NodeId(1), Step::Off(NodeId(node)), 3, without(down));
         assert_eq!(off(&[1, 2, 3, 4], 3, &[3]), Some(Action::Propose(Change::Demote(NodeId(3)))));
         assert_eq!(off(&[1, 2, 3, 4], 2, &[3, 4]), None);

@@ -5,6 +5,7 @@ pub mod amnesia;
 pub mod apply;
 pub mod border;
 pub mod closed;
+mod configuration;
 mod descriptor;
 pub mod digest;
 pub mod heat;
@@ -31,7 +32,7 @@ pub mod tombstone;
 
 use base::RangeId;
 
-pub use descriptor::{Change, Descriptor, Learner};
+pub use descriptor::{Change, Descriptor, Learner, Swap};
 
 /// The system range: the cluster's map, the oracle, the fences. It owns the keys below [`SYSTEM_END`].
 pub const SYSTEM_RANGE: RangeId = RangeId(1);

@@ -45,8 +45,7 @@ impl Replica {
         if current && options.faults.serve_after_lease {
             return Some(Monotonic(u64::MAX));
         }
-        let voters = &self.descriptor()?.replicas;
-        leading.lease.valid_until(options.node, voters, now, options.lease).filter(|_| current)
+        leading.lease.valid_until(options.node, self.descriptor()?, now, options.lease).filter(|_| current)
     }
 
     /// Whether requests may be evaluated; until when.

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use protobuf::Message as _;
 use raft::{
     RawNode, StateRole,
-    eraftpb::{ConfChange, ConfChangeType, Entry, Message, MessageType},
+    eraftpb::{Entry, Message, MessageType},
 };
 
 use crate::{
@@ -20,6 +20,7 @@ use crate::{
     range::{
         Change,
         apply::{Body, ReplicaState},
+        configuration::{as_single, conf_change},
         lease::Echo,
         log::Log,
         merge::Absorption,
@@ -63,6 +64,9 @@ impl RaftNode {
         options: &Options,
     ) -> Result<(RaftNode, Option<LogRecord>)> {
         let mut log = Log::load(log)?;
+        if options.faults.forget_vote {
+            log.set_hard_state(HardState { vote: raft::INVALID_ID, ..log.hard_state() });
+        }
         let record = state.and_then(|state| align(&mut log, id, state));
         let raw = raw_node(options, log, state)?;
         let mut raft = RaftNode { id, node: options.node, raw, unpersisted: VecDeque::new(), echo: Echo::default() };
@@ -218,7 +222,13 @@ impl RaftNode {
         match body {
             // `raft` would put an empty entry in its place, and say nothing.
             Body::Change(_) if self.raw.raft.has_pending_conf() => Err(raft::Error::ProposalDropped),
-            Body::Change(change) => self.raw.propose_conf_change(data, conf_change(*change)),
+            Body::Change(change) => {
+                let change = conf_change(*change);
+                match as_single(&change) {
+                    Some(single) => self.raw.propose_conf_change(data, single),
+                    None => self.raw.propose_conf_change(data, change),
+                }
+            }
             _ => self.raw.propose(Vec::new(), data),
         }
     }
@@ -515,18 +525,6 @@ fn align(log: &mut Log, range: RangeId, state: &ReplicaState) -> Option<LogRecor
     log.set_hard_state(hard_state);
     log.set_configuration(&state.descriptor);
     record
-}
-
-fn conf_change(change: Change) -> ConfChange {
-    let (kind, node) = match change {
-        Change::Add(node) | Change::Demote(node) => (ConfChangeType::AddLearnerNode, node),
-        Change::Promote(node) => (ConfChangeType::AddNode, node),
-        Change::Remove(node) => (ConfChangeType::RemoveNode, node),
-    };
-    let mut change = ConfChange::default();
-    change.set_change_type(kind);
-    change.set_node_id(node.0);
-    change
 }
 
 fn raw_node(options: &Options, log: Log, state: Option<&ReplicaState>) -> Result<RawNode<Log>> {

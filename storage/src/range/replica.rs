@@ -431,11 +431,11 @@ impl Replica {
 /// Changes of the replicas, by the decisions of `range::membership`.
 impl Replica {
     pub fn is_voter(&self, me: NodeId) -> bool {
-        self.descriptor().is_some_and(|descriptor| descriptor.replicas.contains(&me))
+        self.descriptor().is_some_and(|descriptor| descriptor.is_voter(me))
     }
 
     pub fn is_sole_voter(&self, me: NodeId) -> bool {
-        self.descriptor().is_some_and(|descriptor| descriptor.replicas == [me])
+        self.descriptor().is_some_and(|descriptor| descriptor.voters().eq([me]))
     }
 
     /// Returns true if the replica on `node` takes entries as they come; leaders only.

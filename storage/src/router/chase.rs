@@ -93,7 +93,7 @@ impl<'a> Chase<'a> {
             router,
             range,
             descriptor,
-            replicas: descriptor.map_or_else(|| all_nodes(router), |descriptor| descriptor.replicas.clone()),
+            replicas: descriptor.map_or_else(|| all_nodes(router), |descriptor| descriptor.voters().collect()),
             guided_at: router.runtime.now(),
             lookup: None,
             body,
@@ -243,7 +243,7 @@ impl<'a> Chase<'a> {
             Ok(ResponseBody::Refused(what)) => ended(Err(Error::Refused(what))),
             Ok(ResponseBody::TooLarge(what)) => ended(Err(Error::TooLarge(what))),
             Ok(ResponseBody::RangeChanged(current)) => {
-                if !current.iter().any(|range| range.id == self.range && range.replicas.contains(&node)) {
+                if !current.iter().any(|range| range.id == self.range && range.is_voter(node)) {
                     self.distrust(node);
                 }
                 ended(Ok(ResponseBody::RangeChanged(current)))

@@ -1,4 +1,4 @@
-//! What simulations check of the replicas of a whole cluster, from outside.
+//! What simulations check of the replicas of a whole cluster, from outside, and what they have in common to provoke it.
 
 use std::collections::BTreeMap;
 
@@ -10,10 +10,17 @@ use crate::{
     error::Result,
     keys,
     members::{MemberState, Members},
+    placement::{Intent, Move, Step},
     policy::Policies,
-    range::{Descriptor, SYSTEM_RANGE},
+    range::{Descriptor, Learner, SYSTEM_RANGE},
     store::ReplicaStatus,
-    version::Versions,
+    version::{Version, Versions},
+};
+
+/// What the founders of a simulated cluster speak: it begins at the newest version, is raised to it meanwhile, or stays at the oldest.
+pub const RELEASES: [Versions; 3] = {
+    let Versions { oldest, newest } = Versions::BINARY;
+    [Versions { oldest: newest, newest }, Versions::BINARY, Versions { oldest, newest: oldest }]
 };
 
 /// Raft's two promises about elections: one leader per term, and it has all that was committed in earlier terms.
@@ -48,6 +55,20 @@ pub fn outrun(members: &Members, node: NodeId, binary: Versions) -> Option<Strin
     let active = members.cluster_version.active;
     (members.contains(node) && binary.newest < active)
         .then(|| format!("{node} speaks {binary} while {active} is in use"))
+}
+
+/// Returns the broken promise if a replica holds a descriptor that a binary of the version in use could not read.
+pub fn premature(members: &Members, replica: &ReplicaStatus) -> Option<String> {
+    let (active, learner) = (members.cluster_version.active, replica.descriptor.as_ref()?.learner?);
+    (matches!(learner, Learner::Replacing(_) | Learner::Joint(_)) && active < Version::JOINT_CONSENSUS)
+        .then(|| format!("{} has {learner:?} while {active} is in use", replica.range))
+}
+
+/// The order of a storm of moves: a node that holds the range is to leave, and any other to join, often in the place of a voter.
+pub fn stir(range: &Descriptor, node: NodeId) -> Move {
+    let outgoing = range.replicas.get((range.epoch + node.0) as usize % (range.replicas.len() + 1)).copied();
+    let step = if range.is_held_by(node) { Step::Off(node) } else { Intent { onto: node, off: outgoing }.step() };
+    Move { range: range.id, epoch: range.epoch, step }
 }
 
 /// A node that runs and is not decommissioned.

@@ -166,7 +166,9 @@ impl Checker<'_> {
     /// Does nothing unless the range is led here and has no check running.
     fn begin(&mut self, range: RangeId, cause: Cause) {
         let leader = self.replicas.get(range).filter(|replica| replica.is_leader());
-        let Some(voters) = leader.and_then(Replica::descriptor).map(|range| range.replicas.clone()) else { return };
+        let Some(voters) = leader.and_then(Replica::descriptor).map(|range| Vec::from_iter(range.voters())) else {
+            return;
+        };
         if self.checks.rounds.len() >= ROUNDS_MAX || self.checks.rounds.contains_key(&range) {
             return;
         }

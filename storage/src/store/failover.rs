@@ -67,10 +67,7 @@ fn must_resign(replica: &Replica, peers: &Peers, host: &Host) -> bool {
 }
 
 fn hears_quorum(replica: &Replica, peers: &Peers, host: &Host) -> bool {
-    replica.descriptor().is_some_and(|descriptor| {
-        let heard = descriptor.replicas.iter().filter(|voter| !peers.is_silent(**voter, host));
-        is_quorum(heard.count(), &descriptor.replicas)
-    })
+    replica.descriptor().is_some_and(|descriptor| descriptor.has_quorum(|voter| !peers.is_silent(voter, host)))
 }
 
 /// Begins the election of a successor to `leader`, if enough voters are present.
@@ -83,8 +80,8 @@ fn replace(
     host: &mut Host,
 ) {
     let Some(replica) = replicas.change(range) else { return };
-    let Some(voters) = replica.descriptor().map(|descriptor| &descriptor.replicas) else { return };
-    let mut heirs: Vec<NodeId> = voters.iter().copied().filter(|voter| *voter != leader).collect();
+    let Some(descriptor) = replica.descriptor() else { return };
+    let mut heirs: Vec<NodeId> = descriptor.voters().filter(|voter| *voter != leader).collect();
     // Equals take turns, so that the ranges of a node do not all go to one other.
     let turn = range.0.checked_rem(heirs.len() as u64).unwrap_or(0);
     heirs.rotate_left(turn as usize);
@@ -92,14 +89,11 @@ fn replace(
         // It comes first, as it may keep its locks.
         heirs.insert(0, leader);
     }
-    heirs.retain(|heir| voters.contains(heir) && !peers.is_absent(*heir, host));
-    if !is_quorum(heirs.len(), voters) {
+    heirs.retain(|heir| descriptor.is_voter(*heir) && !peers.is_absent(*heir, host));
+    if !descriptor.has_quorum(|voter| heirs.contains(&voter)) {
         return;
     }
-    heirs.sort_by_key(|heir| (!peers.may_lead(*heir, host), !host.members.is_active(*heir)));
+    let is_outgoing = |heir: &NodeId| !descriptor.replicas.contains(heir);
+    heirs.sort_by_key(|heir| (!peers.may_lead(*heir, host), !host.members.is_active(*heir), is_outgoing(heir)));
     replica.abandon_leader(heirs, &mut host.context());
-}
-
-fn is_quorum(count: usize, voters: &[NodeId]) -> bool {
-    count > voters.len() / 2
 }

@@ -60,7 +60,7 @@ impl Mover<'_> {
         for (range, order) in self.survey.round(&system.map, &nodes, &system.policies, self.host.now) {
             let moving = |step| PeerMessage::Move(Move { range: range.id, epoch: range.epoch, step });
             let message = match order {
-                Order::Add(intent) => moving(Step::Onto(intent.onto)),
+                Order::Add(intent) => moving(intent.step().at(self.host.members.cluster_version.active)),
                 Order::Remove(node) => moving(Step::Off(node)),
                 Order::Split(key) => PeerMessage::Split { range: range.id, key },
                 Order::Lead(heir) => PeerMessage::Lead { range: range.id, heir },
@@ -124,17 +124,11 @@ impl Mover<'_> {
         let Some(replica) = self.replicas.get(order.range).filter(|replica| replica.is_leader()) else { return false };
         let Some(range) = replica.descriptor().filter(|range| range.epoch == order.epoch) else { return false };
         let (me, copies) = (self.host.options.node, copies(range.id, self.host.members.staying()));
-        let action = membership::begin(range, me, order.step, copies, |node| self.standing(replica, node));
+        let step = order.step.at(self.host.members.cluster_version.active);
+        let action = membership::begin(range, me, step, copies, |node| self.standing(replica, node));
         // A leader that has slept has no lease yet: it follows the next copy of the order.
         self.replicas.wake(order.range, self.host);
-        let Some(replica) = self.replicas.change(order.range) else { return false };
-        let cx = &mut self.host.context();
-        match action.filter(|_| replica.may_change(cx.now, cx.options)) {
-            Some(Action::Propose(change)) => replica.queue_change(change),
-            Some(Action::HandOver(heir)) => replica.transfer_leader(heir, Target::Nobody, cx),
-            None => return false,
-        }
-        true
+        action.is_some_and(|action| self.act(order.range, action))
     }
 
     /// Ends the moves of the ranges that are led here, as far as it is time.
@@ -146,13 +140,27 @@ impl Mover<'_> {
         let moving: Vec<RangeId> = self.replicas.awake().filter(is_moving).map(Replica::id).collect();
         for range in moving {
             let has_caught_up = self.replicas.change(range).is_some_and(Replica::time_learner);
-            let change = self.replicas.get(range).and_then(|replica| {
-                membership::end(replica.descriptor()?, has_caught_up, |node| self.standing(replica, node))
+            let action = self.replicas.get(range).and_then(|replica| {
+                let standing = |node| self.standing(replica, node);
+                membership::end(replica.descriptor()?, self.host.options.node, has_caught_up, standing)
             });
-            if let Some((change, replica)) = change.zip(self.replicas.change(range)) {
-                replica.queue_change(change);
+            if let Some(action) = action {
+                self.act(range, action);
             }
         }
+    }
+
+    /// Returns false if the range takes no change now.
+    fn act(&mut self, range: RangeId, action: Action) -> bool {
+        let cx = &mut self.host.context();
+        let Some(replica) = self.replicas.change(range).filter(|replica| replica.may_change(cx.now, cx.options)) else {
+            return false;
+        };
+        match action {
+            Action::Propose(change) => replica.queue_change(change),
+            Action::HandOver(heir) => replica.transfer_leader(heir, Target::Nobody, cx),
+        }
+        true
     }
 
     fn standing(&self, replica: &Replica, node: NodeId) -> Standing {

@@ -167,6 +167,8 @@ pub struct Faults {
     pub stale_follower: bool,
     /// Nodes believe that their disks hold all that they ever promised.
     pub trust_own_memory: bool,
+    /// A restarted replica keeps its term, and not its vote.
+    pub forget_vote: bool,
     /// A new version of the cluster is used before every node has it on its disk.
     pub raise_at_once: bool,
     /// Followers keep the configuration with which they began.

@@ -2,17 +2,19 @@
 
 use storage::{Faults, message::RequestBody};
 
-use super::{KEYS, Outcome, Run, key, play, seeds};
+use super::{KEYS, Outcome, Run, assert_swapped, key, play, seeds};
 
 #[test]
 fn merges_under_random_faults_break_no_promise() {
-    let (mut merges, mut overtaken) = (0, 0);
+    let (mut merges, mut overtaken, mut joints) = (0, 0, 0);
     for seed in seeds(12) {
         let outcome = simulate(seed, Faults::default());
         assert!(outcome.problems.is_empty(), "seed {seed}: {:#?}", outcome.problems);
         merges += outcome.counted("merges");
         overtaken += outcome.counted("merges_overtaken");
+        joints += outcome.joints;
     }
+    assert_swapped(joints);
     println!("since their last starts nodes applied {merges} merges, and refused {overtaken} appends");
     assert!(merges > 0 || seeds(12).count() == 1, "nothing was merged");
 }

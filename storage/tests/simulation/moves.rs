@@ -7,21 +7,24 @@ use storage::{
     Descriptor, Faults, MemberChange, MemberState, Policies, Policy,
     message::{ClientId, RequestBody},
     placement::{Move, Step},
+    store::audit,
 };
 
-use super::{KEYS, Outcome, Run, key, play, seeds, settled};
+use super::{KEYS, Outcome, Run, assert_swapped, key, play, seeds, settled};
 
 /// Nodes that are started in a run, but for those that the end needs.
 const NODES_MAX: usize = 8;
 
 #[test]
 fn moves_under_random_faults_break_no_promise() {
-    let mut acknowledged = 0;
+    let (mut acknowledged, mut joints) = (0, 0);
     for seed in seeds(24) {
         let outcome = simulate(seed, Faults::default());
         assert!(outcome.problems.is_empty(), "seed {seed}: {:#?}", outcome.problems);
         acknowledged += outcome.acknowledged;
+        joints += outcome.joints;
     }
+    assert_swapped(joints);
     assert!(acknowledged > 100 * seeds(24).count() as u64, "only {acknowledged} operations succeeded");
 }
 
@@ -122,8 +125,7 @@ impl Run {
         for _ in 0..self.rng.between(1, 20) {
             for range in self.ranges() {
                 let node = NodeId(self.any_node());
-                let step = if range.is_held_by(node) { Step::Off(node) } else { Step::Onto(node) };
-                self.broadcast(&RequestBody::Move(Move { range: range.id, epoch: range.epoch, step }));
+                self.broadcast(&RequestBody::Move(audit::stir(&range, node)));
             }
             self.work_for(50);
             if self.rng.chance(1, 8) && self.lost.is_none() {

@@ -5,13 +5,17 @@ use std::time::Duration;
 
 use storage::{Faults, MemberChange, Version};
 
-use super::{Outcome, Run, play, seeds};
+use super::{Outcome, Run, assert_swapped, play, seeds};
 
 #[test]
 fn upgrades_under_random_faults_break_no_promise() {
+    let mut joints = 0;
     for seed in seeds(8) {
-        assert_eq!(simulate(seed, Faults::default()).problems, [""; 0], "seed {seed}");
+        let outcome = simulate(seed, Faults::default());
+        assert_eq!(outcome.problems, [""; 0], "seed {seed}");
+        joints += outcome.joints;
     }
+    assert_swapped(joints);
 }
 
 #[test]

@@ -12,7 +12,7 @@ use std::{
 use base::{Monotonic, NodeId, Rng};
 use bytes::Bytes;
 use storage::{
-    ColumnFamily, Engine, Locality, Members, Options, Store, Version, Versions, WriteBatch,
+    ClusterVersion, ColumnFamily, Engine, Locality, Members, Options, Store, Version, Versions, WriteBatch,
     engine::memory::MemoryEngine,
     job::Done,
     log::LogStore,
@@ -93,14 +93,14 @@ enum Item {
 }
 
 impl Node {
-    fn new(joined: Option<Joined>, rng: &mut Rng) -> Node {
+    fn new(joined: Option<Joined>, versions: Versions, rng: &mut Rng) -> Node {
         let disk = Arc::new(parking_lot::Mutex::new(MemoryDisk::default()));
         Node {
             engine: Arc::new(MemoryEngine::new()),
             store: None,
             starts: 0,
             sync_every_ms: None,
-            versions: release(joined.as_ref().map_or(Version::FIRST, |joined| joined.members.cluster_version.required)),
+            versions,
             joined,
             copy: None,
             log: MemoryLog::new(disk.clone()),
@@ -114,13 +114,16 @@ impl Node {
 }
 
 impl World {
+    /// Unless `adjust` gives other versions, the cluster begins at the newest.
     pub fn new(seed: u64, count: u64, adjust: impl Fn(&mut Options)) -> World {
         let mut rng = Rng::new(seed);
         let nodes: Vec<NodeId> = (1..=count).map(NodeId).collect();
         let addresses = nodes.iter().map(|node| (*node, node.to_string())).collect();
-        let members = Members::founding(&nodes, &addresses);
+        let mut members = Members::founding(&nodes, &addresses);
         let mut options = Options { addresses, ..Options::new(NodeId(1), nodes) };
+        options.versions.oldest = options.versions.newest;
         adjust(&mut options);
+        members.cluster_version = ClusterVersion::at(options.versions.oldest);
         let mut world = World {
             now: MILLI,
             rng: rng.split(),
@@ -139,7 +142,7 @@ impl World {
             localities: BTreeMap::new(),
         };
         for id in 1..=count {
-            world.nodes.insert(id, Node::new(None, &mut rng));
+            world.nodes.insert(id, Node::new(None, world.options.versions, &mut rng));
             world.start(id);
         }
         world
@@ -154,7 +157,9 @@ impl World {
         for (node, _) in members.current() {
             if !self.nodes.contains_key(&node.0) {
                 let joined = Joined { members: members.clone(), is_new: true };
-                self.nodes.insert(node.0, Node::new(Some(joined), &mut self.rng));
+                let newest = members.cluster_version.required.max(self.options.versions.newest);
+                let versions = Versions { newest, ..self.options.versions };
+                self.nodes.insert(node.0, Node::new(Some(joined), versions, &mut self.rng));
                 self.start(node.0);
             }
         }
@@ -208,7 +213,7 @@ impl World {
     /// Restarts a node with the binary of the release that speaks up to `newest`.
     pub fn install(&mut self, id: u64, newest: Version) {
         self.crash(id);
-        self.nodes.entry(id).and_modify(|node| node.versions = release(newest));
+        self.nodes.entry(id).and_modify(|node| node.versions.newest = newest);
         self.start(id);
     }
 
@@ -442,10 +447,6 @@ impl World {
             self.push(at, Item::Flush { node: id, start, sequence });
         }
     }
-}
-
-fn release(newest: Version) -> Versions {
-    Versions { newest, ..Versions::BINARY }
 }
 
 fn crc32(bytes: &[u8]) -> u64 {

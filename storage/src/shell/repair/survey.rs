@@ -94,7 +94,7 @@ fn own_ranges(me: NodeId, ranges: &[RangeStatus]) -> Result<BTreeSet<RangeId>, O
     if led().next().is_none() || !starts.chain([&b""[..]]).eq([&b""[..]].into_iter().chain(ends)) {
         return Err(Obstacle::NotNow("some range has no leader".into()));
     }
-    let own = || led().filter(|range| range.replicas.contains(&me));
+    let own = || led().filter(|range| range.is_voter(me));
     match own().find(|range| range.replicas.len() < COPIES) {
         Some(range) => Err(Obstacle::NotNow(format!("{} has fewer than {COPIES} copies", range.id))),
         None => Ok(own().map(|range| range.id).collect()),
