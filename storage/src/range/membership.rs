@@ -79,10 +79,11 @@ pub fn end(
     }))
 }
 
-/// Chooses an heir among the voters that stay.
+/// Chooses an heir among the voters that stay. The incoming one comes last: it does not campaign so soon after its snapshot.
 fn hand_over(rest: &Descriptor, standing: impl Fn(NodeId) -> Standing) -> Option<Action> {
     let heirs = rest.replicas.iter().copied().filter(|heir| standing(*heir).works());
-    heirs.max_by_key(|heir| standing(*heir).is_active).map(Action::HandOver)
+    let incoming = rest.joint().map(|swap| swap.incoming);
+    heirs.max_by_key(|heir| (Some(*heir) != incoming, standing(*heir).is_active)).map(Action::HandOver)
 }
 
 /// The epoch in which the range is known to have no replica on `me`, if that is the newest that this replica knows of it.
@@ -135,7 +136,8 @@ mod tests {
         assert_eq!(next(&replacing, 1, &[2]), Action::Propose(Change::Promote(swap.incoming)));
         assert_eq!(next(&replacing, 1, &[4]), Action::Propose(Change::Remove(swap.incoming)));
         assert_eq!(next(&joint, 1, &[3, 4]), Action::Propose(Change::LeaveJoint(swap)));
-        assert_eq!(next(&joint, 3, &[4]), Action::HandOver(NodeId(2)));
+        assert_eq!(next(&joint, 3, &[]), Action::HandOver(NodeId(2)));
+        assert_eq!(next(&joint, 3, &[1, 2]), Action::HandOver(swap.incoming));
     }
 
     #[test]
