@@ -498,15 +498,11 @@ impl Store {
 
     /// Makes known a change of the replicas of a range that is led here.
     fn changed(&mut self, range: RangeId, change: Change, epoch: u64) {
-        match change {
-            Change::Promote(node) | Change::EnterJoint(Swap { incoming: node, .. }) => {
-                self.host.note(EventKind::ReplicaAdded, Some(range), Some(node))
-            }
-            Change::Remove(node) => {
-                self.host.note(EventKind::ReplicaRemoved, Some(range), Some(node));
-                self.host.out.messages.push((node, PeerMessage::Removed { range, epoch }));
-            }
-            Change::Add(_) | Change::AddFor(_) | Change::Demote(_) | Change::LeaveJoint(_) => {}
+        if let Change::Promote(node) | Change::EnterJoint(Swap { incoming: node, .. }) = change {
+            self.host.note(EventKind::ReplicaAdded, Some(range), Some(node));
+        } else if let Change::Remove(node) = change {
+            self.host.note(EventKind::ReplicaRemoved, Some(range), Some(node));
+            self.host.out.messages.push((node, PeerMessage::Removed { range, epoch }));
         }
         if let Some(replica) = self.replicas.get(range) {
             self.oracle.report(replica, &self.replicas, &mut self.host);
