@@ -9,8 +9,8 @@
 //! | could lie better | that node gets a replica; then the first row applies | 4 |
 //! | could be led from a better node | that voter takes over | 5 |
 //!
-//! *Better* is, for a replica: in the locality of its policy; else farther from the other copies; else relieving a node by load,
-//! by bytes or by count (`weight`). Each move gains in one of these and loses in none before it, so the moves end. For leaders see
+//! *Better* is, for a replica: in the locality of its policy; else farther from the other copies; else relieving a node by bytes,
+//! by load or by count (`weight`). Each move gains in one of these and loses in none before it, so the moves end. For leaders see
 //! `leaders`.
 //!
 //! The cost of a call does not grow with the cluster: a view holds some of the ranges ([`Survey`] chooses them) and the sums over

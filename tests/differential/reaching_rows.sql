@@ -57,3 +57,9 @@ INSERT INTO event SELECT at, at FROM generate_series('2024-03-01'::timestamptz, 
 SELECT at FROM event WHERE at >= date '2024-03-02' AND at < timestamp '2024-03-03 12:00' ORDER BY at;
 SELECT at FROM event WHERE at = date '2024-03-02' OR local = date '2024-03-03' ORDER BY at;
 SELECT count(*) FROM event WHERE local > date '2024-03-03' AND local < date 'infinity';
+
+-- Backwards, from bounds whose last byte is zero.
+CREATE TABLE counted AS SELECT g AS id FROM generate_series(1, 600) g;
+ALTER TABLE counted ADD PRIMARY KEY (id);
+SELECT (SELECT max(id) FROM counted WHERE id < 256), (SELECT max(id) FROM counted WHERE id <= 256), (SELECT max(id) FROM counted WHERE false);
+SELECT id FROM counted WHERE id < 512 ORDER BY id DESC LIMIT 2;

@@ -19,7 +19,9 @@ fn pair(text: &str) {
     assert_eq!((outcome["judgement"].as_str(), code), (Some("valid"), 0), "{text}");
     let committed = outcome["verdict"]["committed"].as_u64().unwrap_or(0);
     assert!(committed >= 100, "{text}: {committed} transactions are too few to find anything in");
-    assert!(!outcome["faults"].as_array().expect("faults").is_empty(), "{text}: nothing went wrong");
+    let faults = outcome["faults"].as_array().expect("faults");
+    assert!(!faults.is_empty(), "{text}: nothing went wrong");
+    assert!(faults.iter().any(|fault| fault["what"] != "0 ranges merged away"), "{text}: no range was merged");
 }
 
 /// The last faults and the end of each log: of a run on the build server, nothing is kept but what is printed.

@@ -116,6 +116,9 @@ fn start(scan: &Scan, run: &mut Run<'_>) -> Result<Option<Running>> {
     let needs_key = incomplete || (scan.with_key && scan.index != 0);
     let own_writes = run.txn.has_writes_in(&span);
     let mut filter = scan.filter.clone().map(|filter| filter.freeze(run.eval));
+    if filter.as_ref().is_some_and(Expr::is_never_true) {
+        return Ok(None);
+    }
     let mut program = None;
     let pushable = filter.as_ref().is_none_or(Expr::is_pushable) && covered(&filter_slots);
     if pushable {
@@ -375,7 +378,7 @@ impl Partial {
         });
         let output = Output::Aggregate { group_by: groups.iter().map(&stored).collect(), aggregates: calls.collect() };
         let program = Program::new(layout.clone(), scan.filter.clone(), output, run.eval);
-        if !program.is_pushable() {
+        if !program.is_pushable() || program.filter.as_ref().is_some_and(Expr::is_never_true) {
             return Ok(None);
         }
         let request = ScanRequest { span, reverse: false, limit_rows: 0, pushdown: Some(program.encode()?) };

@@ -59,6 +59,11 @@ impl Expr {
         self.volatility() == Volatility::Volatile
     }
 
+    /// Whether it is a condition that has been folded to false or NULL.
+    pub fn is_never_true(&self) -> bool {
+        matches!(self, Expr::Const { value: Value::Bool(false) | Value::Null, .. })
+    }
+
     /// Whether it looks at no row (it may look at parameters).
     pub fn is_row_independent(&self) -> bool {
         !self.any(&mut |part| matches!(part, Expr::Column { .. } | Expr::Outer { .. }))

@@ -1,13 +1,16 @@
 //! What ranges weigh, what nodes carry, and when it is worth moving a range between two of them.
 //!
 //! ```text
-//!                       mean   +5 %             +15 %
-//! load or bytes ─────────┼───────┼────────────────┼─────────────►
-//!     of a node     takes any range    is left alone     is relieved
+//!              mean     +5 % of load, +10 % of bytes      +15 %
+//! a node ───────┼────────────────────┼──────────────────────┼─────────────►
+//!                  takes any range        is left alone        is relieved
 //! ```
 //!
 //! Only the *excess* above the first mark counts: a cluster is limited by its fullest nodes. A move must lower the excess by more
-//! than the gap between the marks, so noise below that gap moves nothing back. Load goes before bytes, and bytes before count.
+//! than the gap between the marks, so noise below that gap moves nothing back.
+//!
+//! Bytes go before load, and load before count: a full disk stops a node, and load only slows it. The higher mark of bytes is the
+//! room that moves for load have.
 
 use std::collections::BTreeMap;
 
@@ -38,7 +41,7 @@ pub(super) struct Share {
     pub(super) led: Weight,
 }
 
-/// The marks of the drawing above, for load, bytes and count. Counts are exact, so all of them are excess.
+/// The marks of the drawing above, for bytes, load and count. Counts are exact, so all of them are excess.
 #[derive(Default)]
 pub(super) struct Band {
     ceilings: [u64; 3],
@@ -66,12 +69,12 @@ impl Weight {
     }
 
     pub(super) fn minus(self, other: Weight) -> Weight {
-        let [load, bytes, count] = [0, 1, 2].map(|at| self.parts()[at].saturating_sub(other.parts()[at]));
+        let [bytes, load, count] = [0, 1, 2].map(|at| self.parts()[at].saturating_sub(other.parts()[at]));
         Weight { load, bytes, count }
     }
 
     fn parts(self) -> [u64; 3] {
-        [self.load, self.bytes, self.count]
+        [self.bytes, self.load, self.count]
     }
 }
 
@@ -113,12 +116,12 @@ impl Band {
     /// The band around the mean of these nodes' sums. Unless `weighs`, only counts matter.
     pub(super) fn around(sums: impl Iterator<Item = Weight>, weighs: bool) -> Band {
         let (total, nodes) = sums.fold((Weight::default(), 0), |(total, nodes), sum| (total.plus(sum), nodes + 1));
-        let [load, bytes, count] = total.parts().map(|total| total / u64::max(nodes, 1));
-        let ceiling = |mean: u64, least: u64| if weighs { mean + mean / 20 + least * SLACK_RANGES } else { u64::MAX };
+        let [bytes, load, count] = total.parts().map(|total| total / u64::max(nodes, 1));
+        let ceiling = |mark: u64, least: u64| if weighs { mark + least * SLACK_RANGES } else { u64::MAX };
         Band {
-            ceilings: [ceiling(load, LOAD_MIN), ceiling(bytes, BYTES_MIN), 0],
+            ceilings: [ceiling(bytes + bytes / 10, BYTES_MIN), ceiling(load + load / 20, LOAD_MIN), 0],
             // Among thousands of replicas on a node, not every split calls for a move.
-            margins: [load / 10, bytes / 10, count / 50],
+            margins: [bytes / 20, load / 10, count / 50],
         }
     }
 

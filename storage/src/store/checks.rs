@@ -235,7 +235,8 @@ impl Checker<'_> {
         if now < *due || self.checks.rounds.values().any(|round| round.cause == Cause::Routine) {
             return;
         }
-        let Some(range) = self.replicas.following(*last) else { return };
+        let next = self.replicas.next_after(*last).or_else(|| self.replicas.next_after(RangeId(0)));
+        let Some(range) = next.map(|replica| replica.id()) else { return };
         if range <= *last {
             self.checks.reports.retain(|range, _| self.replicas.contains(*range));
         }

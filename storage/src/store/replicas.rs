@@ -217,11 +217,6 @@ impl Replicas {
         map::around(&self.by_start, span).copied()
     }
 
-    /// The next range by id that has a replica here; after the last one, the first.
-    pub(super) fn following(&self, range: RangeId) -> Option<RangeId> {
-        self.by_id.range(range..).map(|(id, _)| *id).find(|id| *id != range).or(self.by_id.keys().next().copied())
-    }
-
     pub(super) fn len(&self) -> usize {
         self.by_id.len()
     }

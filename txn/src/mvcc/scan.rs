@@ -14,7 +14,7 @@ use super::{
     Record, Version, data_end, data_key, early_owner,
     meter::{Limits, Meter},
     parse_data_key, put_after_versions,
-    read::{Sight, Versions, View, intents_in, skip_to},
+    read::{Sight, View, intents_in, skip_to},
 };
 use crate::command::{Blocker, Known, Page, RowSink, Verdict};
 
@@ -134,6 +134,16 @@ impl Output<'_, '_> {
         Ok(())
     }
 
+    /// Puts out the visible version of `key`, which lies at `cursor` or behind it, if there is one.
+    fn visible_row(&mut self, cursor: &mut dyn Cursor, key: &[u8]) -> Result<()> {
+        if seek_visible(cursor, key, self.request.read_ts, &mut self.meter)?
+            && let Some(value) = Version::decode(cursor.value())?.value
+        {
+            self.row(key, value)?;
+        }
+        Ok(())
+    }
+
     fn is_spent(&mut self) -> bool {
         self.request.is_trial && self.meter.is_over()
     }
@@ -171,11 +181,8 @@ fn forward(reader: &dyn Reader, request: &Request, output: &mut Output<'_, '_>) 
                 Passed::Stopped(stop) => return Ok(Some(stop)),
                 passed => passed == Passed::Covered,
             };
-            if !covered
-                && seek_visible(&mut *cursor, &key, request.read_ts, &mut output.meter)?
-                && let Some(value) = Version::decode(cursor.value())?.value
-            {
-                output.row(&key, value)?;
+            if !covered {
+                output.visible_row(&mut *cursor, &key)?;
             }
             if output.is_full() {
                 return Ok(Some(Stop::After(key.into())));
@@ -211,20 +218,18 @@ fn seek_visible(cursor: &mut dyn Cursor, key: &[u8], ts: Timestamp, meter: &mut 
 fn reverse(reader: &dyn Reader, request: &Request, output: &mut Output<'_, '_>) -> Result<Option<Stop>> {
     let Span { start, end } = &request.span;
     let mut intents = Intents::new(reader, request)?;
-    // The versions of `key` lie after `key 0x00`: where the span ends there, that key comes first, by itself.
+    // The versions of `key` lie after `key 0x00`: where the span ends there, that key comes first, by itself. It may be no
+    // complete key: the end may be one, whose last byte is zero.
     let last = end.split_last().filter(|(byte, _)| **byte == 0).map(|(_, key)| key);
     if let Some(key) = last.filter(|key| key >= &&start[..]) {
         let covered = match intents.up_to(Some(key), output)? {
             Passed::Stopped(stop) => return Ok(Some(stop)),
             passed => passed == Passed::Covered,
         };
-        let mut versions = Versions::new(reader, key, key)?;
-        if !covered && versions.seek(key, request.read_ts)?.is_some() {
-            let value = versions.value()?;
-            output.meter.version(key, value.as_deref().unwrap_or_default());
-            if let Some(value) = value {
-                output.row(key, &value)?;
-            }
+        if !covered {
+            let mut cursor = reader.cursor(ColumnFamily::Data, key, &data_end(end))?;
+            cursor.seek(&data_key(key, request.read_ts))?;
+            output.visible_row(&mut *cursor, key)?;
         }
         if output.is_full() {
             return Ok(Some(Stop::After(Bytes::copy_from_slice(key))));

@@ -17,8 +17,9 @@ use txn::mvcc::{
 
 type Rows = Vec<(Bytes, Bytes)>;
 
+/// Half of the keys end as the bound behind a point does, and their neighbours as a timestamp begins.
 fn key(n: u8) -> Bytes {
-    Bytes::copy_from_slice(&[b'k', n])
+    Bytes::copy_from_slice(&[b'k', n / 2, n % 2 * 0xff])
 }
 
 /// What is stored: of each key, its versions by timestamp (`None`: tombstone) and perhaps an intent of somebody else.

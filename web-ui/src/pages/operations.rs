@@ -162,10 +162,11 @@ fn job_actions(app: App, row: Row<'_>) -> AnyView {
 }
 
 fn backup_actions(app: App, row: Row<'_>) -> AnyView {
-    if matches!(row.get("state"), Some("ended" | "failed")) {
-        return ().into_any();
-    }
     let (database, sql) = (row.text("database"), format!("BACKUP STOP {}", quote_text(&row.text("location"))));
+    if matches!(row.get("state"), Some("ended" | "failed")) {
+        let text = "Takes it off this list. The location stays as it is.";
+        return button(app, "Remove…", Action::new("Remove a continuous backup", text, sql).long());
+    }
     let text = format!("What is written to {database} from now on can no longer be restored from there.");
     button(app, "Stop…", Action::new("Stop a continuous backup", text, sql).naming(&database).long())
 }

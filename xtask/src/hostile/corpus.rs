@@ -26,6 +26,7 @@ pub const SHORT: &[&str] = &[
     "SELECT generate_series(1, 2), count(*) FROM hostile GROUP BY 1",
     "SELECT (SELECT max(q.id) FROM hostile_keyless q WHERE q.amount = p.amount), count(*) FROM hostile_keyless p GROUP BY 1",
     "SELECT FROM generate_series(1, 2)",
+    "SELECT max(id) FROM hostile WHERE id < 256",
     // Joins, subqueries and recursion without an end in sight.
     "SELECT count(*) FROM hostile a, hostile b JOIN LATERAL (VALUES (a.big)) s(x) ON b.big = s.x",
     "SELECT max((SELECT i.ratio FROM hostile i WHERE i.ratio = o.ratio)) FROM hostile o",
