@@ -1,15 +1,16 @@
 //! What ranges weigh, what nodes carry, and when it is worth moving a range between two of them.
 //!
 //! ```text
-//!              mean     +5 % of load, +10 % of bytes      +15 %
-//! a node ───────┼────────────────────┼──────────────────────┼─────────────►
-//!                  takes any range        is left alone        is relieved
+//! bytes        mean              +7 %              +12 %
+//! load         mean              +5 %              +15 %
+//! of a node ────┼─────────────────┼──────────────────┼─────────────►
+//!                 takes any range    is left alone     is relieved
 //! ```
 //!
 //! Only the *excess* above the first mark counts: a cluster is limited by its fullest nodes. A move must lower the excess by more
 //! than the gap between the marks, so noise below that gap moves nothing back.
 //!
-//! Bytes go before load, and load before count: a full disk stops a node, and load only slows it. The higher mark of bytes is the
+//! Bytes go before load, and load before count: a full disk stops a node, and load only slows it. The first mark of bytes is the
 //! room that moves for load have.
 
 use std::collections::BTreeMap;
@@ -119,7 +120,7 @@ impl Band {
         let [bytes, load, count] = total.parts().map(|total| total / u64::max(nodes, 1));
         let ceiling = |mark: u64, least: u64| if weighs { mark + least * SLACK_RANGES } else { u64::MAX };
         Band {
-            ceilings: [ceiling(bytes + bytes / 10, BYTES_MIN), ceiling(load + load / 20, LOAD_MIN), 0],
+            ceilings: [ceiling(bytes + bytes / 100 * 7, BYTES_MIN), ceiling(load + load / 20, LOAD_MIN), 0],
             // Among thousands of replicas on a node, not every split calls for a move.
             margins: [bytes / 20, load / 10, count / 50],
         }

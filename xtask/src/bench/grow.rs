@@ -19,6 +19,9 @@ use super::{
     postgres::{free_port, psql},
 };
 
+/// Accounts of pgbench, unless told: some 70 MB. Placement does not move ranges for the sake of a megabyte, which must be a small
+/// part of a node's share.
+pub const ROWS: u64 = 3_000_000;
 /// The part of all data that one of seven nodes may hold.
 const SHARE_MAX: f64 = 3.0 / 7.0 * 1.2;
 /// How long the data may take to get there.

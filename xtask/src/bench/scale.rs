@@ -24,7 +24,7 @@ pub struct Arguments {
     /// What to measure
     #[arg(value_enum)]
     case: Case,
-    /// Rows, tables or ranges; by default 1,000,000, 10,000 and 1,000
+    /// Rows, tables or ranges; by default 1,000,000 (`grow`: 3,000,000), 10,000 and 1,000
     #[arg(long, env = "LOCUS_SCALE_SIZE")]
     size: Option<u64>,
     /// One process (`locus start`) rather than three nodes and a gateway
@@ -66,7 +66,7 @@ pub fn run(arguments: &Arguments) -> Result<()> {
     let rows = arguments.size.unwrap_or(1_000_000);
     if let Case::Grow = arguments.case {
         ensure!(!arguments.single, "one process cannot grow");
-        return grow::run(&directory, rows);
+        return grow::run(&directory, arguments.size.unwrap_or(grow::ROWS));
     }
     let mut cluster = locus::Cluster::start(&directory, arguments.single)?;
     match arguments.case {
