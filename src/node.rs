@@ -105,6 +105,10 @@ pub async fn run(arguments: NodeArgs, file: &File, mut stop: StopSignal) -> Resu
     }
     let is_reachable = !listen.ip().is_unspecified() && listen.port() != 0;
     let advertised = peers.get(&id).cloned().or(arguments.advertise).or_else(|| file.advertise.clone());
+    let has_port = |address: &str| address.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
+    if let Some(address) = advertised.as_deref().filter(|address| !has_port(address)) {
+        anyhow::bail!("the address of this node for the others must be HOST:PORT, not {address:?}");
+    }
     let address = advertised.or_else(|| is_reachable.then(|| listen.to_string()));
     let mut options = NodeOptions::new(id, listen, peers);
     options.store.versions = file.versions;

@@ -32,6 +32,11 @@ impl Liveness {
         heard.last = heard.last.max(now);
     }
 
+    /// Notes a break in the life of a node, however short: it has started again.
+    pub fn restarted(&mut self, node: NodeId, now: Monotonic) {
+        self.nodes.entry(node).and_modify(|heard| heard.since = now);
+    }
+
     /// A heartbeat of a node that [`Liveness::heard`] knows: `echo` is our own stamp that it has got, and for how long it had it.
     pub fn heartbeat(&mut self, node: NodeId, stamp: Monotonic, echo: Option<(Monotonic, Duration)>, now: Monotonic) {
         let Some(heard) = self.nodes.get_mut(&node) else { return };
@@ -84,6 +89,9 @@ mod tests {
         assert!(liveness.is_stable(node, at(3), timeout, Duration::from_secs(2)));
         liveness.heard(node, at(9), timeout);
         assert!(!liveness.is_stable(node, at(10), timeout, Duration::from_secs(2)), "came back only now");
+        liveness.heard(node, at(11), timeout);
+        liveness.restarted(node, at(11));
+        assert!(!liveness.is_stable(node, at(12), timeout, Duration::from_secs(2)), "started again without a silence");
     }
 
     #[test]

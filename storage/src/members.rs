@@ -6,7 +6,7 @@
 //!            └──────► Decommissioning ──► Decommissioned      holds nothing; for ever
 //! ```
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, fmt};
 
 use base::NodeId;
 use serde::{Deserialize, Serialize};
@@ -27,7 +27,14 @@ pub struct Members {
     /// Kept here, so that its changes are ordered with joins, and reach every node's disk and every gateway.
     #[serde(deserialize_with = "or_default")]
     pub cluster_version: ClusterVersion,
+    /// Drawn by the first leader of the system range; `None` until then.
+    #[serde(deserialize_with = "or_default")]
+    pub cluster_id: Option<ClusterId>,
 }
+
+/// What tells clusters of the same name and the same founders apart.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClusterId(pub u64);
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Member {
@@ -70,12 +77,7 @@ impl Members {
             nonce: None,
         };
         let nodes: BTreeMap<NodeId, Member> = nodes.iter().map(|node| (*node, member(node))).collect();
-        Members {
-            version: 0,
-            founders: nodes.keys().copied().collect(),
-            nodes,
-            cluster_version: ClusterVersion::default(),
-        }
+        Members { founders: nodes.keys().copied().collect(), nodes, ..Members::default() }
     }
 
     pub fn state(&self, node: NodeId) -> Option<MemberState> {
@@ -113,6 +115,11 @@ impl Members {
         self.nodes.len() > 1 && self.founders == later.founders
     }
 
+    /// Returns true if the two lists are known to be of different clusters.
+    pub fn is_foreign_to(&self, other: &Members) -> bool {
+        self.cluster_id.zip(other.cluster_id).is_some_and(|(ours, theirs)| ours != theirs)
+    }
+
     /// The list after a change, which is this one if it says so already; or the reason against it, for people.
     pub fn changed(&self, change: &MemberChange) -> Result<Members, String> {
         let (node, state) = match change {
@@ -145,6 +152,10 @@ impl Members {
         Members { version: self.version + 1, cluster_version, ..self.clone() }
     }
 
+    pub(crate) fn with_cluster_id(&self, id: ClusterId) -> Members {
+        Members { version: self.version + 1, cluster_id: Some(id), ..self.clone() }
+    }
+
     fn held(&self, is_held: bool) -> Result<Members, String> {
         match self.cluster_version {
             current if current.is_held == is_held => Ok(self.clone()),
@@ -173,6 +184,12 @@ impl Members {
                 Ok(next)
             }
         }
+    }
+}
+
+impl fmt::Display for ClusterId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:016x}", self.0)
     }
 }
 

@@ -83,18 +83,22 @@ impl Nodes {
         drop(self.running.remove(&id).expect("it runs"));
     }
 
-    /// Starts a node again on its directory, as soon as its port is free.
+    /// Starts a node again on its directory.
     async fn restart(&mut self, id: NodeId) {
+        let node = Node::start_on(self.listen_as(id).await, self.options(id), factory()).expect("start");
+        self.running.insert(id, node);
+    }
+
+    /// Takes the port of a node as soon as that is free.
+    async fn listen_as(&self, id: NodeId) -> TcpListener {
         let deadline = monotonic_now() + PATIENCE;
-        let listener = loop {
+        loop {
             match TcpListener::bind(&self.addresses[&id]) {
-                Ok(listener) => break listener,
+                Ok(listener) => return listener,
                 Err(error) => assert!(monotonic_now() < deadline, "{error}"),
             }
             self.client.runtime.sleep(Duration::from_millis(5)).await;
-        };
-        let node = Node::start_on(listener, self.options(id), factory()).expect("start");
-        self.running.insert(id, node);
+        }
     }
 }
 
@@ -415,15 +419,21 @@ async fn a_directory_belongs_to_one_node() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_founder_does_not_start_without_the_others() {
+async fn a_founder_remembers_the_others() {
     let mut nodes = Nodes::start(3);
     nodes.client.append("k", 1).await;
-    let leader = nodes.client.leader(RangeId(2)).await;
-    nodes.kill(leader);
-    let mut options = nodes.options(leader);
-    (options.listen, options.store.nodes) = ("127.0.0.1:0".parse().expect("address"), vec![leader]);
-    let refusal = Node::start(options, factory()).err().expect("it is refused");
-    assert!(refusal.to_string().contains("--peers"), "{refusal}");
+    let deadline = monotonic_now() + PATIENCE;
+    while nodes.client.router.members(None, deadline).await.expect("the members").cluster_id.is_none() {
+        nodes.client.runtime.sleep(Duration::from_millis(5)).await;
+    }
+    // It has taken part in a write since.
+    nodes.kill(NodeId(2));
+    nodes.client.append("k", 2).await;
+    nodes.kill(NodeId(1));
+    let mut options = nodes.options(NodeId(1));
+    (options.peers, options.store.nodes) = (BTreeMap::new(), vec![NodeId(1)]);
+    let _alone = Node::start_on(nodes.listen_as(NodeId(1)).await, options, factory()).expect("start");
+    assert_eq!(nodes.client.get("k").await, BTreeSet::from([1, 2]));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

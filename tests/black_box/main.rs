@@ -13,6 +13,7 @@ mod encodings;
 mod fuzz;
 mod heavy;
 mod hoarders;
+mod identity;
 mod large;
 mod limits;
 #[path = "../shared/live_postgres.rs"]

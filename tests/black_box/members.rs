@@ -56,16 +56,20 @@ impl Site {
     }
 
     pub fn start(&self, id: usize, more: &[&str]) -> Process {
-        Process::start(&self.command(id, id, CLUSTER, more).iter().map(String::as_str).collect::<Vec<_>>(), "node ")
+        self.start_at(id, id, more)
     }
 
-    fn join(&self, id: usize, contact: usize) -> Process {
+    pub fn start_at(&self, id: usize, place: usize, more: &[&str]) -> Process {
+        Process::start(&self.command(id, place, CLUSTER, more).iter().map(String::as_str).collect::<Vec<_>>(), "node ")
+    }
+
+    pub fn join(&self, id: usize, contact: usize) -> Process {
         self.start(id, &["--join", &self.addresses[contact].to_string()])
     }
 
     /// What a node says that is turned away.
-    async fn refusal(&self, id: usize, place: usize, cluster: &str, contact: usize) -> String {
-        let output = locus(self.command(id, place, cluster, &["--join", &self.addresses[contact].to_string()])).await;
+    pub async fn refusal(&self, id: usize, place: usize, cluster: &str, more: &[&str]) -> String {
+        let output = locus(self.command(id, place, cluster, more)).await;
         assert!(!output.status.success());
         String::from_utf8_lossy(&output.stderr).into_owned()
     }
@@ -77,14 +81,14 @@ impl Site {
     }
 
     /// The last line of the progress of an order that succeeds.
-    async fn order(&self, contact: usize, words: &str) -> Value {
+    pub async fn order(&self, contact: usize, words: &str) -> Value {
         let output = self.tool(contact, words).await;
         assert!(output.status.success(), "{words}: {}", String::from_utf8_lossy(&output.stderr));
         serde_json::from_str(String::from_utf8_lossy(&output.stdout).lines().last().expect("a line")).expect("JSON")
     }
 
     /// Waits until the members, in order, have numbers of replicas that are `wanted`.
-    async fn await_replicas(&self, contact: usize, wanted: impl Fn(&[u64]) -> bool) {
+    pub async fn await_replicas(&self, contact: usize, wanted: impl Fn(&[u64]) -> bool) {
         eventually("replicas move", async || {
             let rows: Vec<Value> = serde_json::from_slice(&self.tool(contact, "ls").await.stdout).ok()?;
             wanted(&rows.iter().filter_map(|row| row["replicas"].as_u64()).collect::<Vec<u64>>()).then_some(())
@@ -149,7 +153,7 @@ async fn three_nodes_become_five_and_three_under_writes() {
         (4, 6, CLUSTER, "the id 4 is taken"),
         (7, 0, "elsewhere", "belongs to cluster"),
     ] {
-        let said = site.refusal(id, place, cluster, 3).await;
+        let said = site.refusal(id, place, cluster, &["--join", &site.addresses[3].to_string()]).await;
         assert!(said.contains(expected), "{said}");
     }
     // The two that joined have everything, and find each other without being told.

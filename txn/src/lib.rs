@@ -39,3 +39,5 @@ pub use storage::{
 };
 /// And what it needs to show and change who holds the ranges.
 pub use storage::{MemberChange, range::Learner};
+/// The bound for the keys of [`Cluster::split`].
+pub use storage::range::admin::BORDER_BYTES_MAX;

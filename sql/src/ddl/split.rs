@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use base::{NodeId, RangeId, Span};
 use sqlparser::ast;
+use txn::BORDER_BYTES_MAX;
 
 use super::{
     SchemaChange, callers::must_be_callable, no_relation, owner::must_own_relation, role::is_superuser, table_of,
@@ -99,7 +100,7 @@ fn split_key(change: &SchemaChange<'_>, relation: &Relation, index: &Index, row:
             .hint("Split one of its indexes instead, or add a primary key."));
     }
     if row.is_empty() || row.len() > index.columns.len() {
-        let message = format!("SPLIT AT takes one to {} values", index.columns.len());
+        let message = format!("SPLIT AT takes a value for each of the first columns of the key, which has {}", index.columns.len());
         return Err(SqlError::new(SqlState::SYNTAX_ERROR, message));
     }
     let mut values: Vec<Value> = Vec::new();
@@ -110,5 +111,10 @@ fn split_key(change: &SchemaChange<'_>, relation: &Relation, index: &Index, row:
         let bound = bind::bind_expression(&expr.to_string(), None, target, &change.catalog)?;
         values.push(bound.eval(&[], &change.environment.eval)?);
     }
-    IndexLayout::new(relation.id, table, index)?.prefix_key(&values)
+    let key = IndexLayout::new(relation.id, table, index)?.prefix_key(&values)?;
+    if key.len() > BORDER_BYTES_MAX {
+        let message = format!("a key to split at may have {BORDER_BYTES_MAX} bytes, and this one has {}", key.len());
+        return Err(SqlError::new(SqlState::PROGRAM_LIMIT_EXCEEDED, message));
+    }
+    Ok(key)
 }

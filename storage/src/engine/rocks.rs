@@ -172,6 +172,11 @@ impl RocksEngine {
     }
 }
 
+/// A value of megabytes fits into no cache, and is unpacked whenever its block is read. So it begins a block of its own, and the index
+/// names the first key of each block: a seek that only passes by reads none. The crate has no setters for these two.
+const LARGE_VALUES_APART: &str =
+    "block_based_table_factory={index_type=kBinarySearchWithFirstKey;block_size_deviation=99}";
+
 fn family_options(cf: ColumnFamily, cache: &Cache, write_buffer_bytes: usize) -> Options {
     let mut blocks = BlockBasedOptions::default();
     blocks.set_block_cache(cache);
@@ -190,7 +195,7 @@ fn family_options(cf: ColumnFamily, cache: &Cache, write_buffer_bytes: usize) ->
     options.set_write_buffer_size(write_buffer_bytes);
     options.set_max_write_buffer_number(4);
     options.set_level_compaction_dynamic_level_bytes(true);
-    options
+    options.get_options_from_string(LARGE_VALUES_APART).expect("options that this RocksDB knows")
 }
 
 fn failed(error: rocksdb::Error) -> Error {
@@ -477,6 +482,27 @@ mod tests {
             assert_eq!(engine.ingested_bytes.load(Ordering::Relaxed) > 0, is_ingested);
             assert_eq!(fs::read_dir(&engine.staging).unwrap().count(), 0);
         }
+    }
+
+    /// The large value is damaged, so whoever reads it fails.
+    #[test]
+    fn a_large_value_is_read_only_by_whoever_wants_it() {
+        let directory = tempfile::tempdir().unwrap();
+        let engine = RocksEngine::open(directory.path(), &RocksOptions::default()).unwrap();
+        let (cf, mut batch, mut rng) = (ColumnFamily::Intent, WriteBatch::default(), base::Rng::new(1));
+        (0..20).for_each(|n| batch.put(cf, format!("a{n:02}"), "a small neighbour"));
+        batch.put(cf, "m", (0..1 << 20).map(|_| rng.next_u64() as u8).collect::<Vec<u8>>());
+        engine.write(&batch).unwrap();
+        engine.flush().unwrap();
+        let files = fs::read_dir(directory.path()).unwrap().map(|file| file.unwrap().path());
+        let table = files.filter(|path| path.extension().is_some_and(|ending| ending == "sst")).last().unwrap();
+        let file = fs::OpenOptions::new().write(true).open(table).unwrap();
+        std::os::unix::fs::FileExt::write_all_at(&file, b"damage", 1 << 19).unwrap();
+
+        let entries = |start: &'static str, end: &'static str| engine.few_entries(cf, &Span::new(start, end), 100);
+        assert_eq!(entries("a", "b").unwrap().map(|entries| entries.len()), Some(20));
+        assert_eq!(entries("b", "c").unwrap(), Some(Vec::new()));
+        assert!(entries("m", "n").is_err());
     }
 
     #[test]

@@ -23,6 +23,15 @@ pub fn bootstrap(nodes: &[NodeId]) -> [Descriptor; 2] {
     [descriptor(SYSTEM_RANGE, &[], SYSTEM_END), descriptor(FIRST_USER_RANGE, SYSTEM_END, &[])]
 }
 
+/// The longest key at which a range may begin. Borders stand in descriptors, of which a thousand travel in one message.
+pub const BORDER_BYTES_MAX: usize = 4 << 10;
+
+/// As much of `key` as may be a border; `None` unless that lies behind the start of `span`.
+pub fn border_near(key: &[u8], span: &Span) -> Option<Bytes> {
+    let border = &key[..key.len().min(BORDER_BYTES_MAX)];
+    (*border > *span.start).then(|| Bytes::copy_from_slice(border))
+}
+
 /// Both halves; `None` when `key` does not lie strictly inside, or the range is the system range.
 pub fn split(range: &Descriptor, key: &Bytes, child: RangeId) -> Option<(Descriptor, Descriptor)> {
     if range.id == SYSTEM_RANGE || !range.span.contains(key) || range.span.start == *key {
@@ -133,6 +142,14 @@ fn between(low: &[u8], high: &[u8]) -> Bytes {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_long_key_gives_a_short_border_or_none() {
+        let key = vec![b'x'; 1 << 20];
+        let border = border_near(&key, &Span::new("a", "z")).unwrap();
+        assert_eq!(border, key[..BORDER_BYTES_MAX]);
+        assert_eq!(border_near(&key, &Span::new(border, "z")), None);
+    }
 
     #[test]
     fn halves_meet_and_stay_inside() {

@@ -31,7 +31,13 @@ impl Voter {
     }
 
     pub(super) fn may_vote(&self, now: Monotonic) -> bool {
-        !self.is_quiet(now) && self.remembers() && !self.is_buried
+        !self.is_quiet(now) && self.may_vote_in_transfer()
+    }
+
+    /// A leader that hands over has given up its lease, and those of earlier terms had ended when it was elected: no promise binds any
+    /// more, forgotten or not. Were the heir to keep quiet, the range would be without a leader until an election.
+    pub(super) fn may_vote_in_transfer(&self) -> bool {
+        self.remembers() && !self.is_buried
     }
 
     pub(super) fn is_buried(&self) -> bool {

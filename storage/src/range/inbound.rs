@@ -70,7 +70,8 @@ impl Replica {
             MessageType::MsgRequestPreVote => {
                 self.voter.may_vote(cx.now) && self.succession.weigh_bid(message, &self.raft)
             }
-            MessageType::MsgRequestVote | MessageType::MsgTimeoutNow => self.voter.may_vote(cx.now),
+            MessageType::MsgRequestVote if message.context != raft::CAMPAIGN_TRANSFER => self.voter.may_vote(cx.now),
+            MessageType::MsgRequestVote | MessageType::MsgTimeoutNow => self.voter.may_vote_in_transfer(),
             MessageType::MsgAppend | MessageType::MsgHeartbeat if !self.machine.is_initialized() => {
                 if message.term >= self.term() {
                     self.contact = Some((NodeId(message.from), message.term));

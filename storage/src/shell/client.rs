@@ -90,8 +90,12 @@ impl Session for Node {
                 }
             }
             Frame::Members(members) => {
-                if let Some(client) = self.client.upgrade() {
+                let Some(client) = self.client.upgrade() else { return };
+                if client.caller.acquaintance.belong_to(members.cluster_id) {
                     client.learn(&members);
+                } else if let Some(connection) = &*self.connection.lock() {
+                    // The dialer begins again, and says why it is in vain.
+                    connection.link.close();
                 }
             }
             _ => {}
@@ -204,6 +208,7 @@ impl Caller {
             cluster: cluster.to_owned(),
             role,
             versions,
+            acquaintance: Arc::default(),
             outdated: Default::default(),
             transport: transport.clone(),
             buffered_bytes_max: BUFFERED_BYTES_MAX,

@@ -7,6 +7,7 @@ use parking_lot::RwLock;
 use tokio::{runtime::Handle, sync::watch, task::AbortHandle, time::timeout};
 
 use super::{
+    acquaintance::{ANOTHER_CLUSTER, ANOTHER_PROCESS, Acquaintance},
     frame::{self, FRAME_BYTES_MAX, Frame, FrameReader, HELLO_BYTES_MAX, Hello, Role},
     link::Link,
     runtime::monotonic_now,
@@ -33,6 +34,7 @@ pub struct Caller {
     pub cluster: String,
     pub role: Role,
     pub versions: Versions,
+    pub acquaintance: Arc<Acquaintance>,
     /// What a node has said when it refused this process for its age.
     pub outdated: watch::Sender<Option<String>>,
     pub transport: Transport,
@@ -53,6 +55,7 @@ struct Dialer {
 /// A connection on which both sides have said who they are.
 pub struct Greeted {
     pub node: NodeId,
+    process: u64,
     pub reader: FrameReader,
     pub connection: CloseOnDrop,
     peer: Peer,
@@ -122,6 +125,12 @@ pub fn addresses(members: &Members, given: &BTreeMap<NodeId, String>) -> BTreeMa
 }
 
 impl Caller {
+    pub fn hello(&self) -> Hello {
+        let mut hello = Hello::new(self.versions, &self.cluster, self.role);
+        (hello.cluster_id, hello.process) = (self.acquaintance.cluster(), self.acquaintance.process);
+        hello
+    }
+
     /// Connects to `node`, or to whichever node of the cluster answers at the address.
     pub async fn connect(&self, address: &str, node: Option<NodeId>) -> io::Result<Greeted> {
         timeout(CONNECT_TIMEOUT, self.greet(address, node))
@@ -133,14 +142,21 @@ impl Caller {
         let Stream { read, write, peer } = stream::connect(address, expected, &self.transport).await?;
         let connection = CloseOnDrop(Link::start(write, self.buffered_bytes_max, &self.tokio));
         let mut reader = FrameReader::new(read);
-        send(&connection.0, &Frame::Hello(Hello::new(self.versions, &self.cluster, self.role)))?;
+        send(&connection.0, &Frame::Hello(self.hello()))?;
         let mut frames = Vec::new();
         reader.read(&mut frames, HELLO_BYTES_MAX).await?;
         match frames.pop() {
-            Some(Frame::Hello(Hello { role: role @ Role::Node(node), .. }))
+            Some(Frame::Hello(hello @ Hello { role: role @ Role::Node(node), process, .. }))
                 if expected.is_none_or(|expected| expected == node) && peer.may_be(role) =>
             {
-                Ok(Greeted { node, reader, connection, peer })
+                // A node belongs to the cluster of its list of members; a client to the first that answers.
+                if !matches!(self.role, Role::Node(_)) {
+                    self.acquaintance.belong_to(hello.cluster_id);
+                }
+                match self.acquaintance.objection_to_cluster("that node", &hello) {
+                    Some(objection) => Err(io::Error::other(objection)),
+                    None => Ok(Greeted { node, process, reader, connection, peer }),
+                }
             }
             Some(Frame::Hello(hello)) => Err(io::Error::other(format!("{:?} answers there", hello.role))),
             Some(Frame::Reject(reason)) => {
@@ -168,15 +184,17 @@ impl Dialer {
         let mut trouble = Trouble::default();
         loop {
             match self.caller.connect(&self.address, Some(self.node)).await {
-                Ok(Greeted { reader, connection, peer, .. }) => {
+                Ok(Greeted { process, reader, connection, peer, .. }) => {
                     tracing::debug!(node = %self.node, address = self.address, "connected");
                     (backoff, trouble) = (BACKOFF_FIRST, Trouble::default());
+                    self.caller.acquaintance.note_answering(self.node, Some(process));
                     session.up(connection.0.clone());
                     let ended = tokio::select! {
                         ended = self.listen(reader, &connection.0, &*session) => ended,
                         refused = peer.refused() => refused,
                     };
                     drop(connection);
+                    self.caller.acquaintance.note_answering(self.node, None);
                     session.down();
                     tracing::info!(node = %self.node, address = self.address, error = %ended, "connection lost");
                 }
@@ -248,6 +266,10 @@ pub fn advice(error: &io::Error, transport: &Transport) -> Option<&'static str> 
     let text = error.to_string();
     Some(match (error.kind(), transport) {
         (Other, _) if text.contains("belongs to cluster") => "Look at --cluster here and there",
+        (Other, _) if text.contains(ANOTHER_CLUSTER) => {
+            "One of the two has the directory or the addresses of another cluster. If the cluster was founded anew, restart its gateways"
+        }
+        (Other, _) if text.contains(ANOTHER_PROCESS) => "Two processes have this --id: stop this one",
         (Other, _) if text.contains("decommissioned") || text.contains(version::OUTDATED) => return None,
         (Other, _) if text.contains("speaks version") => "Look at the releases here and there",
         (Other, _) => "Look at the list of nodes (--nodes, --peers) here and there",

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use tokio::io::{AsyncRead, AsyncReadExt};
 
 use crate::{
-    members::Members,
+    members::{ClusterId, Members},
     message::{Request, Response, ResponseBody},
     version::{Version, Versions, or_default},
 };
@@ -37,11 +37,18 @@ pub struct Hello {
     pub role: Role,
     #[serde(deserialize_with = "or_default")]
     oldest: Version,
+    /// As far as the sender knows it.
+    #[serde(deserialize_with = "or_default")]
+    pub cluster_id: Option<ClusterId>,
+    /// Drawn by the sender at its start; 0 from a binary that draws none.
+    #[serde(deserialize_with = "or_default")]
+    pub process: u64,
 }
 
 impl Hello {
     pub fn new(versions: Versions, cluster: &str, role: Role) -> Hello {
-        Hello { newest: versions.newest, cluster: cluster.to_owned(), role, oldest: versions.oldest }
+        let Versions { oldest, newest } = versions;
+        Hello { newest, cluster: cluster.to_owned(), role, oldest, cluster_id: None, process: 0 }
     }
 
     /// What the sender speaks. One from before [`Version::FIRST`] names only one version.

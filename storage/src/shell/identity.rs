@@ -52,6 +52,11 @@ impl Identity {
             Some((owner, version)) => (owner, Some(version)),
             None => (found.trim_end(), None),
         };
+        if !owner.starts_with("cluster ") {
+            let path = dir.join(NAME);
+            let advice = "If this is the directory of this node, delete that file: it is made anew";
+            return Err(Error::Environment(format!("{} is damaged: it says {found:?}. {advice}", path.display())));
+        }
         if owner != identity.owner {
             let (dir, own) = (dir.display(), &identity.owner);
             return Err(Error::Refused(format!("{dir} belongs to another node: it says {owner:?}, not {own:?}")));

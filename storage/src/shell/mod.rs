@@ -24,11 +24,13 @@
 //!
 //! `docs/architecture.md` says why there are so few: waking a thread costs more than a read.
 
+mod acquaintance;
 mod client;
 mod clients;
 mod counters;
 mod dial;
 mod driver;
+mod founding;
 mod frame;
 mod gauges;
 mod identity;
@@ -135,6 +137,10 @@ impl NodeOptions {
             tracer: None,
         }
     }
+
+    fn is_sole_founder_with_an_address(&self) -> bool {
+        self.store.nodes == [self.id] && self.store.addresses.contains_key(&self.id)
+    }
 }
 
 /// A running node. Dropping it stops it at once, as a crash would but for the threads; [`Node::shutdown`] is the clean end.
@@ -179,9 +185,15 @@ impl Node {
                 let joined = tokio::task::block_in_place(|| tokio.block_on(join::join(join, &options, &tokio)))?;
                 settings.joined = Some(joined);
             }
+        } else if loaded.ranges.is_empty() && options.is_sole_founder_with_an_address() {
+            let listening = founding::listen_for_members(&listener, &options.cluster, &options.transport);
+            tokio::task::block_in_place(|| tokio.block_on(listening))?;
         }
         let store = Store::open(settings, engine.clone(), loaded, factory, rng, monotonic_now())?;
         let (members, counters) = (store.members().clone(), Arc::new(Counters::default()));
+        for node in options.peers.keys().filter(|node| members.state(**node).is_none()) {
+            tracing::warn!("{node} is among --peers, but no member as far as this node knows: new nodes need --join");
+        }
         let own = dial::addresses(&members, &options.peers).remove(&options.id);
         let driver = Arc::new(Driver::new(Box::new(store), members, options.requests_max, counters));
         if let Some(repair) = &options.repair {
@@ -232,14 +244,15 @@ impl Node {
     }
 
     fn start_tasks(&mut self, listener: tokio::net::TcpListener, options: &NodeOptions, tokio: &Handle) {
-        let (cluster, transport) = (options.cluster.clone(), options.transport.clone());
-        let (versions, outdated) = (options.store.versions, self.outdated.clone());
-        let mut server =
-            Server::new(self.id, cluster.clone(), versions, transport.clone(), self.driver.clone(), tokio.clone());
-        server.tracer = options.tracer.clone();
+        let role = Role::Node(self.id);
+        let caller = Caller {
+            outdated: self.outdated.clone(),
+            buffered_bytes_max: peers::BUFFERED_BYTES_MAX,
+            ..Caller::of_client(role, options.store.versions, &options.cluster, &options.transport, tokio)
+        };
+        caller.acquaintance.belong_to(self.driver.members.borrow().cluster_id);
+        let server = Server::new(caller.clone(), self.driver.clone(), options.tracer.clone());
         self.tasks.push(tokio.spawn(Arc::new(server).run(listener)).abort_handle());
-        let (role, buffered_bytes_max) = (Role::Node(self.id), peers::BUFFERED_BYTES_MAX);
-        let caller = Caller { cluster, role, versions, outdated, transport, buffered_bytes_max, tokio: tokio.clone() };
         let dialing = dial_members(self.id, options.peers.clone(), caller, self.driver.clone());
         self.tasks.push(tokio.spawn(dialing).abort_handle());
     }
@@ -311,7 +324,9 @@ impl Drop for Node {
 async fn dial_members(me: NodeId, given: BTreeMap<NodeId, String>, caller: Caller, driver: Arc<Driver>) {
     let mut members = driver.members.subscribe();
     loop {
-        let mut addresses = dial::addresses(&members.borrow_and_update(), &given);
+        let current = members.borrow_and_update().clone();
+        caller.acquaintance.belong_to(current.cluster_id);
+        let mut addresses = dial::addresses(&current, &given);
         addresses.remove(&me);
         driver.peers.keep(me, &addresses, &caller);
         // An abort does not interrupt this task between two awaits: the node may have closed its connections just before.

@@ -14,8 +14,8 @@ use base::{
 };
 use parking_lot::Mutex;
 use tokio::{
+    io::AsyncRead,
     net::{TcpListener, TcpStream},
-    runtime::Handle,
     sync::watch,
     task::{AbortHandle, JoinSet},
     time::timeout,
@@ -23,17 +23,16 @@ use tokio::{
 
 use super::{
     clients::{self, Connection, IN_FLIGHT_MAX},
-    dial::{CloseOnDrop, send},
+    dial::{Caller, CloseOnDrop, send},
     driver::Driver,
     frame::{FRAME_BYTES_MAX, Frame, FrameReader, HELLO_BYTES_MAX, Hello, Role},
     link::Link,
     spans::Served,
-    stream::{self, Peer, Stream, Transport},
+    stream::{self, Peer, Stream},
 };
 use crate::{
     members::{self, MemberChange, MemberState, Members},
     message::{ClientId, Event, Request, RequestBody, Response},
-    version::Versions,
 };
 
 const CONNECTIONS_MAX: usize = 4096;
@@ -48,27 +47,17 @@ const SILENCE_MAX: Duration = Duration::from_secs(15);
 const BUFFERED_BYTES_MAX: usize = 128 << 20;
 
 pub struct Server {
-    pub node: NodeId,
-    pub cluster: String,
-    pub versions: Versions,
-    pub transport: Transport,
-    pub driver: Arc<Driver>,
-    pub tokio: Handle,
-    pub tracer: Option<Arc<Tracer>>,
+    /// Who this node is, to those that it calls and to those that call it.
+    me: Caller,
+    driver: Arc<Driver>,
+    tracer: Option<Arc<Tracer>>,
     /// The current incoming stream of each node, by a number that grows with each.
     streams: Mutex<BTreeMap<NodeId, u64>>,
 }
 
 impl Server {
-    pub fn new(
-        node: NodeId,
-        cluster: String,
-        versions: Versions,
-        transport: Transport,
-        driver: Arc<Driver>,
-        tokio: Handle,
-    ) -> Server {
-        Server { node, cluster, versions, transport, driver, tokio, tracer: None, streams: Mutex::default() }
+    pub fn new(me: Caller, driver: Arc<Driver>, tracer: Option<Arc<Tracer>>) -> Server {
+        Server { me, driver, tracer, streams: Mutex::default() }
     }
 
     /// Accepts until the task is aborted; that ends all connections, too.
@@ -91,7 +80,7 @@ impl Server {
                     }
                     let token = Arc::new(());
                     let held = Arc::downgrade(&token);
-                    let task = connections.spawn_on(self.clone().connection(tcp, address, token), &self.tokio);
+                    let task = connections.spawn_on(self.clone().connection(tcp, address, token), &self.me.tokio);
                     greeting.push_back((task, held));
                 }
                 // Out of file descriptors, most likely: others will be closed.
@@ -129,34 +118,36 @@ impl Server {
     }
 
     async fn greet(&self, tcp: TcpStream) -> io::Result<(FrameReader, CloseOnDrop, Hello, Peer)> {
-        let Stream { read, write, peer } = stream::accept(tcp, &self.transport).await?;
-        let connection = CloseOnDrop(Link::start(write, BUFFERED_BYTES_MAX, &self.tokio));
-        let mut reader = FrameReader::new(read);
-        let mut frames = Vec::new();
-        reader.read(&mut frames, HELLO_BYTES_MAX).await?;
-        let Some(Frame::Hello(hello)) = frames.pop() else { return Err(io::ErrorKind::InvalidData.into()) };
+        let Stream { read, write, peer } = stream::accept(tcp, &self.me.transport).await?;
+        let connection = CloseOnDrop(Link::start(write, BUFFERED_BYTES_MAX, &self.me.tokio));
+        let (reader, hello) = read_hello(read).await?;
         if let Some(reason) = self.objection(&hello, &peer) {
             send(&connection.0, &Frame::Reject(reason.clone()))?;
             return Err(io::Error::other(reason));
         }
-        send(&connection.0, &Frame::Hello(Hello::new(self.versions, &self.cluster, Role::Node(self.node))))?;
+        send(&connection.0, &Frame::Hello(self.me.hello()))?;
         Ok((reader, connection, hello, peer))
     }
 
     fn objection(&self, hello: &Hello, peer: &Peer) -> Option<String> {
-        if hello.cluster != self.cluster {
-            return Some(format!("this node belongs to cluster {:?}, not {:?}", self.cluster, hello.cluster));
+        if hello.cluster != self.me.cluster {
+            return Some(format!("this node belongs to cluster {:?}, not {:?}", self.me.cluster, hello.cluster));
+        }
+        if let Some(reason) = self.me.acquaintance.objection_to_cluster("the caller", hello) {
+            return Some(reason);
         }
         if let Role::Node(node) = hello.role
-            && let Some(reason) = self.objection_to(node)
+            && let Some(reason) = self.objection_to(node, hello)
         {
             return Some(reason);
         }
         if !peer.may_be(hello.role) {
             return Some(format!("the certificate is not that of {:?}", hello.role));
         }
-        if hello.role == Role::Node(self.node) {
-            return Some(format!("this node is {} itself", self.node));
+        if let Role::Node(node) = hello.role
+            && hello.role == self.me.role
+        {
+            return Some(format!("this node is {node} itself"));
         }
         self.objection_to_versions(hello)
     }
@@ -166,24 +157,27 @@ impl Server {
         let (theirs, members) = (hello.versions(), self.driver.members.borrow());
         let cluster = members.cluster_version;
         // This node may have missed a raise, and only other nodes can tell it.
-        let is_ahead =
-            matches!(hello.role, Role::Node(_)) && (cluster.required..=self.versions.newest).contains(&theirs.oldest);
+        let is_ahead = matches!(hello.role, Role::Node(_))
+            && (cluster.required..=self.me.versions.newest).contains(&theirs.oldest);
         let objection = cluster.objection_to(theirs).filter(|_| !is_ahead)?;
         // Until a list is recorded the version is this node's guess, for which nobody else must stop.
         Some(if members.version > 0 {
             objection
         } else {
-            format!("this node speaks version {}, not {theirs}", self.versions)
+            format!("this node speaks version {}, not {theirs}", self.me.versions)
         })
     }
 
-    /// An unknown node may have joined since this one last heard of the cluster; the core takes nothing from it but that news.
-    fn objection_to(&self, node: NodeId) -> Option<String> {
+    /// An unknown node may have joined since this one last heard of the cluster; the core takes nothing from it but that news. Then it
+    /// knows the id of the cluster, as this one does.
+    fn objection_to(&self, node: NodeId, hello: &Hello) -> Option<String> {
         let members = self.driver.members.borrow();
         match members.state(node) {
-            None if members.nodes.len() == 1 => Some(format!("{node} is not a member of the cluster")),
+            None if members.nodes.len() == 1 || members.cluster_id.is_some() && hello.cluster_id.is_none() => {
+                Some(format!("{node} is not a member of the cluster: a new node needs --join, and no --peers"))
+            }
             Some(MemberState::Decommissioned) => Some(members::decommissioned(node)),
-            _ => None,
+            _ => self.me.acquaintance.objection_to_twin(hello),
         }
     }
 
@@ -204,7 +198,9 @@ impl Server {
         loop {
             read(reader, &mut frames).await?;
             // It connects again, and is told why.
-            if let Some(reason) = self.objection_to(from).or_else(|| self.objection_to_versions(hello)) {
+            let foreign = self.me.acquaintance.objection_to_cluster("the caller", hello);
+            let objection = foreign.or_else(|| self.objection_to(from, hello));
+            if let Some(reason) = objection.or_else(|| self.objection_to_versions(hello)) {
                 return Err(io::Error::other(reason));
             }
             let pinged = frames.iter().any(|frame| matches!(frame, Frame::Ping));
@@ -232,7 +228,7 @@ impl Server {
         let (client, connection) = self.driver.clients.register_connection(link.clone(), spans);
         let _gone = ReportGone { driver: &self.driver, client };
         let newest = hello.versions().newest;
-        if newest < self.versions.newest {
+        if newest < self.me.versions.newest {
             self.driver.push(Event::OldClient { client, newest });
         }
         let mut frames = Vec::new();
@@ -304,6 +300,14 @@ fn may_ask(role: Role, body: &RequestBody) -> bool {
         | RequestBody::Checks { .. } => true,
         _ => role == Role::Client,
     }
+}
+
+/// Reads the first frame of a connection.
+pub(super) async fn read_hello(stream: Box<dyn AsyncRead + Send + Unpin>) -> io::Result<(FrameReader, Hello)> {
+    let (mut reader, mut frames) = (FrameReader::new(stream), Vec::new());
+    reader.read(&mut frames, HELLO_BYTES_MAX).await?;
+    let Some(Frame::Hello(hello)) = frames.pop() else { return Err(io::ErrorKind::InvalidData.into()) };
+    Ok((reader, hello))
 }
 
 async fn read(reader: &mut FrameReader, frames: &mut Vec<Frame>) -> io::Result<()> {

@@ -303,16 +303,13 @@ async fn serve(driver: Arc<Driver>) -> SocketAddr {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("bind");
     let address = listener.local_addr().expect("address");
     let tokio = tokio::runtime::Handle::current();
-    let server = Arc::new(Server::new(
-        NodeId(1),
-        "test".into(),
-        crate::Versions::BINARY,
-        Transport::Plain,
-        driver,
-        tokio.clone(),
-    ));
-    drop(tokio.spawn(server.run(listener)));
+    drop(tokio.spawn(Arc::new(Server::new(node(1), driver, None)).run(listener)));
     address
+}
+
+fn node(id: u64) -> Caller {
+    let tokio = tokio::runtime::Handle::current();
+    Caller::of_client(Role::Node(NodeId(id)), crate::Versions::BINARY, "test", &Transport::Plain, &tokio)
 }
 
 fn client(address: SocketAddr, node: u64, cluster: &str) -> TcpClient {
@@ -411,16 +408,7 @@ async fn messages_of_a_peer_arrive_in_order() {
     let address = serve(driver(Ear(heard.clone()), 10)).await;
     let peers = Peers::default();
     let addresses = BTreeMap::from([(NodeId(1), address.to_string())]);
-    let caller = Caller {
-        cluster: "test".into(),
-        role: Role::Node(NodeId(2)),
-        versions: crate::Versions::BINARY,
-        outdated: Default::default(),
-        transport: Transport::Plain,
-        buffered_bytes_max: 1 << 20,
-        tokio: tokio::runtime::Handle::current(),
-    };
-    peers.keep(NodeId(2), &addresses, &caller);
+    peers.keep(NodeId(2), &addresses, &node(2));
     let counters = Counters::default();
     let deadline = monotonic_now() + TIMEOUT;
     let mut number = 0u32;

@@ -47,6 +47,7 @@ impl Store {
             self.peers.send_heartbeats(&self.introductions, &self.replicas, &mut self.host);
             self.mover().end_moves();
             self.merger().tick()?;
+            self.mover().identify_cluster();
             self.upgrades.report(&self.introductions, &self.replicas, &mut self.host);
             self.upgrades.raise(&self.oracle, &mut self.replicas, &mut self.host);
         }
@@ -117,7 +118,7 @@ impl Store {
                 _ if admin::size_bytes(engine, &span)? <= self.host.options.split_bytes => None,
                 _ => admin::middle_key(engine, &span, evaluator)?,
             };
-            if let Some(key) = key {
+            if let Some(key) = key.and_then(|key| admin::border_near(&key, &span)) {
                 let deadline = self.host.now + SPLIT_PATIENCE;
                 let split = Purpose::Split { range: *range, key, target: Target::Nobody, deadline };
                 self.asks.ask(split, &mut self.oracle, &mut self.replicas, &mut self.host);

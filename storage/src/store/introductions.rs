@@ -121,7 +121,7 @@ impl Introductions {
 
     /// Takes up a list of members, if it is newer than the one here.
     pub(super) fn adopt(&mut self, members: Members, replicas: &mut Replicas, host: &mut Host) -> Result<()> {
-        if members.version <= host.members.version {
+        if members.version <= host.members.version || members.is_foreign_to(&host.members) {
             return Ok(());
         }
         check_founders(&host.members, &members)?;

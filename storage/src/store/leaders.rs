@@ -130,6 +130,8 @@ pub(super) fn hand_over_all(
 ) -> Result<bool> {
     let me = host.options.node;
     let is_able = |node: NodeId, host: &Host| node != me && peers.may_lead(node, host) && introductions.votes(node);
+    // A node that has just started may seem to follow, by what it said before.
+    let is_ready = |node: &NodeId, host: &Host| peers.is_stable(*node, host.options.election_timeout(), host);
     if !host.members.others(me).any(|node| is_able(node, host)) {
         return Ok(true);
     }
@@ -146,7 +148,7 @@ pub(super) fn hand_over_all(
         // A hand-over begins by giving up the lease, so none is begun twice.
         let serves = replica.serves_until(host.now, &host.options).is_some();
         let rank = |node: &NodeId| (replica.is_caught_up(*node), host.members.is_active(*node));
-        if let Some(heir) = able.into_iter().max_by_key(rank).filter(|_| serves) {
+        if let Some(heir) = able.into_iter().filter(|node| is_ready(node, host)).max_by_key(rank).filter(|_| serves) {
             transfer(range, heir, replicas, host)?;
         }
     }

@@ -20,11 +20,12 @@ use base::{NodeId, RangeId};
 use crate::{
     error::Result,
     map::ClusterMap,
-    members::{Member, MemberState},
+    members::{ClusterId, Member, MemberState},
     oracle::SystemCommand,
     peer::PeerMessage,
     placement::{Health, Move, NodeView, Order, Step, Survey, copies},
     range::{
+        SYSTEM_RANGE,
         membership::{self, Action, Standing},
         replica::Replica,
         tombstone::MERGED,
@@ -48,6 +49,14 @@ pub(super) struct Mover<'a> {
 
 /// On the leader of the system range.
 impl Mover<'_> {
+    /// Gives the cluster its id, if it has none. That also records who has founded it.
+    pub(super) fn identify_cluster(&mut self) {
+        if self.host.members.cluster_id.is_none() && self.replicas.get(SYSTEM_RANGE).is_some_and(Replica::is_leader) {
+            let members = self.host.members.with_cluster_id(ClusterId(self.introductions.incarnation()));
+            self.replicas.propose_system(Target::Nobody, SystemCommand::Members(members), self.host);
+        }
+    }
+
     /// Runs a round of placement.
     pub(super) fn give_orders(&mut self) {
         let Some(system) = self.replicas.system() else { return };

@@ -124,6 +124,9 @@ impl Options {
         if distinct.len() != self.nodes.len() || !(distinct.is_empty() || distinct.contains(&self.node)) {
             return refuse("the members must be distinct and include this node");
         }
+        if self.split_bytes == 0 || self.dead_after.is_zero() {
+            return refuse("--split-bytes and --dead-after must be above 0");
+        }
         if self.heartbeat_ticks == 0 || self.election_ticks <= self.heartbeat_ticks + 3 {
             return refuse("the election timeout must be longer than the heartbeat interval by more than three ticks");
         }

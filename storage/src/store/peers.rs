@@ -78,7 +78,10 @@ impl Peers {
     pub(super) fn heartbeat(&mut self, from: NodeId, heartbeat: &Heartbeat, now: Monotonic) {
         let echo = heartbeat.echo.map(|(ours, held)| (Monotonic(ours), Duration::from_nanos(held)));
         self.liveness.heartbeat(from, Monotonic(heartbeat.stamp), echo, now);
-        self.heartbeats.insert(from, heartbeat.clone());
+        let before = self.heartbeats.insert(from, heartbeat.clone());
+        if before.is_some_and(|before| before.mark.incarnation != heartbeat.mark.incarnation) {
+            self.liveness.restarted(from, now);
+        }
     }
 
     /// The number of replicas that a live node has.

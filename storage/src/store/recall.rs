@@ -131,3 +131,22 @@ pub(super) fn warn_of_lost_log(lost: &str, host: &mut Host) {
         ),
     );
 }
+
+#[cfg(test)]
+mod tests {
+    use base::NodeId;
+
+    use super::*;
+    use crate::log::LogState;
+
+    #[test]
+    fn a_founder_that_has_no_list_yet_does_not_start_without_the_others() {
+        let mut memory = Memory::new(Standing::Member);
+        memory.known.insert(NodeId(2), memory.mark());
+        let entries = vec![postcard::to_stdvec(&memory).unwrap().into()];
+        let ranges = BTreeMap::from([(NODE_RECORD, LogState { entries, ..LogState::default() })]);
+        let alone = Options::new(NodeId(1), vec![NodeId(1)]);
+        let refusal = recall(&alone, &mut Loaded { ranges, lost: None }, &BTreeMap::new()).unwrap_err();
+        assert!(refusal.to_string().contains("--peers"), "{refusal}");
+    }
+}

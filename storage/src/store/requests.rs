@@ -196,6 +196,9 @@ impl Store {
                     merge::queue_border(replica, target, Border::Pinned);
                 }
             }
+            Some(_) if key.len() > admin::BORDER_BYTES_MAX => {
+                self.host.out.reply(target, ResponseBody::TooLarge("the key is too long for a border".into()), None);
+            }
             Some(descriptor) if !descriptor.span.contains(&key) => {
                 self.host.out.range_changed(target, Span::point(key));
             }
