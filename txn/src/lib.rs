@@ -34,6 +34,8 @@ pub use command::{
 pub use error::{Error, Result, RetryReason};
 /// And what it needs to show and change who holds the ranges.
 pub use storage::MemberChange;
+/// The bound for the keys of [`Cluster::split`].
+pub use storage::range::admin::BORDER_BYTES_MAX;
 /// What the layer above sees of the cluster besides transactions: fences, and the views of ranges and nodes.
 pub use storage::{
     BUCKET_MS, Cluster, Duplicate, EventKind, FenceOp, Heat, Hot, Locality, Metric, NodeEvent, NodeStatus, PeerView,

@@ -1,8 +1,8 @@
 //! The rules that add and remove replicas.
 //!
 //! A move is one order, which swaps two voters. Where the range only promotes the new one (`range::membership`, `Step::at`),
-//! `trim` later chooses the one that leaves. Among voters that suit equally it keeps
-//! to the [`Intent`] of the first order: the sums of the nodes then hold the halves of other moves, and choosing by them can go round in circles.
+//! `trim` later chooses the one that leaves. Among voters that suit equally it keeps to the [`Intent`] of the first order: the sums of
+//! the nodes then hold the halves of other moves, and choosing by them can go round in circles.
 
 use base::NodeId;
 

@@ -79,7 +79,7 @@ pub fn end(
     }))
 }
 
-/// Chooses an heir among the voters that stay. The incoming one comes last: it does not campaign so soon after its snapshot.
+/// Chooses an heir among the voters that stay. The incoming one comes last: its caches are cold.
 fn hand_over(rest: &Descriptor, standing: impl Fn(NodeId) -> Standing) -> Option<Action> {
     let heirs = rest.replicas.iter().copied().filter(|heir| standing(*heir).works());
     let incoming = rest.joint().map(|swap| swap.incoming);
