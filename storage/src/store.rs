@@ -482,7 +482,9 @@ impl Store {
             Upcall::BorderChanged(range) => self.merger().advance(range)?,
             Upcall::Absorbed { range, right } => self.merger().absorbed(range, &right),
             Upcall::SystemApplied { target, range_id } => self.system_applied(target, range_id)?,
-            Upcall::SnapshotWanted { range, to } => self.snapshots.wanted(range, to, &self.replicas, &mut self.host),
+            Upcall::SnapshotWanted { range, to } => {
+                self.snapshots.wanted(range, to, &mut self.replicas, &mut self.host)
+            }
             Upcall::CheckWanted(range) => self.checker().request(Target::Nobody, range),
             Upcall::Captured(capture) => self.checker().captured(capture),
             Upcall::Changed { range, change, epoch } => self.changed(range, change, epoch),

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use base::{Monotonic, RangeId, Span};
+use base::{Monotonic, NodeId, RangeId, Span};
 use bytes::Bytes;
 
 use crate::{
@@ -29,6 +29,8 @@ pub struct Leading {
     change: Option<Token>,
     /// The epoch and the commit index at the last look at the learner.
     pub(super) learner_goal: Option<(u64, u64)>,
+    /// The followers that were sent a snapshot in this term: their copies are only as good as this one.
+    pub(super) filled: BTreeSet<NodeId>,
     pub(super) load: Load,
 }
 
@@ -94,6 +96,7 @@ impl Leading {
             proposed: 0,
             change: None,
             learner_goal: None,
+            filled: BTreeSet::new(),
             load: Load::new(now),
         }
     }

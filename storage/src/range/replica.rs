@@ -406,11 +406,14 @@ impl Replica {
     }
 
     /// Freezes the range as it is now.
-    pub fn snapshot(&self, id: u64, to: NodeId, cx: &Context<'_>) -> Option<Outgoing> {
+    pub fn snapshot(&mut self, id: u64, to: NodeId, cx: &Context<'_>) -> Option<Outgoing> {
         let may_send = self.is_leader() && !self.machine.has_backlog() && !self.machine.is_shed();
         let mut state = self.machine.state().filter(|_| may_send)?.clone();
         if let Some(next) = self.log().after(state.applied_index).next().filter(|_| cx.options.faults.short_snapshot) {
             state.advance(next);
+        }
+        if let Some(leading) = &mut self.leading {
+            leading.filled.insert(to);
         }
         Some(Outgoing::new(id, to, &state, self.term(), &**cx.engine, cx.now))
     }

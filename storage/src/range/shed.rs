@@ -71,11 +71,14 @@ fn corrupt(error: postcard::Error) -> Error {
     Error::Corrupt(format!("the list of shed copies: {error}"))
 }
 
-/// Stops reading from a copy until a snapshot has replaced it. A leader hands over as soon as a voter has its whole log.
+/// Stops reading from a copy until a snapshot has replaced it. A leader hands over as soon as a voter has its whole log,
+/// rather not to one that it has filled itself.
 pub fn enforce(replica: &mut Replica, cx: &mut Context<'_>) {
     replica.machine.shed();
     let is_heir = |node: &NodeId| *node != cx.options.node && replica.matched(*node) == Some(replica.raft.last_index());
-    let heir = replica.descriptor().and_then(|range| range.replicas.iter().copied().find(is_heir));
+    let was_filled = |node: &NodeId| replica.leading.as_ref().is_some_and(|leading| leading.filled.contains(node));
+    let heirs = replica.descriptor().into_iter().flat_map(|range| range.replicas.iter().copied()).filter(is_heir);
+    let heir = heirs.min_by_key(was_filled);
     // A follower that is shed too shows it in its answer to a heartbeat; it would hand back.
     let may_hand_over = replica.leading.as_ref().is_some_and(|leading| {
         !leading.lease.is_forfeited() && cx.now.since(leading.since) >= cx.options.election_timeout() / 2

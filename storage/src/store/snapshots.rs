@@ -58,14 +58,14 @@ impl Snapshots {
     }
 
     /// A follower needs entries that are gone.
-    pub(super) fn wanted(&mut self, range: RangeId, to: NodeId, replicas: &Replicas, host: &mut Host) {
+    pub(super) fn wanted(&mut self, range: RangeId, to: NodeId, replicas: &mut Replicas, host: &mut Host) {
         let now = host.now;
         if self.outgoing.is_some() || self.waiting.get(&(range, to)).is_some_and(|waiting| now < waiting.until) {
             return;
         }
         self.next_id = self.next_id.wrapping_add(1);
         let id = self.next_id;
-        let replica = replicas.get(range);
+        let replica = replicas.change(range);
         self.outgoing = replica.and_then(|replica| replica.snapshot(id, to, &host.context()));
         if let Some(outgoing) = &mut self.outgoing {
             host.out.count("snapshots_sent");
