@@ -36,6 +36,8 @@ pub(super) const DENIED: SqlState = SqlState("42501");
 const RESERVED_NAME: SqlState = SqlState("42939");
 const INVALID_GRANT: SqlState = SqlState("0LP01");
 pub(super) const OBJECT_IN_USE: SqlState = SqlState("55006");
+const ALTER_SUPERUSERS: &str = "alter superuser roles or change superuser attribute";
+const ALTER_REPLICATION: &str = "alter replication roles or change replication attribute";
 
 /// Runs the statement; the rows it returns.
 pub(super) async fn role_statement(change: &mut SchemaChange<'_>, statement: &RoleStatement) -> Result<Vec<Row>> {
@@ -173,7 +175,12 @@ async fn create_role(change: &mut SchemaChange<'_>, name: &RoleName, login: bool
     if !may_create_roles(change) {
         return Err(SqlError::new(DENIED, "permission denied to create role"));
     }
-    check_attributes(change, options, "must be superuser to create superusers")?;
+    let given = [
+        (options.superuser == Some(true), "create superusers"),
+        (options.replication == Some(true), "create replication users"),
+        (options.bypass_row_security == Some(true), "create bypassrls users"),
+    ];
+    leave_to_superusers(change, &given)?;
     new_role_name(change, &name)?;
     let mut role = Role { login, ..Role::new(change.oid().await?, &name) };
     apply(change, &mut role, options).await?;
@@ -190,13 +197,12 @@ async fn create_role(change: &mut SchemaChange<'_>, name: &RoleName, login: bool
     grant_roles(change, false, &own, &options.admins, true).await
 }
 
-/// Attributes that only a superuser may give.
-fn check_attributes(change: &SchemaChange<'_>, options: &RoleOptions, message: &str) -> Result<()> {
-    let special = options.superuser.is_some() || options.replication.is_some() || options.bypass_row_security.is_some();
-    if special && !is_superuser(change) {
-        return Err(SqlError::new(DENIED, message));
+/// Fails for others than superusers with the first of the deeds that the statement does.
+fn leave_to_superusers(change: &SchemaChange<'_>, deeds: &[(bool, &str)]) -> Result<()> {
+    match deeds.iter().find(|(is_done, _)| *is_done && !is_superuser(change)) {
+        Some((_, deed)) => Err(SqlError::new(DENIED, format!("must be superuser to {deed}"))),
+        None => Ok(()),
     }
-    Ok(())
 }
 
 async fn apply(change: &mut SchemaChange<'_>, role: &mut Role, options: &RoleOptions) -> Result<()> {
@@ -245,11 +251,15 @@ async fn set_password(change: &mut SchemaChange<'_>, role: &Role, password: Opti
 
 async fn alter_role(change: &mut SchemaChange<'_>, name: &RoleName, options: &RoleOptions) -> Result<()> {
     let mut role = find_alterable(change, name)?;
-    check_attributes(change, options, "must be superuser to alter superuser roles or change superuser attribute")?;
-    let itself = role.oid == acting(change);
+    let changed = [
+        (options.superuser.is_some(), ALTER_SUPERUSERS),
+        (options.replication.is_some(), ALTER_REPLICATION),
+        (options.bypass_row_security.is_some(), "change bypassrls attribute"),
+    ];
+    leave_to_superusers(change, &changed)?;
     let only_password = RoleOptions { password: options.password.clone(), ..RoleOptions::default() };
     let plain = format!("{only_password:?}") == format!("{options:?}");
-    if !(itself && plain) {
+    if !(is_itself(change, &role) && plain) {
         may_alter(change, &role)?;
     }
     if let Some(password) = &options.password {
@@ -265,12 +275,14 @@ async fn alter_role(change: &mut SchemaChange<'_>, name: &RoleName, options: &Ro
     Ok(())
 }
 
-/// Superusers alter everybody, roles with CREATEROLE everybody but superusers.
+/// Whether the role is the acting one. `SET ROLE` does not make one a replication role: CREATEROLE may join it, and would get to sign in as it.
+fn is_itself(change: &SchemaChange<'_>, role: &Role) -> bool {
+    role.oid == acting(change) && (!role.replication || role.oid == change.environment.eval.session.session_role)
+}
+
+/// Superusers alter everybody, roles with CREATEROLE everybody but superusers and replication roles.
 fn may_alter(change: &SchemaChange<'_>, role: &Role) -> Result<()> {
-    if role.superuser && !is_superuser(change) {
-        let message = "must be superuser to alter superuser roles or change superuser attribute";
-        return Err(SqlError::new(DENIED, message));
-    }
+    leave_to_superusers(change, &[(role.superuser, ALTER_SUPERUSERS), (role.replication, ALTER_REPLICATION)])?;
     if !may_create_roles(change) {
         return Err(SqlError::new(DENIED, "permission denied"));
     }
@@ -283,7 +295,7 @@ async fn change_factor(change: &mut SchemaChange<'_>, name: &RoleName, alteratio
     // What weakens is left to others than the role itself where the role is required to have it.
     let weakens = matches!(alteration, FactorChange::RequireOtp(false));
     let required = weakens || matches!(alteration, FactorChange::DisableOtp) && requires_otp(change, &role).await?;
-    if role.oid != acting(change) || required {
+    if !is_itself(change, &role) || required {
         may_alter(change, &role)?;
     }
     let database = Arc::clone(change.database);
@@ -335,7 +347,7 @@ async fn set_role_setting(
     value: &SettingSyntax,
 ) -> Result<()> {
     let mut role = find_alterable(change, name)?;
-    if role.oid != acting(change) {
+    if !is_itself(change, &role) {
         may_alter(change, &role)?;
     }
     let (name, detail) = (role.name.clone(), format!("setting {} changed", setting.unwrap_or("(all)")));
