@@ -125,6 +125,39 @@ impl Chain {
         if self.head == Some(found) { Ok(()) } else { Err(misplaced(&name)) }
     }
 
+    /// Fails with 58P01 unless all files that a restore needs are there. It lists the whole location, and reads nothing.
+    pub(super) async fn check_presence(&self) -> Result<()> {
+        if self.backups.is_empty() {
+            return Ok(());
+        }
+        let manifests: BTreeSet<u32> = self.manifest_numbers().await?.into_iter().collect();
+        let (present, mut next) = (self.data_files().await?, 0_u32);
+        for backup in &self.backups {
+            next = next.saturating_add(backup.numbers());
+            if !manifests.contains(&(next - 1)) {
+                return Err(missing(&manifest_name(next - 1)));
+            }
+            if let Some(name) = backup.files.iter().map(DataFile::name).find(|name| !present.contains(name)) {
+                return Err(missing(&name));
+            }
+        }
+        Ok(())
+    }
+
+    /// Fails with 58P01 unless the first manifest and its first file are there: what expires by its age begins with these.
+    pub(super) async fn check_oldest(&self) -> Result<()> {
+        let file = self.backups.first().and_then(|full| full.files.first()).map(DataFile::name);
+        for name in [Some(manifest_name(0)), file].into_iter().flatten() {
+            // No byte of it is wanted.
+            match self.archive.get(&name, 0).await {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => return Err(missing(&name)),
+                Err(error) if error.kind() != io::ErrorKind::FileTooLarge => return Err(failed("read", &name, &error)),
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
     /// Fails unless all files that the checkpoint names are there.
     pub(super) async fn check_checkpoint(&self) -> Result<()> {
         let Some(checkpoint) = &self.checkpoint else { return Ok(()) };

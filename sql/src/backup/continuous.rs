@@ -33,6 +33,8 @@ use crate::{
 const CONTINUOUS_MAX: usize = 100;
 /// How often a lease is renewed within its time.
 const RENEWALS: u32 = 3;
+/// How often a location is listed, to see that nothing is missing. It may have a million files.
+const LIST_EVERY: Duration = Duration::from_secs(3600);
 
 /// Fails where a continuous backup could not be started: before the backup that it begins with, which may take hours.
 pub(super) async fn check(database: &Database, request: &Request, chain: &Chain) -> Result<()> {
@@ -70,7 +72,7 @@ pub(super) async fn start(database: &Arc<Database>, request: &Request, chain: &C
 /// Returns the job of a location, or fails with 42704.
 pub(crate) async fn find(database: &Database, location: &str) -> Result<ContinuousBackup> {
     let location = super::canonical(location);
-    let Some((_, backup)) = read_all(database).await?.into_iter().find(|(other, _)| other == location) else {
+    let Some((_, backup)) = read_all(database).await?.into_iter().find(|(other, _)| *other == location) else {
         // The location may have a key in it.
         return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, "there is no continuous backup to this location")
             .hint("See locus.backups for those that there are."));
@@ -82,7 +84,7 @@ pub(crate) async fn find(database: &Database, location: &str) -> Result<Continuo
 pub(crate) async fn stop(database: &Database, location: &str, backup: ContinuousBackup) -> Result<ContinuousBackup> {
     let location = super::canonical(location);
     let remove = |found: &mut Option<ContinuousBackup>, _| Ok(found.take_if(|found| found.id == backup.id));
-    Ok(records::update(database, store::continuous_backup_key(location), remove).await?.unwrap_or(backup))
+    Ok(records::update(database, store::continuous_backup_key(&location), remove).await?.unwrap_or(backup))
 }
 
 /// Takes over the jobs that no gateway is at.
@@ -193,8 +195,14 @@ impl Job {
     async fn follow(&self, backup: &ContinuousBackup) -> Result<End> {
         let (database, runtime) = (&*self.database, &self.database.client.runtime);
         let mut chain = self.open(backup).await?;
+        let mut list_at = runtime.now();
         loop {
             let next_at = runtime.now() + backup.every;
+            if runtime.now() >= list_at {
+                chain.check_presence().await?;
+                list_at = runtime.now() + LIST_EVERY;
+            }
+            chain.check_oldest().await?;
             chain.check_head().await?;
             compact(database, &mut chain).await?;
             let Some(subject) = next_subject(database, &chain).await? else { return Ok(End::DatabaseDropped) };

@@ -90,7 +90,7 @@ impl Request {
         }
         let (archive, location) = (access.open(database, &statement.location.0)?, canonical(&statement.location.0));
         let every = is_continuous.then(|| every.unwrap_or(EVERY));
-        Ok(Request { location: location.to_owned(), access, archive, is_incremental, resumes, every })
+        Ok(Request { location, access, archive, is_incremental, resumes, every })
     }
 
     pub fn is_continuous(&self) -> bool {
@@ -104,9 +104,23 @@ impl Request {
     }
 }
 
-/// Returns the name by which the continuous backup to a location is known.
-fn canonical(location: &str) -> &str {
-    location.strip_suffix('/').filter(|rest| !rest.ends_with('/')).unwrap_or(location)
+/// Returns the name by which the continuous backup to a location is known: without `.`, `..` and empty steps in its path.
+fn canonical(location: &str) -> String {
+    let root_bytes = location.find("://").map_or(0, |scheme_bytes| scheme_bytes + "://".len());
+    let (scheme, rest) = location.split_at(root_bytes);
+    let (host, path) = rest.split_once('/').unwrap_or((rest, ""));
+    let mut steps = Vec::new();
+    for step in path.split('/') {
+        match step {
+            "." => {}
+            // As in URLs, it also takes back an empty step.
+            ".." => _ = steps.pop(),
+            _ => steps.push(step),
+        }
+    }
+    steps.retain(|step| !step.is_empty());
+    let slash = if host.is_empty() || !steps.is_empty() { "/" } else { "" };
+    format!("{}{host}{slash}{}", scheme.to_ascii_lowercase(), steps.join("/"))
 }
 
 fn parse_every(text: &str) -> Result<Duration> {

@@ -48,6 +48,7 @@ pub(crate) async fn back_up(database: &Arc<Database>, name: &str, request: &Requ
         continuous::check(database, request, &chain).await?;
     }
     must_have_room(&chain, request.is_incremental)?;
+    chain.check_presence().await?;
     chain.check_checkpoint().await?;
     if let (None, Some(passphrase)) = (&chain.cipher, &request.access.passphrase) {
         chain.cipher = Some(Cipher::derive(database.security(), passphrase, random(runtime)).await?);
