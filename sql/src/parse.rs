@@ -282,6 +282,11 @@ fn tokenize(text: &str) -> Result<Vec<TokenWithSpan>> {
         let message = format!("trailing junk after numeric literal at or near \"{word}\"");
         return Err(SqlError::new(SqlState::SYNTAX_ERROR, message).at(position(text, start)));
     }
+    if let Some(empty) = tokens.iter().find(|token| matches!(&token.token, Token::Word(word) if word.value.is_empty()))
+    {
+        let message = "zero-length delimited identifier at or near \"\"\"\"";
+        return Err(SqlError::new(SqlState::SYNTAX_ERROR, message).at(position(text, empty.span.start)));
+    }
     strings::joined(text, tokens).map(signs::separated)
 }
 

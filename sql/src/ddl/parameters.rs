@@ -41,7 +41,7 @@ pub(super) const OF_COLUMNS: &[&str] = &["n_distinct", "n_distinct_inherited"];
 /// Sets and resets parameters, which must be among the `known`.
 pub(super) fn set_parameters(options: &mut Options, known: &[&str], given: &[Parameter]) -> Result<()> {
     let is_table = known == OF_TABLES;
-    for (name, value) in given {
+    for (position, (name, value)) in given.iter().enumerate() {
         let invalid = |message| SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message);
         let unrecognized = || invalid(format!("unrecognized parameter \"{name}\""));
         let of_toast = name.strip_prefix("toast.").filter(|_| is_table);
@@ -59,6 +59,9 @@ pub(super) fn set_parameters(options: &mut Options, known: &[&str], given: &[Par
                     .detail("Valid values are between \"10\" and \"100\"."));
             }
             _ => {}
+        }
+        if value.is_some() && given[..position].iter().any(|(earlier, _)| earlier == name) {
+            return Err(invalid(format!("parameter \"{name}\" specified more than once")));
         }
         options.set(name, value.clone());
     }
