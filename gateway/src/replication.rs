@@ -94,6 +94,7 @@ impl Link {
                     batch = &mut next => break batch?,
                 }
             };
+            self.reader.check()?;
             self.put_batch(batch, wire)?;
         }
     }

@@ -251,3 +251,12 @@ RETURNS record LANGUAGE sql STRICT AS $$ SELECT $1, pg_catalog.locus_create_slot
 
 CREATE FUNCTION pg_replication_slot_advance(name, pg_lsn, OUT slot_name name, OUT end_lsn pg_lsn)
 RETURNS record LANGUAGE sql STRICT AS $$ SELECT $1, pg_catalog.locus_advance_slot($1, $2) $$;
+
+-- A commit is on disk before anybody sees it, and no gateway is a standby.
+CREATE FUNCTION pg_current_wal_flush_lsn() RETURNS pg_lsn LANGUAGE sql AS $$ SELECT pg_catalog.pg_current_wal_lsn() $$;
+
+CREATE FUNCTION pg_current_wal_insert_lsn() RETURNS pg_lsn LANGUAGE sql AS $$ SELECT pg_catalog.pg_current_wal_lsn() $$;
+
+CREATE FUNCTION pg_last_wal_receive_lsn() RETURNS pg_lsn LANGUAGE sql AS $$ SELECT NULL::pg_lsn $$;
+
+CREATE FUNCTION pg_last_wal_replay_lsn() RETURNS pg_lsn LANGUAGE sql AS $$ SELECT NULL::pg_lsn $$;

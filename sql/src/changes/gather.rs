@@ -3,6 +3,7 @@
 //! Versions tell what a transaction has made of each row, and not in which order. A subscriber checks unique indexes row by row, so
 //! the order must be one that they accept: deletions, then updates, then insertions. That leaves updates which hand a unique value
 //! to each other. The histories of the unique indexes tell of these, and the row that gives its value away is deleted and inserted anew.
+//! An index that the commit drops has no history of it, while the subscriber still has its own: then any updated row may be a giver.
 
 use std::{cmp::Ordering, collections::BTreeSet};
 
@@ -56,6 +57,7 @@ pub(super) async fn gather(client: &TxnClient, period: &Period, memory: Reservat
     let mut pages = Pages::new(client, period, tables.iter().map(|table| (table.relation.id, table.layout.span())));
     while let Some((number, changes)) = pages.next().await? {
         let (table, actions) = (tables[number].relation.id, tables[number].actions);
+        let is_loosened = period.loosened.contains(&table) && tables[number].may_split_updates();
         for (Change { key, ts, value: new }, old) in changes {
             let is_published = match (&old, &new) {
                 (None, None) => false,
@@ -63,7 +65,8 @@ pub(super) async fn gather(client: &TxnClient, period: &Period, memory: Reservat
                 (Some(_), None) => actions.delete,
                 (Some(_), Some(_)) => actions.update,
             };
-            if old.is_some() && new.is_some() && givers.rows.contains(&(ts, key.clone())) {
+            let may_give = || is_loosened && ts == period.since.next() || givers.rows.contains(&(ts, key.clone()));
+            if old.is_some() && new.is_some() && may_give() {
                 events.push(Event { ts, table, key: key.clone(), old, new: None }).await?;
                 events.push(Event { ts, table, key, old: None, new }).await?;
             } else if is_published {
@@ -110,9 +113,8 @@ struct Givers {
 async fn givers(client: &TxnClient, period: &Period, memory: Reservation) -> Result<Givers> {
     let mut indexes: Vec<(&Published, IndexLayout)> = Vec::new();
     for published in period.tables.values() {
-        let (table, actions) = (published.table()?, published.actions);
-        // Where a deletion or an insertion would not go out, an update must stay one.
-        if actions.insert && actions.update && actions.delete {
+        let table = published.table()?;
+        if published.may_split_updates() {
             for index in table.indexes[1..].iter().filter(|index| index.unique && index.is_whole()) {
                 indexes.push((published, IndexLayout::new(published.relation.id, table, index)?));
             }

@@ -26,7 +26,7 @@ use self::{
 use crate::{
     error::{Result, SqlError, SqlState},
     exec::{Reservation, Sorted, Workspace, pace::Paced},
-    shared::{Canceller, Database},
+    shared::{Canceller, Database, slots::fallen_behind},
     types::{FormatOptions, described::Lsn},
 };
 
@@ -104,7 +104,7 @@ impl Feed {
                 break;
             };
             self.encoder.change(period, &event)?;
-            self.position = Lsn(event.ts.0);
+            self.position = self.position.max(Lsn::after(event.ts.prev()));
         }
         Ok(())
     }
@@ -130,11 +130,5 @@ impl Feed {
 }
 
 fn explain(error: SqlError, position: Lsn) -> SqlError {
-    if error.state() != SqlState::SNAPSHOT_TOO_OLD {
-        return error;
-    }
-    let message = "the replication slot has fallen behind the retention of old row versions";
-    SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message)
-        .detail(format!("The changes from {position} on are no longer kept."))
-        .hint("Drop the slot, and copy the tables anew. A slot may be behind by --retention-max-seconds.")
+    if error.state() == SqlState::SNAPSHOT_TOO_OLD { fallen_behind(position) } else { error }
 }

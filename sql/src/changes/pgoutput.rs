@@ -56,7 +56,7 @@ impl Wishes {
     }
 }
 
-/// One message. A reader that has it and all before it has all commits before `lsn`.
+/// One message. A reader that has it and all before it has all commits before `lsn`, and before `lsn` + 1.
 pub struct Message {
     pub lsn: Lsn,
     pub data: Bytes,
@@ -183,7 +183,7 @@ impl Encoder {
         self.commit();
         self.open = Some(ts);
         self.out.put_u8(b'B');
-        self.out.put_u64(ts.0);
+        self.out.put_u64(Lsn::of_commit(ts).0);
         self.out.put_i64(micros(ts));
         self.out.put_u32((ts.0 % XID_MODULUS) as u32 + FIRST_XID);
         self.end_message();
@@ -193,7 +193,7 @@ impl Encoder {
     pub fn commit(&mut self) {
         let Some(ts) = self.open.take() else { return };
         self.out.put_slice(b"C\0");
-        self.out.put_u64(ts.0);
+        self.out.put_u64(Lsn::of_commit(ts).0);
         self.out.put_u64(Lsn::after(ts).0);
         self.out.put_i64(micros(ts));
         self.end_message_at(Lsn::after(ts));
@@ -278,7 +278,7 @@ impl Encoder {
 
     /// Ends a message within the open transaction.
     fn end_message(&mut self) {
-        self.end_message_at(Lsn(self.open.unwrap_or_default().0));
+        self.end_message_at(Lsn::of_changes(self.open.unwrap_or_default()));
     }
 
     fn end_message_at(&mut self, lsn: Lsn) {

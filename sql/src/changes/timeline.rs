@@ -1,6 +1,9 @@
 //! The catalog through time: periods within which the published tables, their definitions and their key spaces stay the same.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use base::{TableId, Timestamp};
 use txn::{Change, History, HistoryScan};
@@ -29,6 +32,8 @@ pub(super) struct Period {
     /// Tables that were made by the commit right after `since`, or emptied (true). All rows that they have then are new, though they
     /// may have been loaded with earlier timestamps.
     pub fresh: BTreeMap<TableId, bool>,
+    /// Tables of which that commit has dropped a unique index.
+    pub loosened: BTreeSet<TableId>,
 }
 
 pub(super) type Tables = Arc<BTreeMap<TableId, Published>>;
@@ -42,6 +47,11 @@ pub(super) struct Published {
 }
 
 impl Published {
+    /// Returns true if an update may be sent as a deletion and an insertion: both would go out.
+    pub fn may_split_updates(&self) -> bool {
+        self.actions.insert && self.actions.update && self.actions.delete
+    }
+
     pub fn table(&self) -> Result<&Table> {
         self.relation.table().ok_or_else(|| SqlError::internal("a published relation is no table"))
     }
@@ -113,10 +123,11 @@ impl Timeline {
             return Ok(None);
         }
         let (since, mut until, mut fresh) = (self.position, self.known, BTreeMap::new());
+        let mut loosened = BTreeSet::new();
         while let Some((&ts, changes)) = self.ahead.first_key_value() {
             let (next, has_types) = self.after(changes)?;
             if ts == since.next() {
-                fresh = next.fresh_since(&self.state);
+                (fresh, loosened) = (next.fresh_since(&self.state), next.loosened_since(&self.state));
             } else if has_types || !next.publishes_as(&self.state) {
                 until = ts.prev();
                 break;
@@ -128,7 +139,7 @@ impl Timeline {
         }
         self.position = until;
         let (catalog, tables) = (Arc::clone(&self.state.catalog), Arc::clone(&self.state.tables));
-        Ok(Some(Period { since, until, catalog, tables, fresh }))
+        Ok(Some(Period { since, until, catalog, tables, fresh, loosened }))
     }
 
     /// Returns the state after a commit, and true if it has changed a type: values may be written in another way then.
@@ -191,6 +202,16 @@ impl State {
             Some(earlier) => (truncations(earlier) != truncations(&now.relation)).then_some((*id, true)),
         });
         fresh.collect()
+    }
+
+    /// See [`Period::loosened`].
+    fn loosened_since(&self, before: &State) -> BTreeSet<TableId> {
+        let has_lost = |id: TableId, now: &Published| {
+            let (earlier, now) = (before.catalog.get(id)?.table()?, now.relation.table()?);
+            let mut unique = earlier.indexes[1..].iter().filter(|index| index.unique && index.is_whole());
+            Some(unique.any(|index| now.indexes.iter().all(|kept| kept.oid != index.oid)))
+        };
+        self.tables.iter().filter(|(id, now)| has_lost(**id, now) == Some(true)).map(|(id, _)| *id).collect()
     }
 }
 

@@ -57,6 +57,11 @@ impl Reader {
         self.lease.confirm(lsn);
     }
 
+    /// Fails with 55000 once it has confirmed nothing for so long that its slot is lost.
+    pub fn check(&self) -> Result<()> {
+        self.lease.check()
+    }
+
     /// Returns the time for messages, in microseconds since 2000.
     pub fn now_micros(&self) -> i64 {
         self.runtime.wall_micros() - POSTGRES_EPOCH_MICROS

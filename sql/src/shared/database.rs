@@ -140,6 +140,8 @@ pub struct Database {
     pub(crate) history: History,
     pub(crate) conflicts: ConflictStatistics,
     pub(crate) transfers: Transfers,
+    /// The tokens of the leases on slots that sessions of this gateway have.
+    pub(crate) slot_leases: Mutex<BTreeSet<u64>>,
     sessions: Mutex<BTreeMap<i32, Arc<Activity>>>,
     presence: Presence,
     /// The catalog that sessions were compared with last.
@@ -164,6 +166,7 @@ impl Database {
             client,
             options,
             refusals: Arc::default(),
+            slot_leases: Mutex::default(),
             sessions: Mutex::new(BTreeMap::new()),
             reviewed: Mutex::default(),
             next_pid: AtomicI32::new(1),

@@ -20,7 +20,7 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use txn::{LockMode, Txn, WaitPolicy};
 
-use super::{Database, activity::Activity, records};
+use super::{Database, activity::Activity, holds::Retention, records};
 use crate::{
     access::DENIED,
     catalog::{Snapshot, store},
@@ -50,27 +50,55 @@ pub struct Slot {
     holder: Option<Holder>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Holder {
     /// Random: it names one lease.
     token: u64,
     pid: i32,
     until_millis: u64,
+    /// For people: two gateways may have one name.
+    gateway: String,
+}
+
+impl Holder {
+    /// Its session, if that is one of this gateway. Each gateway counts its own: another's number may be anybody's here.
+    fn local_pid(&self, database: &Database) -> Option<i32> {
+        database.slot_leases.lock().contains(&self.token).then_some(self.pid)
+    }
+
+    fn refusal(&self, database: &Database, name: &str) -> SqlError {
+        let place = self.local_pid(database).map_or_else(|| format!(" of gateway {}", self.gateway), |_| String::new());
+        SqlError::new(IN_USE, format!("replication slot \"{name}\" is active for PID {}{place}", self.pid))
+    }
 }
 
 impl Slot {
-    /// The session that uses it, at whatever gateway.
-    pub fn active_pid(&self, now: Timestamp) -> Option<i32> {
-        self.holder.filter(|holder| holder.until_millis > now.millis()).map(|holder| holder.pid)
+    /// Returns true if a session uses it, at whatever gateway.
+    pub fn is_active(&self, now: Timestamp) -> bool {
+        self.holder_at(now).is_some()
+    }
+
+    /// The session that uses it, if that is one of this gateway.
+    pub fn local_pid(&self, database: &Database, now: Timestamp) -> Option<i32> {
+        self.holder_at(now)?.local_pid(database)
+    }
+
+    /// Returns true if nothing is kept for it any more. It is not read or moved then, whether or not the garbage is gone yet.
+    pub fn is_lost(&self, database: &Database, now: Timestamp) -> bool {
+        self.confirmed.before() < Retention::at(database, now).held
     }
 
     /// Returns true for a temporary slot that has outlived its session.
     pub fn is_gone(&self, now: Timestamp) -> bool {
-        self.is_temporary && self.active_pid(now).is_none()
+        self.is_temporary && !self.is_active(now)
+    }
+
+    fn holder_at(&self, now: Timestamp) -> Option<&Holder> {
+        self.holder.as_ref().filter(|holder| holder.until_millis > now.millis())
     }
 
     fn is_held_by(&self, token: u64) -> bool {
-        self.holder.is_some_and(|holder| holder.token == token)
+        self.holder.as_ref().is_some_and(|holder| holder.token == token)
     }
 }
 
@@ -113,6 +141,14 @@ pub fn check_kind(plugin: &str, is_two_phase: bool) -> Result<()> {
     if is_two_phase { Err(SqlError::unsupported("decoding of prepared transactions")) } else { Ok(()) }
 }
 
+/// The error of a reader whose changes from `position` on are not kept.
+pub fn fallen_behind(position: Lsn) -> SqlError {
+    let message = "the replication slot has fallen behind the retention of old row versions";
+    SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message)
+        .detail(format!("The changes from {position} on are no longer kept."))
+        .hint("Drop the slot, and copy the tables anew. A slot may be behind by --retention-max-seconds.")
+}
+
 /// The slots as one session uses them.
 pub struct Slots {
     database: Arc<Database>,
@@ -148,6 +184,7 @@ impl Slots {
                 let from = lease.confirmed();
                 lease.confirm(to);
                 lease.release().await?;
+                lease.check()?;
                 if to < from {
                     let message = format!("cannot advance replication slot to {to}, minimum is {from}");
                     return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message));
@@ -202,9 +239,14 @@ impl Slots {
         Ok(())
     }
 
-    /// Takes a slot of the session's database, until [`Lease::release`]. Fails with 55006 while another session has it.
+    /// Takes a slot of the session's database, until [`Lease::release`]. Fails with 55006 while another session has it, and with
+    /// 55000 if it is lost.
     pub async fn acquire(&self, name: &str) -> Result<Arc<Lease>> {
-        self.take(name, Some(self.session.database.oid)).await
+        let lease = self.take(name, Some(self.session.database.oid)).await?;
+        match lease.check() {
+            Ok(()) => Ok(lease),
+            Err(error) => lease.release().await.and(Err(error)),
+        }
     }
 
     async fn take(&self, name: &str, database: Option<u32>) -> Result<Arc<Lease>> {
@@ -217,14 +259,15 @@ impl Slots {
                 let message = format!("replication slot \"{name}\" does not exist");
                 return Err(SqlError::new(SqlState::UNDEFINED_OBJECT, message));
             };
-            if let Some(pid) = slot.active_pid(now).filter(|_| !slot.is_held_by(lease.token)) {
-                return Err(SqlError::new(IN_USE, format!("replication slot \"{name}\" is active for PID {pid}")));
+            if let Some(other) = slot.holder_at(now).filter(|holder| holder.token != lease.token) {
+                return Err(other.refusal(&self.database, name));
             }
             if database.is_some_and(|database| database != slot.database) {
                 let message = format!("replication slot \"{name}\" was not created in this database");
                 return Err(SqlError::new(SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE, message));
             }
             slot.holder = Some(lease.holder(now));
+            lease.note_loss(slot, now);
             Ok(slot.confirmed)
         });
         lease.confirm(confirmed.await?);
@@ -264,14 +307,17 @@ impl Slots {
     }
 
     fn lease(&self, name: &str, is_temporary: bool, confirmed: Lsn) -> Lease {
+        let token = self.database.client.runtime.random_u64();
+        self.database.slot_leases.lock().insert(token);
         Lease {
             database: Arc::clone(&self.database),
             session: Arc::clone(&self.session),
             name: name.to_owned(),
-            token: self.database.client.runtime.random_u64(),
+            token,
             is_temporary,
             confirmed: AtomicU64::new(confirmed.0),
             is_over: AtomicBool::new(false),
+            lost_at: Mutex::default(),
         }
     }
 }
@@ -298,6 +344,8 @@ pub struct Lease {
     is_temporary: bool,
     confirmed: AtomicU64,
     is_over: AtomicBool,
+    /// Where the slot stands, once it was seen to be lost.
+    lost_at: Mutex<Option<Lsn>>,
 }
 
 impl Lease {
@@ -308,6 +356,11 @@ impl Lease {
     /// Notes that the reader has all commits before `lsn`. It is stored within a second; a slot never goes back.
     pub fn confirm(&self, lsn: Lsn) {
         self.confirmed.fetch_max(lsn.0, Ordering::Relaxed);
+    }
+
+    /// Fails with 55000 once the slot is lost.
+    pub fn check(&self) -> Result<()> {
+        self.lost_at.lock().map_or(Ok(()), |position| Err(fallen_behind(position)))
     }
 
     /// Stores the position, and lets others have the slot unless it is temporary.
@@ -326,21 +379,37 @@ impl Lease {
     async fn store(&self) -> Result<bool> {
         update(&self.database, &self.name, |slot, now| {
             let Some(slot) = slot.as_mut().filter(|slot| slot.is_held_by(self.token)) else { return Ok(false) };
-            slot.confirmed = slot.confirmed.max(self.confirmed());
+            if !self.note_loss(slot, now) {
+                slot.confirmed = slot.confirmed.max(self.confirmed());
+            }
             slot.holder = (!self.is_over.load(Ordering::Acquire)).then(|| self.holder(now));
             Ok(true)
         })
         .await
     }
 
+    /// Returns true if the slot is lost.
+    fn note_loss(&self, slot: &Slot, now: Timestamp) -> bool {
+        let is_lost = slot.is_lost(&self.database, now);
+        *self.lost_at.lock() = is_lost.then_some(slot.confirmed);
+        is_lost
+    }
+
     fn holder(&self, now: Timestamp) -> Holder {
-        Holder { token: self.token, pid: self.session.pid, until_millis: now.millis() + LEASE_MILLIS }
+        let gateway = self.database.options.gateway.clone();
+        Holder { token: self.token, pid: self.session.pid, until_millis: now.millis() + LEASE_MILLIS, gateway }
     }
 
     fn kept_up(self) -> Arc<Lease> {
         let lease = Arc::new(self);
         lease.database.client.runtime.spawn(Box::pin(renew(Arc::downgrade(&lease))));
         lease
+    }
+}
+
+impl Drop for Lease {
+    fn drop(&mut self) {
+        self.database.slot_leases.lock().remove(&self.token);
     }
 }
 

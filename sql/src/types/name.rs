@@ -118,7 +118,8 @@ fn by_sql_name(name: &str) -> Option<(DataType, i32)> {
         "boolean" | "bool" => DataType::BOOL,
         "smallint" | "int2" => DataType::INT2,
         "integer" | "int" | "int4" => DataType::INT4,
-        "bigint" | "int8" => DataType::INT8,
+        // `pg_current_xact_id()` gives a `bigint` here.
+        "bigint" | "int8" | "xid8" => DataType::INT8,
         "real" | "float4" => DataType::FLOAT4,
         "double precision" | "float8" | "float" => DataType::FLOAT8,
         "decimal" | "dec" | "numeric" => DataType::NUMERIC,

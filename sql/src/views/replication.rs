@@ -65,9 +65,9 @@ pub(super) async fn pg_replication_slots(views: &SystemViews, output: &mut Outpu
             continue;
         };
         let status = match slot.confirmed.before() {
-            since if since >= retention.kept => "reserved",
-            since if since >= retention.held => "extended",
-            _ => "lost",
+            _ if slot.is_lost(&views.database, now) => "lost",
+            since if since < retention.kept => "extended",
+            _ => "reserved",
         };
         output.row([
             ("slot_name", text(name)),
@@ -76,8 +76,8 @@ pub(super) async fn pg_replication_slots(views: &SystemViews, output: &mut Outpu
             ("datoid", oid(database.oid)),
             ("database", text(&*database.name)),
             ("temporary", flag(slot.is_temporary)),
-            ("active", flag(slot.active_pid(now).is_some())),
-            ("active_pid", slot.active_pid(now).map_or(Value::Null, |pid| int4(pid.into()))),
+            ("active", flag(slot.is_active(now))),
+            ("active_pid", slot.local_pid(&views.database, now).map_or(Value::Null, |pid| int4(pid.into()))),
             ("restart_lsn", slot.confirmed.into_value()),
             ("confirmed_flush_lsn", slot.confirmed.into_value()),
             ("wal_status", text(status)),

@@ -8,7 +8,7 @@
 //! reported, `heard` what it was told by NOTIFY, `garbage` runs the background job of gateway 1 once, `crash` replaces the leader of the catalog by one that
 //! inherits nothing. A text that waits for another session prints `waits`; its own
 //! output comes below the command that sets it free. `archive …` does things to the files of backups (`archive.rs`); `another` goes on in a new cluster with these files.
-//! `a: changes SLOT PUBLICATION` reads a replication slot up to now. `background` has gateway 1 look for jobs that nobody is at. `g2: history` has that gateway save its history of statements.
+//! `a: changes SLOT PUBLICATION [N]` reads a replication slot up to now, or so many messages. `background` has gateway 1 look for jobs that nobody is at. `g2: history` has that gateway save its history of statements.
 
 mod archive;
 mod changes;
@@ -62,7 +62,8 @@ impl Runner for Script {
             "changes" => {
                 let mut arguments = command.consume_args();
                 let [slot, publication] = [(); 2].map(|()| arguments.next_pos().unwrap_or("").to_owned());
-                self.world.changes(&session, slot, publication)
+                let messages_max = arguments.next_pos().map_or(Ok(usize::MAX), str::parse)?;
+                self.world.changes(&session, slot, publication, messages_max)
             }
             "background" => self.world.background(),
             "another" => self.world.another_cluster(),

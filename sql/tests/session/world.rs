@@ -304,10 +304,10 @@ impl World {
     }
 
     /// Reads a replication slot up to now.
-    pub fn changes(&mut self, name: &str, slot: String, publication: String) -> String {
+    pub fn changes(&mut self, name: &str, slot: String, publication: String, messages_max: usize) -> String {
         let (mut session, until) = (self.take(name), Lsn::after(self.inner.timestamp()));
         let (session, read) = self.inner.block_on(async move {
-            let read = crate::changes::read(&mut session, &slot, &publication, until).await;
+            let read = crate::changes::read(&mut session, &slot, &publication, until, messages_max).await;
             (session, read)
         });
         self.sessions.insert(name.to_owned(), session);

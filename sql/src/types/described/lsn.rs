@@ -1,4 +1,11 @@
-//! `pg_lsn`: a place in the stream of changes. Here it is a timestamp of the oracle: a commit lies at its own.
+//! `pg_lsn`: a place in the stream of changes. Here each timestamp of the oracle has four of them.
+//!
+//! ```text
+//!   4c                 4c + 1            4c + 2        4c + 3     4c + 4
+//!   behind c − 1       Begin, rows       the commit               behind c: Commit, keepalives
+//! ```
+//!
+//! Readers confirm a place that they were told, or that plus one. Either passes no commit that is still to come.
 
 use std::fmt::{self, Write as _};
 
@@ -18,15 +25,33 @@ pub struct Lsn(pub u64);
 /// Flipped, it makes a signed number that orders as the unsigned one does.
 const SIGN: u64 = 1 << 63;
 
+/// Places of one timestamp. They stay below `SIGN` until the year 2248.
+const PLACES: u64 = 4;
+
 impl Lsn {
     /// The first place behind all commits up to a timestamp.
     pub fn after(ts: Timestamp) -> Lsn {
-        Lsn(ts.next().0)
+        Lsn::of(ts, PLACES)
     }
 
-    /// The last timestamp before this place.
+    /// The place of what a commit has changed.
+    pub fn of_changes(ts: Timestamp) -> Lsn {
+        Lsn::of(ts, 1)
+    }
+
+    /// The place of a commit itself: a reader that is beyond it does not get it again.
+    pub fn of_commit(ts: Timestamp) -> Lsn {
+        Lsn::of(ts, 2)
+    }
+
+    fn of(ts: Timestamp, offset: u64) -> Lsn {
+        Lsn(ts.0.saturating_mul(PLACES).saturating_add(offset))
+    }
+
+    /// The last timestamp whose commit lies before this place.
     pub fn before(self) -> Timestamp {
-        Timestamp(self.0).prev()
+        let ts = Timestamp(self.0 / PLACES);
+        if Lsn::of_commit(ts) < self { ts } else { ts.prev() }
     }
 
     /// Reads two halves in hexadecimal digits, with a slash between them.
