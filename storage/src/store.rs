@@ -140,8 +140,10 @@ impl Store {
         let shed = if options.accept_lost_writes { ShedSpans::default() } else { ShedSpans::load(&*engine)? };
         let introductions = Introductions::open(&options, &mut loaded, &states, rng.next_u64())?;
         let members = introductions.members(&options);
-        if states.is_empty() && graveyard.is_empty() && !introductions.remembers_members() {
-            states = bootstrap(&options, &*engine)?;
+        // Nobody fills a node that is alone. If it has lost its engine, the log either has everything or says what is missing.
+        let is_filled_by_others = introductions.remembers_members() && members.nodes.len() > 1;
+        if states.is_empty() && graveyard.is_empty() && !is_filled_by_others {
+            states = bootstrap(&members.founders, &*engine)?;
         }
         let mut store = Store {
             replicas: Replicas::new(factory, graveyard, shed),
@@ -572,8 +574,8 @@ fn load_states(engine: &dyn Engine) -> Result<BTreeMap<RangeId, ReplicaState>> {
 }
 
 /// The first ranges of a new cluster. They are flushed at once: later starts may know nothing of the founders.
-fn bootstrap(options: &Options, engine: &dyn Engine) -> Result<BTreeMap<RangeId, ReplicaState>> {
-    let states = admin::bootstrap(&options.nodes).map(ReplicaState::initial);
+fn bootstrap(founders: &[NodeId], engine: &dyn Engine) -> Result<BTreeMap<RangeId, ReplicaState>> {
+    let states = admin::bootstrap(founders).map(ReplicaState::initial);
     let mut batch = WriteBatch::default();
     states.iter().try_for_each(|state| state.put(&mut batch))?;
     engine.write(&batch)?;

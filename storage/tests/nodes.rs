@@ -119,6 +119,14 @@ impl Client {
     }
 
     /// The sum of a counter over all nodes.
+    /// Waits until the list of members is recorded.
+    async fn await_cluster_id(&self) {
+        let deadline = monotonic_now() + PATIENCE;
+        while self.router.members(None, deadline).await.expect("the members").cluster_id.is_none() {
+            self.runtime.sleep(Duration::from_millis(5)).await;
+        }
+    }
+
     async fn counter(&self, name: &str) -> u64 {
         let statuses = self.router.nodes(monotonic_now() + PATIENCE).await.expect("nodes");
         assert!(statuses.iter().all(|status| status.live), "{statuses:?}");
@@ -419,13 +427,23 @@ async fn a_directory_belongs_to_one_node() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_single_node_without_its_engine_replays_its_log_or_says_what_is_missing() {
+    let mut nodes = Nodes::start(1);
+    nodes.client.await_cluster_id().await;
+    nodes.client.append("k", 1).await;
+    nodes.kill(NodeId(1));
+    std::fs::remove_dir_all(nodes.dirs[&NodeId(1)].path().join("engine")).expect("the engine is lost");
+    match Node::start_on(nodes.listen_as(NodeId(1)).await, nodes.options(NodeId(1)), factory()) {
+        Ok(_node) => assert_eq!(nodes.client.get("k").await, BTreeSet::from([1])),
+        Err(error) => assert!(error.to_string().contains("the engine ends at"), "{error}"),
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_founder_remembers_the_others() {
     let mut nodes = Nodes::start(3);
     nodes.client.append("k", 1).await;
-    let deadline = monotonic_now() + PATIENCE;
-    while nodes.client.router.members(None, deadline).await.expect("the members").cluster_id.is_none() {
-        nodes.client.runtime.sleep(Duration::from_millis(5)).await;
-    }
+    nodes.client.await_cluster_id().await;
     // It has taken part in a write since.
     nodes.kill(NodeId(2));
     nodes.client.append("k", 2).await;

@@ -109,7 +109,7 @@ impl Introductions {
         members_of(&self.memory, options)
     }
 
-    /// Returns true if the node has joined, or has heard of a change of the members.
+    /// Returns true if the node has joined, or has heard of a recorded list of members.
     pub(super) fn remembers_members(&self) -> bool {
         self.memory.members.is_some()
     }
