@@ -47,7 +47,7 @@ pub use options::{Faults, Joined, Options};
 pub(crate) use recall::has_joined;
 
 use crate::{
-    engine::{ColumnFamily, Engine, WriteBatch},
+    engine::{ColumnFamily, Engine},
     error::{Error, Result},
     evaluate::EvaluateFactory,
     job::Finished,
@@ -57,7 +57,7 @@ use crate::{
     message::{Effects, Event, ResponseBody},
     peer::{self, Envelope, Heartbeat, PeerMessage},
     placement::Survey,
-    range::{Change, SYSTEM_RANGE, Swap, admin, apply::ReplicaState, inbound, replica::Replica, shed::ShedSpans},
+    range::{Change, SYSTEM_RANGE, Swap, apply::ReplicaState, inbound, replica::Replica, shed::ShedSpans},
     store::{
         asks::Asks,
         checks::{Checker, Checks},
@@ -74,7 +74,7 @@ use crate::{
         oracle_service::OracleService,
         output::{Target, Upcall},
         peers::Peers,
-        recall::warn_of_lost_log,
+        recall::{bootstrap, warn_of_lost_log},
         replicas::Replicas,
         schedule::Schedule,
         snapshots::Snapshots,
@@ -571,16 +571,6 @@ fn load_states(engine: &dyn Engine) -> Result<BTreeMap<RangeId, ReplicaState>> {
         cursor.next()?;
     }
     Ok(states)
-}
-
-/// The first ranges of a new cluster. They are flushed at once: later starts may know nothing of the founders.
-fn bootstrap(founders: &[NodeId], engine: &dyn Engine) -> Result<BTreeMap<RangeId, ReplicaState>> {
-    let states = admin::bootstrap(founders).map(ReplicaState::initial);
-    let mut batch = WriteBatch::default();
-    states.iter().try_for_each(|state| state.put(&mut batch))?;
-    engine.write(&batch)?;
-    engine.flush()?;
-    Ok(states.into_iter().map(|state| (state.descriptor.id, state)).collect())
 }
 
 fn replica_status(replica: &Replica, is_asleep: bool) -> ReplicaStatus {

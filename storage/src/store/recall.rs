@@ -2,15 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use base::RangeId;
+use base::{NodeId, RangeId};
 
 use crate::{
+    engine::{Engine, WriteBatch},
     error::{Error, Result},
     incarnation::{Memory, NODE_RECORD, Standing},
     log::Loaded,
     members::{self, MemberState, Members},
     message::Level,
-    range::{apply::ReplicaState, log::INITIAL_INDEX},
+    range::{admin, apply::ReplicaState, log::INITIAL_INDEX},
     store::{Options, host::Host},
     version::ClusterVersion,
 };
@@ -80,6 +81,16 @@ pub(super) fn recall(
     Ok((memory, index))
 }
 
+/// The first ranges of a new cluster. They are flushed at once: later starts may know nothing of the founders.
+pub(super) fn bootstrap(founders: &[NodeId], engine: &dyn Engine) -> Result<BTreeMap<RangeId, ReplicaState>> {
+    let states = admin::bootstrap(founders).map(ReplicaState::initial);
+    let mut batch = WriteBatch::default();
+    states.iter().try_for_each(|state| state.put(&mut batch))?;
+    engine.write(&batch)?;
+    engine.flush()?;
+    Ok(states.into_iter().map(|state| (state.descriptor.id, state)).collect())
+}
+
 /// The standing of a node that has no record of itself.
 fn first_standing(options: &Options, is_empty: bool) -> Standing {
     match &options.joined {
@@ -134,8 +145,6 @@ pub(super) fn warn_of_lost_log(lost: &str, host: &mut Host) {
 
 #[cfg(test)]
 mod tests {
-    use base::NodeId;
-
     use super::*;
     use crate::log::LogState;
 
