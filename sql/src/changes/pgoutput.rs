@@ -67,6 +67,10 @@ pub(super) struct Encoder {
     is_binary: bool,
     /// The commit whose changes are being written.
     open: Option<Timestamp>,
+    /// How many of them there were.
+    change_count: u64,
+    /// The latest of them, until it is known whether it is the last.
+    held: Option<Message>,
     /// How tables were described last.
     described: BTreeMap<TableId, Shape>,
     /// The message that is being written.
@@ -106,8 +110,8 @@ impl Shape {
 
 impl Encoder {
     pub fn new(format: FormatOptions, is_binary: bool) -> Encoder {
-        let (described, out) = (BTreeMap::new(), BytesMut::new());
-        Encoder { format, is_binary, open: None, described, out, messages: Vec::new(), size_bytes: 0 }
+        let (described, out, messages) = (BTreeMap::new(), BytesMut::new(), Vec::new());
+        Encoder { format, is_binary, open: None, change_count: 0, held: None, described, out, messages, size_bytes: 0 }
     }
 
     /// The size of what [`Encoder::take`] would return.
@@ -142,7 +146,7 @@ impl Encoder {
         // Neither CASCADE nor RESTART IDENTITY.
         self.out.put_u8(0);
         emptied.iter().for_each(|table| self.out.put_u32(table.relation.id.0));
-        self.end_message();
+        self.end_change(true);
         Ok(())
     }
 
@@ -172,7 +176,7 @@ impl Encoder {
                 self.out.put_slice(&tuple);
             }
         }
-        self.end_message();
+        self.end_change(event.new.is_none());
         Ok(())
     }
 
@@ -182,6 +186,7 @@ impl Encoder {
         }
         self.commit();
         self.open = Some(ts);
+        self.change_count = 0;
         self.out.put_u8(b'B');
         self.out.put_u64(Lsn::of_commit(ts).0);
         self.out.put_i64(micros(ts));
@@ -192,6 +197,9 @@ impl Encoder {
     /// Ends the transaction that is open, if any.
     pub fn commit(&mut self) {
         let Some(ts) = self.open.take() else { return };
+        if let Some(last) = &mut self.held {
+            last.lsn = Lsn::of_last_change(ts);
+        }
         self.out.put_slice(b"C\0");
         self.out.put_u64(Lsn::of_commit(ts).0);
         self.out.put_u64(Lsn::after(ts).0);
@@ -276,14 +284,29 @@ impl Encoder {
         Ok(())
     }
 
-    /// Ends a message within the open transaction.
+    /// Ends a message of the open transaction that changes nothing.
     fn end_message(&mut self) {
-        self.end_message_at(Lsn::of_changes(self.open.unwrap_or_default()));
+        self.end_message_at(Lsn::of_begin(self.open.unwrap_or_default()));
+    }
+
+    fn end_change(&mut self, removes: bool) {
+        self.release_held();
+        let lsn = Lsn::of_change(self.open.unwrap_or_default(), self.change_count, removes);
+        self.change_count += 1;
+        self.held = Some(Message { lsn, data: self.out.split().freeze() });
     }
 
     fn end_message_at(&mut self, lsn: Lsn) {
+        self.release_held();
         self.size_bytes += self.out.len();
         self.messages.push(Message { lsn, data: self.out.split().freeze() });
+    }
+
+    fn release_held(&mut self) {
+        if let Some(change) = self.held.take() {
+            self.size_bytes += change.data.len();
+            self.messages.push(change);
+        }
     }
 }
 

@@ -1,11 +1,17 @@
-//! `pg_lsn`: a place in the stream of changes. Here each timestamp of the oracle has four of them.
+//! `pg_lsn`: a place in the stream of changes. Here each timestamp of the oracle has eight of them.
 //!
 //! ```text
-//!   4c                 4c + 1            4c + 2        4c + 3     4c + 4
-//!   behind c − 1       Begin, rows       the commit               behind c: Commit, keepalives
+//!   8c             + 1               + 2, + 3       + 4, + 5       + 6         + 7          8c + 8
+//!   behind c − 1   Begin,            Truncate and   updates and    the last    the commit   behind c: Commit,
+//!                  Relation, Type    deletions      insertions     change                   keepalives
 //! ```
 //!
 //! Readers confirm a place that they were told, or that plus one. Either passes no commit that is still to come.
+//!
+//! Debezium goes on from the middle of a transaction: it looks for the place that it has stored, and drops all up to the first other one.
+//! So no two changes in a row may have one place. There is no room for a place each, since the timestamp before may be a commit of the
+//! same rows; so they take two by turns, and Debezium finds its place too early, never too late. The last change has a place of its own,
+//! so that who has stored it gets nothing twice.
 
 use std::fmt::{self, Write as _};
 
@@ -25,8 +31,8 @@ pub struct Lsn(pub u64);
 /// Flipped, it makes a signed number that orders as the unsigned one does.
 const SIGN: u64 = 1 << 63;
 
-/// Places of one timestamp. They stay below `SIGN` until the year 2248.
-const PLACES: u64 = 4;
+/// Places of one timestamp. They stay below `SIGN` until the year 2109.
+const PLACES: u64 = 8;
 
 impl Lsn {
     /// The first place behind all commits up to a timestamp.
@@ -34,14 +40,23 @@ impl Lsn {
         Lsn::of(ts, PLACES)
     }
 
-    /// The place of what a commit has changed.
-    pub fn of_changes(ts: Timestamp) -> Lsn {
+    /// The place of a transaction's messages that change nothing.
+    pub fn of_begin(ts: Timestamp) -> Lsn {
         Lsn::of(ts, 1)
+    }
+
+    /// The place of a transaction's change with this number, unless it is the last. A row that is removed and inserted anew moves on.
+    pub fn of_change(ts: Timestamp, number: u64, removes: bool) -> Lsn {
+        Lsn::of(ts, if removes { 2 } else { 4 } + number % 2)
+    }
+
+    pub fn of_last_change(ts: Timestamp) -> Lsn {
+        Lsn::of(ts, 6)
     }
 
     /// The place of a commit itself: a reader that is beyond it does not get it again.
     pub fn of_commit(ts: Timestamp) -> Lsn {
-        Lsn::of(ts, 2)
+        Lsn::of(ts, 7)
     }
 
     fn of(ts: Timestamp, offset: u64) -> Lsn {
