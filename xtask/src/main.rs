@@ -38,7 +38,7 @@ enum Chore {
     },
     /// Make what people install: an archive, a Debian package, and the file that makes a container
     Dist(dist::Arguments),
-    /// Compare with PostgreSQL by pgbench, in one run on this machine
+    /// Compare with PostgreSQL and others, in one run on this machine
     Bench(bench::Arguments),
     /// Run every built-in script of pgbench in every query mode on three nodes
     Pgbench(bench::builtins::Arguments),

@@ -46,7 +46,8 @@ impl Cluster {
         let address = format!("127.0.0.1:{}", free_port()?);
         let mut command = Command::new(&program);
         command.args(["--log", "warn", "start", "--insecure", "--sql-addr", &address, "--data"]).arg(&data);
-        let child = command.spawn().context("cannot start `locus start`")?;
+        // Its greeting would get into our JSON.
+        let child = command.stdout(std::io::stderr()).spawn().context("cannot start `locus start`")?;
         let url = format!("postgresql://locus@{address}/locus");
         let cluster =
             Cluster { program, data, url, pids: vec![child.id()], single: Some(child), restarted: Vec::new() };

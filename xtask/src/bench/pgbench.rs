@@ -1,62 +1,50 @@
 //! Runs pgbench and reads what it prints.
 
 use std::{
-    fmt,
+    fs,
     path::Path,
     process::{Child, Command, Stdio},
 };
 
 use anyhow::{Context, Result, ensure};
 
-use super::{Arguments, System, Workload};
-
-#[derive(Clone, Debug, serde::Serialize)]
-pub struct Measurement {
-    pub tps: f64,
-    pub latency_ms: f64,
-    pub transactions: u64,
-    pub failed: u64,
-    pub cpu_ms_per_transaction: f64,
-    pub fsyncs_per_transaction: Option<f64>,
-}
-
-impl fmt::Display for Measurement {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "{:>8.0} tps {:>8.3} ms {:>8.3} CPU ms/txn {} failed",
-            self.tps, self.latency_ms, self.cpu_ms_per_transaction, self.failed
-        )
-    }
-}
+use super::{
+    System,
+    rounds::{Counts, Measurement, Meter, Traffic},
+};
 
 pub fn initialise(url: &str, scale: u32) -> Result<()> {
     let scale = scale.to_string();
     output(pgbench()?.args(["--initialize", "--quiet", "--scale", &scale, url])).map(drop)
 }
 
-pub fn measure(system: &dyn System, arguments: &Arguments, script: &Path) -> Result<Measurement> {
+/// One round of the `scripts`, which are options of pgbench. Returns also all that pgbench has printed.
+pub(super) fn measure(
+    system: &dyn System,
+    traffic: &Traffic,
+    mode: &str,
+    scripts: &[String],
+) -> Result<(Measurement, String)> {
     let mut command = pgbench()?;
-    let (clients, seconds) = (arguments.clients.to_string(), arguments.seconds.to_string());
-    command.args(["--no-vacuum", "--jobs=2", "--max-tries=100", "--protocol", &arguments.mode]);
-    command.args(["--client", &clients, "--time", &seconds]);
-    match arguments.workload {
-        Workload::Tpcb => command.arg("--builtin=tpcb-like"),
-        Workload::Select => command.arg("--builtin=select-only"),
-        Workload::Kv => command.arg("--file").arg(script),
-    };
-    let (cpu, fsyncs) = (system.cpu_seconds(), system.fsyncs());
-    let text = output(command.arg(system.url()))?;
-    let transactions = field(&text, "number of transactions actually processed: ")? as u64;
-    let each = |amount: f64| amount / (transactions.max(1)) as f64;
-    Ok(Measurement {
+    command.args(["--no-vacuum", "--jobs=2", "--max-tries=100", "--protocol", mode]);
+    command.args(["--client", &traffic.clients.to_string(), "--time", &traffic.seconds.to_string()]);
+    let meter = Meter::start(system);
+    let text = output(command.args(scripts).arg(system.url()))?;
+    let counts = Counts {
         tps: field(&text, "tps = ")?,
         latency_ms: field(&text, "latency average = ")?,
-        transactions,
-        failed: field(&text, "number of failed transactions: ").unwrap_or(0.0) as u64,
-        cpu_ms_per_transaction: each((system.cpu_seconds() - cpu) * 1000.0),
-        fsyncs_per_transaction: fsyncs.zip(system.fsyncs()).map(|(before, after)| each((after - before) as f64)),
-    })
+        transactions: field(&text, "number of transactions actually processed: ")? as u64,
+        retries: field(&text, "total number of retries: ")? as u64,
+        failed: field(&text, "number of failed transactions: ")? as u64,
+    };
+    Ok((meter.stop(counts), text))
+}
+
+/// Writes a script into the directory, and returns the option that has pgbench run it.
+pub(super) fn script(directory: &Path, name: &str, text: &str) -> Result<String> {
+    let path = directory.join(name).with_extension("sql");
+    fs::write(&path, text).context("cannot write the script")?;
+    Ok(format!("--file={}", path.display()))
 }
 
 /// Starts tpcb-like beside whatever else happens; [`finish`] waits for it.
@@ -107,9 +95,9 @@ pub fn finish(bench: Child) -> Result<Load> {
 
 /// The number behind a label.
 pub fn field(text: &str, label: &str) -> Result<f64> {
-    let rest = text.split(label).nth(1).with_context(|| format!("pgbench did not print `{label}`:\n{text}"))?;
-    let number: String = rest.chars().take_while(|c| c.is_ascii_digit() || *c == '.').collect();
-    number.parse().with_context(|| format!("pgbench printed `{label}{number}`"))
+    let rest = text.split(label).nth(1).with_context(|| format!("`{label}` was not printed:\n{text}"))?;
+    let number: String = rest.trim_start().chars().take_while(|c| c.is_ascii_digit() || *c == '.').collect();
+    number.parse().with_context(|| format!("no number follows `{label}`"))
 }
 
 fn pgbench() -> Result<Command> {

@@ -16,6 +16,13 @@ pub struct Cluster {
     servers: Vec<Server>,
 }
 
+/// The shapes of a cluster, as a flag names them.
+#[derive(Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub enum Against {
+    Sync,
+    Single,
+}
+
 struct Server {
     directory: PathBuf,
     port: u16,

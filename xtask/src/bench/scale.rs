@@ -16,7 +16,7 @@ use super::{
     failover::{now, sleep},
     grow, locus, median, pgbench,
     postgres::{self, psql},
-    schemas,
+    quiet, schemas,
 };
 
 #[derive(clap::Args)]
@@ -311,17 +311,6 @@ fn typical_ms(url: &str, count: u32, statement: impl Fn(u32) -> String) -> Resul
     psql.args(["--no-psqlrc", "-q", "--set=ON_ERROR_STOP=1", url, "-c", "\\timing on"]);
     let text = pgbench::output(psql.args((0..count).map(|n| format!("--command={}", statement(n)))))?;
     Ok(median(text.lines().filter_map(|line| pgbench::field(line, "Time: ").ok())))
-}
-
-/// Waits, for two minutes at most, until the system has done what a statement left to the background. Returns the seconds.
-fn quiet(system: &dyn System) -> f64 {
-    const LOOK: Duration = Duration::from_millis(300);
-    let is_busy = || {
-        let before = system.cpu_seconds();
-        sleep(LOOK);
-        system.cpu_seconds() - before > LOOK.as_secs_f64() / 5.0
-    };
-    (0..400).take_while(|_| is_busy()).count() as f64 * LOOK.as_secs_f64()
 }
 
 /// Runs a statement while four clients of pgbench work, none of which may fail. Returns the statement's seconds and the 99th

@@ -166,6 +166,11 @@ impl Rng {
         ((mixed ^ (mixed >> 31)) % bound.max(1) as u64) as usize
     }
 
+    /// Both ends are included.
+    pub fn between(&mut self, low: i64, high: i64) -> i64 {
+        low + self.below((high - low + 1) as usize) as i64
+    }
+
     pub fn pick<'a, T>(&mut self, items: &'a [T]) -> &'a T {
         &items[self.below(items.len())]
     }
