@@ -14,6 +14,7 @@ mod rows;
 pub mod scale;
 mod schemas;
 mod short;
+mod tpcc;
 mod tpch;
 
 use std::{
@@ -45,6 +46,8 @@ enum Benchmark {
     Kv(short::Arguments),
     /// The 22 queries of TPC-H, beside one PostgreSQL; the answers must be the same
     Tpch(tpch::Arguments),
+    /// The transactions of TPC-C without waits, beside PostgreSQL; the consistency conditions must hold
+    Tpcc(tpcc::Arguments),
 }
 
 /// The flags of every benchmark.
@@ -78,6 +81,7 @@ pub fn run(Arguments { benchmark, common }: &Arguments) -> Result<()> {
         Benchmark::Select(arguments) => short::run(short::Workload::Select, arguments, common, &directory),
         Benchmark::Kv(arguments) => short::run(short::Workload::Kv, arguments, common, &directory),
         Benchmark::Tpch(arguments) => tpch::run(arguments, common, &directory),
+        Benchmark::Tpcc(arguments) => tpcc::run(arguments, common, &directory),
     }
 }
 
