@@ -4,6 +4,7 @@
 pub mod builtins;
 pub mod damage;
 pub mod failover;
+mod galera;
 mod grow;
 pub mod hot_row;
 pub mod locus;
@@ -13,7 +14,9 @@ mod rounds;
 mod rows;
 pub mod scale;
 mod schemas;
+mod servers;
 mod short;
+mod sysbench;
 mod tpcc;
 mod tpch;
 
@@ -48,6 +51,8 @@ enum Benchmark {
     Tpch(tpch::Arguments),
     /// The transactions of TPC-C without waits, beside PostgreSQL; the consistency conditions must hold
     Tpcc(tpcc::Arguments),
+    /// sysbench's oltp_read_write, beside three nodes of MariaDB Galera
+    Sysbench(sysbench::Arguments),
 }
 
 /// The flags of every benchmark.
@@ -82,6 +87,7 @@ pub fn run(Arguments { benchmark, common }: &Arguments) -> Result<()> {
         Benchmark::Kv(arguments) => short::run(short::Workload::Kv, arguments, common, &directory),
         Benchmark::Tpch(arguments) => tpch::run(arguments, common, &directory),
         Benchmark::Tpcc(arguments) => tpcc::run(arguments, common, &directory),
+        Benchmark::Sysbench(arguments) => sysbench::run(arguments, common, &directory),
     }
 }
 
