@@ -10,6 +10,7 @@ pub mod hot_row;
 pub mod locus;
 pub mod pgbench;
 pub mod postgres;
+mod put;
 mod rounds;
 mod rows;
 pub mod scale;
@@ -53,6 +54,8 @@ enum Benchmark {
     Tpcc(tpcc::Arguments),
     /// sysbench's oltp_read_write, beside three nodes of MariaDB Galera
     Sysbench(sysbench::Arguments),
+    /// Values put under random keys by 64 clients, beside three members of etcd
+    Put(put::Arguments),
 }
 
 /// The flags of every benchmark.
@@ -88,6 +91,7 @@ pub fn run(Arguments { benchmark, common }: &Arguments) -> Result<()> {
         Benchmark::Tpch(arguments) => tpch::run(arguments, common, &directory),
         Benchmark::Tpcc(arguments) => tpcc::run(arguments, common, &directory),
         Benchmark::Sysbench(arguments) => sysbench::run(arguments, common, &directory),
+        Benchmark::Put(arguments) => put::run(arguments, common, &directory),
     }
 }
 
