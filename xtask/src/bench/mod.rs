@@ -17,6 +17,7 @@ pub mod scale;
 mod schemas;
 mod servers;
 mod short;
+mod spans;
 mod sysbench;
 mod tpcc;
 mod tpch;
@@ -56,6 +57,8 @@ enum Benchmark {
     Sysbench(sysbench::Arguments),
     /// Values put under random keys by 64 clients, beside three members of etcd
     Put(put::Arguments),
+    /// Locus against itself: a commit over 1, 3 and 10 ranges, a read by key in a small and a large table
+    Spans(spans::Arguments),
 }
 
 /// The flags of every benchmark.
@@ -92,6 +95,7 @@ pub fn run(Arguments { benchmark, common }: &Arguments) -> Result<()> {
         Benchmark::Tpcc(arguments) => tpcc::run(arguments, common, &directory),
         Benchmark::Sysbench(arguments) => sysbench::run(arguments, common, &directory),
         Benchmark::Put(arguments) => put::run(arguments, common, &directory),
+        Benchmark::Spans(arguments) => spans::run(arguments, common, &directory),
     }
 }
 
