@@ -41,6 +41,11 @@ async fn a_disk_of_another_cluster_harms_nobody() {
     let stranger = ours.start(3, &["--peers", &founders, "--log-file", &log.display().to_string()]);
     await_line(&log, "belongs to another cluster").await;
     assert_eq!(one(&client, "UPDATE t SET word = word || '!' RETURNING word").await, "ours!");
+    // Whichever node greets them first.
+    for _ in 0..4 {
+        let gateway = Process::gateway(&founders, &["--insecure"]);
+        assert_eq!(one(&connect(&gateway.url()).await, "SELECT word FROM t").await, "ours!");
+    }
 
     drop(stranger);
     fs::remove_dir_all(ours.data(3)).expect("the wrong disk is taken out");

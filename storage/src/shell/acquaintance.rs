@@ -35,9 +35,16 @@ impl Acquaintance {
         self.cluster.get().copied()
     }
 
-    /// Binds this process to the first cluster that it hears of. Returns false for any other.
-    pub fn belong_to(&self, cluster: Option<ClusterId>) -> bool {
-        cluster.is_none_or(|cluster| *self.cluster.get_or_init(|| cluster) == cluster)
+    /// Binds this process to a cluster for good, unless it is bound already. A node takes that of its list of members.
+    pub fn belong_to(&self, cluster: Option<ClusterId>) {
+        if let Some(cluster) = cluster {
+            self.cluster.get_or_init(|| cluster);
+        }
+    }
+
+    /// Returns true if this process is bound to another cluster.
+    pub fn is_foreign(&self, cluster: Option<ClusterId>) -> bool {
+        self.cluster().zip(cluster).is_some_and(|(ours, theirs)| ours != theirs)
     }
 
     /// Notes the process that answers at the address of `node`; `None` when the connection has ended.
@@ -50,7 +57,7 @@ impl Acquaintance {
 
     /// Returns why the sender of `hello`, called `who`, is of another cluster.
     pub fn objection_to_cluster(&self, who: &str, hello: &Hello) -> Option<String> {
-        let (ours, theirs) = self.cluster().zip(hello.cluster_id).filter(|(ours, theirs)| ours != theirs)?;
+        let (ours, theirs) = self.cluster().zip(hello.cluster_id).filter(|_| self.is_foreign(hello.cluster_id))?;
         Some(format!("{who} {ANOTHER_CLUSTER}: {theirs}, not {ours}"))
     }
 

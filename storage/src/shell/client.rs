@@ -65,6 +65,8 @@ struct Node {
 struct Connection {
     link: Arc<Link>,
     pending: Arc<Pending>,
+    /// What the node has told last.
+    members: Option<Arc<Members>>,
 }
 
 impl Session for Node {
@@ -78,24 +80,27 @@ impl Session for Node {
             let request = Request { id: 0, timeout_ms: 0, body: RequestBody::Origin(client.locality.clone()) };
             let _ = dial::send(&link, &Frame::Request(request, None));
         }
-        *self.connection.lock() = Some(Connection { link, pending: Arc::default() });
+        *self.connection.lock() = Some(Connection { link, pending: Arc::default(), members: None });
     }
 
     fn received(&self, frame: Frame) {
         match frame {
             Frame::Response(response) => {
                 let connection = self.connection.lock().clone();
-                if let Some(connection) = connection {
-                    connection.pending.answer(response);
+                let Some(connection) = connection else { return };
+                if let (ResponseBody::Stamp(_), Some(members)) = (&response.body, &connection.members)
+                    && let Some(client) = self.client.upgrade()
+                {
+                    client.choose_cluster(members);
                 }
+                connection.pending.answer(response);
             }
             Frame::Members(members) => {
-                let Some(client) = self.client.upgrade() else { return };
-                if client.caller.acquaintance.belong_to(members.cluster_id) {
+                if let Some(client) = self.client.upgrade() {
                     client.learn(&members);
-                } else if let Some(connection) = &*self.connection.lock() {
-                    // The dialer begins again, and says why it is in vain.
-                    connection.link.close();
+                }
+                if let Some(connection) = &mut *self.connection.lock() {
+                    connection.members = Some(Arc::new(members));
                 }
             }
             _ => {}
@@ -191,7 +196,13 @@ impl TcpClient {
     }
 
     fn connection(&self, node: NodeId) -> Option<Connection> {
-        self.0.nodes.get(node)?.connection.lock().clone()
+        let connection = self.0.nodes.get(node)?.connection.lock().clone()?;
+        if self.0.caller.acquaintance.is_foreign(connection.members.as_ref().and_then(|members| members.cluster_id)) {
+            // The dialer begins again, and says why it is in vain.
+            connection.link.close();
+            return None;
+        }
+        Some(connection)
     }
 }
 
@@ -218,8 +229,21 @@ impl Caller {
 }
 
 impl Shared {
+    /// Binds this process to the first cluster that has given it a timestamp. The first node that answers might be one with a wrong disk.
+    fn choose_cluster(self: &Arc<Shared>, members: &Members) {
+        let acquaintance = &self.caller.acquaintance;
+        if acquaintance.cluster().is_none() && members.cluster_id.is_some() {
+            acquaintance.belong_to(members.cluster_id);
+            *self.known.lock() = None;
+            self.learn(members);
+        }
+    }
+
     fn learn(self: &Arc<Shared>, members: &Members) {
         let mut known = self.known.lock();
+        if self.caller.acquaintance.is_foreign(members.cluster_id) {
+            return;
+        }
         if known.as_ref().is_none_or(|known| known.version < members.version) {
             let addresses = Arc::new(dial::addresses(members, &self.given));
             // The list may be an old one: a node that was given and is not on it may know better.

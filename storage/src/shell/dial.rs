@@ -149,10 +149,6 @@ impl Caller {
             Some(Frame::Hello(hello @ Hello { role: role @ Role::Node(node), process, .. }))
                 if expected.is_none_or(|expected| expected == node) && peer.may_be(role) =>
             {
-                // A node belongs to the cluster of its list of members; a client to the first that answers.
-                if !matches!(self.role, Role::Node(_)) {
-                    self.acquaintance.belong_to(hello.cluster_id);
-                }
                 match self.acquaintance.objection_to_cluster("that node", &hello) {
                     Some(objection) => Err(io::Error::other(objection)),
                     None => Ok(Greeted { node, process, reader, connection, peer }),
