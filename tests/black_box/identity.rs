@@ -6,7 +6,7 @@ use tokio_postgres::Client;
 
 use crate::{
     between::{CLUSTER, Process},
-    common::{connect, eventually, one},
+    common::{column, connect, eventually, one},
     members::Site,
 };
 
@@ -75,7 +75,10 @@ async fn a_twin_and_a_founder_that_comes_late_are_turned_away() {
 async fn a_sole_founder_that_has_lost_its_disk_founds_no_second_cluster() {
     let site = Site::new(false);
     let (founder, _others) = (site.start(1, &[]), [site.join(2, 1), site.join(3, 1)]);
-    site.await_replicas(3, |counts| counts == [2, 2, 2]).await;
+    let gateway = Process::gateway(&site.list(&[2, 3]), &["--insecure"]);
+    let client = connect(&gateway.url()).await;
+    let voters = async || column(&client, "SELECT DISTINCT replicas::text FROM locus.ranges").await;
+    eventually("all three vote", async || (voters().await == ["{1,2,3}"]).then_some(())).await;
     drop(founder);
     fs::remove_dir_all(site.data(1)).expect("its disk is lost");
     let said = site.refusal(1, 1, CLUSTER, &[]).await;
