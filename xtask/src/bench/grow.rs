@@ -26,6 +26,8 @@ pub const ROWS: u64 = 3_000_000;
 const SHARE_MAX: f64 = 3.0 / 7.0 * 1.2;
 /// How long the data may take to get there.
 const SPREAD_PATIENCE: Duration = Duration::from_secs(150);
+/// How long a node may take to leave. Its ranges grow and split meanwhile, which gives it new replicas.
+const LEAVE_PATIENCE_SECONDS: u32 = 600;
 /// How long the cluster stays as it is, with three nodes, with seven, and with three again.
 const STAY_SECONDS: u32 = 20;
 /// pgbench's accounts at scale 1.
@@ -117,7 +119,7 @@ impl Site {
         // The founders are among those that leave: no copy stays where it began. All are told before any is waited for.
         for flags in [&["--no-wait"][..], &[]] {
             for id in 1..=4 {
-                let mut tool = pgbench::limited(&self.program, SPREAD_PATIENCE.as_secs() as u32);
+                let mut tool = pgbench::limited(&self.program, LEAVE_PATIENCE_SECONDS);
                 pgbench::output(
                     tool.args(["node", "decommission", &id.to_string(), "--nodes", &self.list(5..=7)]).args(flags),
                 )?;
