@@ -21,6 +21,7 @@ pub mod role;
 pub mod routine;
 pub mod snapshot;
 pub mod standard_domains;
+pub mod statistics;
 pub mod store;
 pub mod system;
 pub mod types;
@@ -40,6 +41,7 @@ pub use details::TableDetails;
 pub use role::{DatabaseAccess, DefaultAcl, Role, RoleSet};
 pub use routine::{Routine, Trigger};
 pub use snapshot::{SessionCatalog, Snapshot};
+pub use statistics::TableStatistics;
 
 /// A consistent snapshot of the catalog, loaded before binding (so that binding is synchronous).
 pub trait CatalogView: Send + Sync {
@@ -83,6 +85,10 @@ pub trait CatalogView: Send + Sync {
     /// Returns the changes of a relation that any publication has.
     fn published(&self, _relation: &Relation) -> publication::Actions {
         publication::Actions::default()
+    }
+    /// Returns what is known of the rows of a table; `None` if it was never analysed.
+    fn statistics(&self, _table: TableId) -> Option<Arc<TableStatistics>> {
+        None
     }
     /// The triggers of a table, in the order in which they fire.
     fn triggers(&self, _table: TableId) -> Vec<Arc<Trigger>> {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use txn::{LockMode, WaitPolicy};
 
 use crate::{
-    catalog::{Relation, Table, details::Computed},
+    catalog::{Relation, Table, TableStatistics, details::Computed},
     encode::IndexLayout,
     error::Result,
     expr::Expr,
@@ -44,6 +44,7 @@ pub struct Scan {
     pub computed: Arc<[Expr]>,
     /// Set by the last rule of the optimizer, where a scan that runs again and again may hash its rows.
     pub hash_keys: Option<Arc<HashKeys>>,
+    pub statistics: Option<Arc<TableStatistics>>,
 }
 
 /// Equalities of a scan's filter between its rows and those of enclosing queries, as two lists of sides. They stay in the filter.
@@ -101,6 +102,7 @@ impl Scan {
             alias,
             computed: Arc::from([]),
             hash_keys: None,
+            statistics: None,
         })
     }
 
