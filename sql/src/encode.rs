@@ -364,10 +364,7 @@ impl IndexLayout {
         let wanted =
             |slot: usize| slot < self.width && needed.is_none_or(|needed| needed.get(slot).copied().unwrap_or(false));
         self.decode_key(key, row, &wanted)?;
-        if self.stored.iter().any(|column| wanted(column.slot)) {
-            self.decode_value(value, row, &wanted)?;
-        }
-        Ok(())
+        self.decode_value(value, row, &wanted)
     }
 
     /// The values of the index's own columns in a key.
@@ -381,9 +378,11 @@ impl IndexLayout {
         let mut input = key.strip_prefix(&self.prefix[..]).ok_or_else(|| corrupt("a key of another index"))?;
         let rest: &[KeyColumn] = if self.unique { &[] } else { &self.rest };
         // What is after the last column wanted needs no reading.
-        let parts = self.columns.iter().chain(rest);
-        let count = parts.clone().enumerate().filter(|(_, part)| wanted(part.slot)).last().map_or(0, |(at, _)| at + 1);
-        for part in parts.take(count) {
+        let through_last =
+            |parts: &[KeyColumn]| parts.iter().rposition(|part| wanted(part.slot)).map_or(0, |at| at + 1);
+        let rest = &rest[..through_last(rest)];
+        let own = if rest.is_empty() { &self.columns[..through_last(&self.columns)] } else { &self.columns };
+        for part in own.iter().chain(rest) {
             let value = key::take(&mut input, part).map_err(|_| corrupt("a malformed key"))?;
             if wanted(part.slot) {
                 row[part.slot] = value;
@@ -393,40 +392,39 @@ impl IndexLayout {
     }
 
     fn decode_value(&self, value: &[u8], row: &mut [Value], wanted: &impl Fn(usize) -> bool) -> Result<()> {
-        let mut fields = value::Fields::new(value).ok_or_else(|| corrupt("a row of an unknown version"))?;
-        let mut field = fields.next().map_err(|_| corrupt("a malformed row"))?;
-        for column in &self.stored {
-            while let Some(found) = &field
-                && found.id < column.id
-            {
-                field = fields.next().map_err(|_| corrupt("a malformed row"))?;
-            }
-            match &field {
-                _ if !wanted(column.slot) => {}
-                Some(found) if found.id == column.id => {
-                    row[column.slot] = found.decode(column.ty).ok_or_else(|| corrupt("a malformed column"))?;
-                }
-                _ => row[column.slot] = column.missing.clone(),
-            }
+        self.each_field(value, wanted, |column, field| {
+            row[column.slot] = match field {
+                Some(field) => field.decode(column.ty).ok_or_else(|| corrupt("a malformed column"))?,
+                None => column.missing.clone(),
+            };
+            Ok(())
+        })
+    }
+
+    /// Visits the wanted columns of a value, each with its field if it has one. What lies behind the last of them is not read.
+    fn each_field(
+        &self,
+        value: &[u8],
+        wanted: &impl Fn(usize) -> bool,
+        mut visit: impl FnMut(&StoredColumn, Option<value::Field<'_>>) -> Result<()>,
+    ) -> Result<()> {
+        let mut fields = value::Fields::new(value);
+        // Both are in the order of column ids.
+        for column in self.stored.iter().filter(|column| wanted(column.slot)) {
+            let fields = fields.as_mut().ok_or_else(|| corrupt("a row of an unknown version"))?;
+            visit(column, fields.find(column.id).map_err(|_| corrupt("a malformed row"))?)?;
         }
         Ok(())
     }
 
     /// The value with only the marked slots' columns in it; decodes as before, for those. `out` is a buffer to work in.
     pub fn project_value(&self, value: &[u8], needed: &[bool], out: &mut Vec<u8>) -> Result<Bytes> {
-        let mut fields = value::Fields::new(value).ok_or_else(|| corrupt("a row of an unknown version"))?;
         out.clear();
         out.push(value::VERSION);
-        // Both are in the order of column ids.
-        let mut wanted = self.stored.iter().filter(|column| needed.get(column.slot) == Some(&true)).peekable();
-        while wanted.peek().is_some()
-            && let Some(field) = fields.next().map_err(|_| corrupt("a malformed row"))?
-        {
-            while wanted.next_if(|column| column.id < field.id).is_some() {}
-            if wanted.next_if(|column| column.id == field.id).is_some() {
-                out.extend_from_slice(field.raw);
-            }
-        }
+        self.each_field(value, &|slot| needed.get(slot) == Some(&true), |_, field| {
+            out.extend_from_slice(field.map_or(&[], |field| field.raw));
+            Ok(())
+        })?;
         Ok(Bytes::copy_from_slice(out))
     }
 
@@ -477,6 +475,7 @@ impl IndexLayout {
     }
 }
 
+#[cold]
 fn corrupt(what: &str) -> SqlError {
     SqlError::internal(format!("corrupt data: {what}"))
 }

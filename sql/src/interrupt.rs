@@ -67,10 +67,13 @@ pub(crate) fn check() -> Result<()> {
 }
 
 /// Makes a call. Others who would wait for this thread get another one if it `is_long`.
+#[inline]
 pub(crate) fn call<T>(is_long: bool, mut work: impl FnMut() -> Result<T>) -> Result<T> {
-    if !is_long {
-        return work();
-    }
+    if is_long { call_long(&mut work) } else { work() }
+}
+
+#[cold]
+fn call_long<T>(work: &mut dyn FnMut() -> Result<T>) -> Result<T> {
     let Some(runtime) = CURRENT.with_borrow(|current| Some(Arc::clone(&current.as_ref()?.runtime))) else {
         return work();
     };

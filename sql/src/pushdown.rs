@@ -4,6 +4,8 @@
 //! An error of an expression (division by zero) is not the scan's failure: it comes back in place of the partial results,
 //! with its SQLSTATE. So whoever runs a scan with a program looks at every `pushed` answer with [`decode_pushed`].
 
+mod key_filter;
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -14,6 +16,7 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use txn::{RowSink, Verdict};
 
+pub use self::key_filter::{KeyFilter, KeyFilterBuilder};
 use crate::{
     encode::IndexLayout,
     error::{Result, SqlError, SqlState},
@@ -56,8 +59,14 @@ pub type Group = (Row, Vec<State>);
 /// The answer of a page beside its rows.
 #[derive(Debug, Serialize, Deserialize)]
 enum Pushed {
+    /// In the order of their keys.
     Groups(Vec<Group>),
-    Failed { state: String, message: String, detail: Option<String>, hint: Option<String> },
+    Failed {
+        state: String,
+        message: String,
+        detail: Option<String>,
+        hint: Option<String>,
+    },
 }
 
 impl Program {
@@ -106,6 +115,15 @@ impl Program {
     pub fn encode(&self) -> Result<Bytes> {
         postcard::to_stdvec(self).map(Bytes::from).map_err(SqlError::internal)
     }
+
+    /// As [`Program::encode`], with filters for the columns of some slots. They trail the program: a node of an earlier release does
+    /// not look at them, and sends more rows than it had to.
+    pub fn encode_with(&self, key_filters: &[(usize, KeyFilter)]) -> Result<Bytes> {
+        match key_filters {
+            [] => self.encode(),
+            _ => postcard::to_stdvec(&(self, key_filters)).map(Bytes::from).map_err(SqlError::internal),
+        }
+    }
 }
 
 /// Reads the `pushed` answer of a page: the partial groups, or the error that an expression met.
@@ -146,8 +164,9 @@ pub struct Compiler;
 
 impl txn::Pushdown for Compiler {
     fn compile(&self, program: &[u8]) -> std::result::Result<Box<dyn RowSink>, String> {
-        let program: Program = postcard::from_bytes(program).map_err(|error| error.to_string())?;
-        Ok(Box::new(Sink::new(program)))
+        let (program, trailer) = postcard::take_from_bytes(program).map_err(|error| error.to_string())?;
+        let key_filters = if trailer.is_empty() { Ok(Vec::new()) } else { postcard::from_bytes(trailer) };
+        Ok(Box::new(Sink::new(program, key_filters.map_err(|error| error.to_string())?)))
     }
 }
 
@@ -157,16 +176,21 @@ struct Sink {
     context: EvalContext,
     row: Row,
     projected: Vec<u8>,
-    /// Slots that the filter looks at, and those that only the output does.
+    key_filters: Vec<(usize, KeyFilter)>,
+    /// Slots that the key filters look at, that the filter does, and that only the output does.
+    key_slots: Vec<bool>,
     filter_slots: Vec<bool>,
     output_slots: Vec<bool>,
-    groups: BTreeMap<Row, Vec<State>>,
+    groups: foldhash::HashMap<Row, Vec<State>>,
+    /// The key of the row's group.
+    group: Row,
     failure: Option<SqlError>,
 }
 
 impl Sink {
-    fn new(program: Program) -> Sink {
+    fn new(program: Program, key_filters: Vec<(usize, KeyFilter)>) -> Sink {
         let width = program.layout.width();
+        let key_slots = (0..width).map(|slot| key_filters.iter().any(|(of, _)| *of == slot)).collect();
         let mut filter_slots = vec![false; width];
         mark(&mut filter_slots, program.filter.iter());
         let mut output_slots = vec![false; width];
@@ -204,15 +228,26 @@ impl Sink {
             context,
             row,
             projected: Vec::new(),
+            key_filters,
+            key_slots,
             filter_slots,
             output_slots,
-            groups: BTreeMap::new(),
+            groups: foldhash::HashMap::default(),
+            group: Row::new(),
             failure: None,
         }
     }
 
     fn process(&mut self, key: &[u8], value: &[u8]) -> Result<Verdict> {
         let layout = &self.program.layout;
+        if !self.key_filters.is_empty() {
+            layout.decode(key, value, &mut self.row, Some(&self.key_slots))?;
+            let passes =
+                |(slot, keys): &(usize, KeyFilter)| self.row.get(*slot).is_none_or(|key| keys.may_contain(key));
+            if !self.key_filters.iter().all(passes) {
+                return Ok(Verdict::Drop);
+            }
+        }
         if let Some(filter) = &self.program.filter {
             layout.decode(key, value, &mut self.row, Some(&self.filter_slots))?;
             if !filter.eval_filter(&self.row, &self.context)? {
@@ -228,13 +263,15 @@ impl Sink {
                 if self.output_slots.contains(&true) {
                     layout.decode(key, value, &mut self.row, Some(&self.output_slots))?;
                 }
-                let group: Row =
-                    group_by.iter().map(|expr| expr.eval(&self.row, &self.context)).collect::<Result<_>>()?;
-                let states = match self.groups.get_mut(&group) {
+                self.group.clear();
+                for expr in group_by {
+                    self.group.push(expr.eval(&self.row, &self.context)?);
+                }
+                let states = match self.groups.get_mut(&self.group) {
                     Some(states) => states,
                     None => {
                         let fresh = aggregates.iter().map(AggregateCall::start).collect::<Result<_>>()?;
-                        self.groups.entry(group).or_insert(fresh)
+                        self.groups.entry(self.group.clone()).or_insert(fresh)
                     }
                 };
                 for (call, state) in aggregates.iter().zip(states) {
@@ -283,7 +320,11 @@ impl RowSink for Sink {
                     hint: fields.hint.clone(),
                 }
             }
-            (None, Output::Aggregate { .. }) => Pushed::Groups(std::mem::take(&mut self.groups).into_iter().collect()),
+            (None, Output::Aggregate { .. }) => {
+                let mut groups: Vec<Group> = self.groups.drain().collect();
+                groups.sort_unstable_by(|a, b| a.0.cmp(&b.0));
+                Pushed::Groups(groups)
+            }
             (None, _) => return Ok(None),
         };
         postcard::to_stdvec(&pushed).map(|bytes| Some(bytes.into())).map_err(|error| error.to_string())

@@ -394,7 +394,7 @@ impl<'a> Binder<'a> {
     }
 
     fn explain(&self, statement: &ast::Statement, analyze: bool, options: &[ast::UtilityOption]) -> Result<Output> {
-        let (mut analyze, mut timing, mut summary, mut is_json) = (analyze, None, None, false);
+        let (mut analyze, mut timing, mut summary, mut costs, mut is_json) = (analyze, None, None, true, false);
         for option in options {
             let value = option.arg.as_ref().map_or(String::new(), |arg| arg.to_string().to_lowercase());
             let value = value.trim_matches(['\'', '"']);
@@ -403,8 +403,9 @@ impl<'a> Binder<'a> {
                 "analyze" => analyze = on,
                 "timing" => timing = Some(on),
                 "summary" => summary = Some(on),
+                "costs" => costs = on,
                 // Accepted: what they would add is not measured.
-                "verbose" | "costs" | "buffers" | "settings" | "wal" => {}
+                "verbose" | "buffers" | "settings" | "wal" => {}
                 "format" if matches!(value, "text" | "json") => is_json = value == "json",
                 "format" => return Err(SqlError::unsupported("this EXPLAIN format")),
                 other => {
@@ -419,8 +420,13 @@ impl<'a> Binder<'a> {
             let message = "EXPLAIN option TIMING requires ANALYZE";
             return Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message));
         }
-        let options =
-            ExplainOptions { analyze, timing: timing.unwrap_or(true), summary: summary.unwrap_or(analyze), is_json };
+        let options = ExplainOptions {
+            analyze,
+            timing: timing.unwrap_or(true),
+            summary: summary.unwrap_or(analyze),
+            costs,
+            is_json,
+        };
         let inner = self.statement(statement)?;
         let ty = if is_json { DataType::JSON } else { DataType::TEXT };
         let column = OutputColumn { name: "QUERY PLAN".to_owned(), ty, typmod: -1, origin: None, domain: None };

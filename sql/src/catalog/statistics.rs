@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::ColumnId;
+use super::{Column, ColumnId};
 use crate::types::{DataType, Value};
 
 /// A table when it was last analysed.
@@ -13,6 +13,13 @@ pub struct TableStatistics {
     pub columns: BTreeMap<ColumnId, ColumnStatistics>,
     /// For each prefix of two or more columns of an index.
     pub groups: Vec<GroupStatistics>,
+}
+
+impl TableStatistics {
+    /// Returns the statistics of a column, unless it is newer than they are or has changed its type.
+    pub fn of_column(&self, column: &Column) -> Option<&ColumnStatistics> {
+        self.columns.get(&column.id).filter(|found| found.ty == column.ty)
+    }
 }
 
 /// The distribution of a column's values, as in PostgreSQL's `pg_stats`. Shares are of all rows of the table, from 0 to 1.

@@ -54,6 +54,23 @@ impl<'a> Fields<'a> {
         }
     }
 
+    /// Passes the fields with lower ids, and returns the one with this id, if it is there.
+    #[inline]
+    pub fn find(&mut self, id: u16) -> std::result::Result<Option<Field<'a>>, Malformed> {
+        loop {
+            let before = self.input;
+            match self.next()? {
+                Some(field) if field.id < id => {}
+                Some(field) if field.id == id => return Ok(Some(field)),
+                _ => {
+                    self.input = before;
+                    return Ok(None);
+                }
+            }
+        }
+    }
+
+    #[inline(always)]
     pub fn next(&mut self) -> std::result::Result<Option<Field<'a>>, Malformed> {
         if self.input.is_empty() {
             return Ok(None);
@@ -71,6 +88,7 @@ const NESTED: u8 = 8;
 /// In the place of the first item's kind: the lower bound follows, which is not 1.
 const LOWER: u8 = 16;
 
+#[inline(always)]
 fn take_content<'a>(input: &mut &'a [u8], kind: u64) -> Option<&'a [u8]> {
     let len = match kind {
         NULL | FALSE | TRUE => 0,
@@ -302,7 +320,18 @@ fn put_varint(out: &mut Vec<u8>, mut value: u64) {
     out.push(value as u8);
 }
 
+#[inline(always)]
 fn take_varint(input: &mut &[u8]) -> Option<u64> {
+    match input.split_first()? {
+        (&byte, rest) if byte < 0x80 => {
+            *input = rest;
+            Some(byte.into())
+        }
+        _ => take_long_varint(input),
+    }
+}
+
+fn take_long_varint(input: &mut &[u8]) -> Option<u64> {
     let mut value = 0u64;
     for shift in (0..64).step_by(7) {
         let (byte, rest) = input.split_first()?;

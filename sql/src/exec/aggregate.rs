@@ -4,15 +4,17 @@
 //! only the partial states travel (see [`super::scan::Partial`]).
 //!
 //! When there are too many groups for memory, those that are known go on, and what belongs to others waits on disk, apart by hash, for a
-//! round of its own.
+//! round of its own. Where the rows come in the order of their groups, no round needs that: it ends before a new group when it has a
+//! batch of them.
 
-use std::{collections::HashMap, sync::Arc};
+use std::sync::Arc;
 
 use async_trait::async_trait;
+use foldhash::{HashMap, HashMapExt};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Run,
+    BATCH_ROWS, Run,
     arguments::Arguments,
     basic::eval_all,
     memory::Reservation,
@@ -29,11 +31,18 @@ use crate::{
         aggregate::{Kind, State},
     },
     plan::{AggregateCall, Plan, figures::NodeKey},
+    pushdown,
     types::{Row, Value, registry, row_bytes},
 };
 
 pub(crate) struct Aggregate {
     input: Box<Input>,
+    /// In place of the input, where the leaders aggregate; and the rest of its page.
+    partial: Option<(Partial, std::vec::IntoIter<pushdown::Group>)>,
+    /// Whether the rows of each group come together.
+    is_sorted: bool,
+    /// What has ended the round by beginning a new group.
+    ahead: Option<Waiting>,
     /// The round that is under way; its groups are complete when there is an `output`.
     groups: Groups,
     /// Complete groups that have not left yet.
@@ -103,51 +112,59 @@ enum Growth {
 impl Aggregate {
     pub fn new(input: Box<Input>, memory: Reservation) -> Aggregate {
         let groups = Groups::new(0, memory);
-        Aggregate { input, groups, output: None, rounds: Vec::new(), usage: Usage::default() }
+        let (rounds, usage) = (Vec::new(), Usage::default());
+        Aggregate { input, partial: None, is_sorted: false, ahead: None, groups, output: None, rounds, usage }
     }
 
-    /// Takes in the whole input.
-    async fn aggregate(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<()> {
+    fn start(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<()> {
         let Plan::Aggregate { input, groups, aggregates } = plan else { return Err(mismatch()) };
         if groups.is_empty() {
             // There is a row even of nothing.
             self.groups.add(Vec::new(), aggregates)?;
         }
-        if let Some(partial) = Partial::new(input, groups, aggregates, run)? {
-            return self.merge(partial, input, aggregates, run).await;
-        }
-        while let Some(row) = self.input.row(input, run).await? {
-            let key = eval_all(groups, &row, run.eval)?;
-            self.groups.feed(key, Food::Row(row), aggregates, run).await?;
+        // Rows that the statement has changed are put back in any place (`earlier`).
+        self.is_sorted = matches!(&**input, Plan::Scan(scan)
+            if scan.is_ordered_by(groups) && !run.state.earlier.has_changed(scan.relation.id));
+        self.partial = Partial::new(input, groups, aggregates, run)?.map(|partial| (partial, Vec::new().into_iter()));
+        if self.partial.is_some() {
+            let stage = run.enter(NodeKey::from(&**input));
+            run.leave(stage, 0, true);
         }
         Ok(())
     }
 
-    /// Takes in what the range leaders have aggregated. That counts as work of the scan.
-    async fn merge(
-        &mut self,
-        mut partial: Partial,
-        input: &Plan,
-        aggregates: &[AggregateCall],
-        run: &mut Run<'_>,
-    ) -> Result<()> {
-        let mut first = true;
+    /// Takes in the input: all of it, or a batch of groups where it is sorted.
+    async fn aggregate(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<()> {
+        let Plan::Aggregate { input, groups, aggregates } = plan else { return Err(mismatch()) };
         loop {
-            let stage = run.enter(NodeKey::from(input));
-            let page = partial.next(run).await;
-            let count = page.as_ref().ok().and_then(Option::as_ref).map_or(0, |page| page.len() as u64);
-            run.leave(stage, count, std::mem::replace(&mut first, false));
-            let Some(page) = page? else { return Ok(()) };
-            for (key, states) in page {
-                run.step().await?;
-                self.groups.feed(key, Food::States(states), aggregates, run).await?;
+            let (key, food) = match (self.ahead.take(), &mut self.partial) {
+                (Some(ahead), _) => ahead,
+                (None, Some((partial, page))) => match next_partial(partial, page, input, run).await? {
+                    Some((key, states)) => (key, Food::States(states)),
+                    None => return Ok(()),
+                },
+                (None, None) => match self.input.row(input, run).await? {
+                    Some(row) => (eval_all(groups, &row, run.eval)?, Food::Row(row)),
+                    None => return Ok(()),
+                },
+            };
+            if self.is_sorted && self.groups.is_batch() && !self.groups.positions.contains_key(&key) {
+                self.ahead = Some((key, food));
+                return Ok(());
             }
+            self.groups.feed(key, food, aggregates, run).await?;
         }
     }
 
-    /// Takes in what has waited for a round of its own; false when that was all.
-    async fn next_round(&mut self, aggregates: &[AggregateCall], run: &mut Run<'_>) -> Result<bool> {
-        let Some((tape, level)) = self.rounds.pop() else { return Ok(false) };
+    /// Takes in what has waited for a round of its own, or more of a sorted input; false when that was all.
+    async fn next_round(&mut self, plan: &Plan, aggregates: &[AggregateCall], run: &mut Run<'_>) -> Result<bool> {
+        let Some((tape, level)) = self.rounds.pop() else {
+            if self.ahead.is_none() {
+                return Ok(false);
+            }
+            self.groups = Groups::new(0, self.groups.memory.another());
+            return self.aggregate(plan, run).await.map(|()| true);
+        };
         let mut tape: TapeReader<Waiting> = tape.read(&self.groups.memory);
         self.groups = Groups::new(level, self.groups.memory.another());
         while let Some((key, food)) = tape.next().await? {
@@ -180,10 +197,33 @@ impl Aggregate {
     }
 }
 
+/// Returns the next of the groups that the range leaders have aggregated. That counts as work of the `scan`.
+async fn next_partial(
+    partial: &mut Partial,
+    page: &mut std::vec::IntoIter<pushdown::Group>,
+    scan: &Plan,
+    run: &mut Run<'_>,
+) -> Result<Option<pushdown::Group>> {
+    run.step().await?;
+    while page.len() == 0 {
+        let stage = run.enter(NodeKey::from(scan));
+        let next = partial.next(run).await;
+        run.leave(stage, next.as_ref().ok().and_then(Option::as_ref).map_or(0, |next| next.len() as u64), false);
+        let Some(next) = next? else { break };
+        *page = next.into_iter();
+    }
+    Ok(page.next())
+}
+
 impl Groups {
     fn new(level: u32, memory: Reservation) -> Groups {
         let arguments = Arguments::new(&memory);
         Groups { positions: HashMap::new(), slots: Vec::new(), arguments, waiting: None, level, memory }
+    }
+
+    /// Whether there are enough groups to pass them on.
+    fn is_batch(&self) -> bool {
+        self.slots.len() >= BATCH_ROWS || !self.slots.is_empty() && self.memory.is_excessive()
     }
 
     /// Adds a group; its position.
@@ -299,6 +339,7 @@ impl Operator for Aggregate {
     async fn next(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Batch>> {
         let Plan::Aggregate { groups, aggregates, .. } = plan else { return Err(mismatch()) };
         if self.output.is_none() {
+            self.start(plan, run)?;
             self.aggregate(plan, run).await?;
             self.complete(aggregates, run).await?;
         }
@@ -309,8 +350,8 @@ impl Operator for Aggregate {
                 if !output.is_empty() {
                     break;
                 }
-                if !self.next_round(aggregates, run).await? {
-                    if !groups.is_empty() {
+                if !self.next_round(plan, aggregates, run).await? {
+                    if !groups.is_empty() && !self.is_sorted {
                         run.tell(plan, "Batches", || self.usage.to_string());
                     }
                     break;

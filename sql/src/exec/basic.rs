@@ -4,6 +4,7 @@ use async_trait::async_trait;
 
 use super::{
     Run, mismatch,
+    narrowing::{Source, slot_of},
     operator::{Batch, Held, Input, Operator},
     sort::{compare, sort_values},
 };
@@ -83,6 +84,11 @@ impl Operator for Filter {
         }
         Ok(output.finish())
     }
+
+    fn source(&mut self, plan: &Plan, slot: usize) -> Option<Source<'_>> {
+        let Plan::Filter { input, .. } = plan else { return None };
+        self.input.source(input, slot)
+    }
 }
 
 pub(crate) struct Project {
@@ -105,6 +111,11 @@ impl Operator for Project {
             }
         }
         Ok(output.finish())
+    }
+
+    fn source(&mut self, plan: &Plan, slot: usize) -> Option<Source<'_>> {
+        let Plan::Project { input, expressions } = plan else { return None };
+        self.input.source(input, slot_of(expressions.get(slot)?)?)
     }
 }
 

@@ -24,7 +24,11 @@ impl Running {
             return Ok(None);
         }
         self.done = true;
-        let estimate = options.is_json.then_some(estimate::rows as display::Estimate);
+        // Programs that read JSON count on the number; people are not shown mere guesses.
+        let estimate: Option<display::Estimate> = match options.is_json {
+            true => Some(|plan| Some(estimate::rows(plan))),
+            false => options.costs.then_some(estimate::informed_rows),
+        };
         let report = match options.analyze {
             true => analyze(statement, options, estimate, run).await?,
             false => display::report(statement, None, estimate),

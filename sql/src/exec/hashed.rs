@@ -127,7 +127,7 @@ impl Table {
     }
 
     /// Returns the output of the scan, where `key` is what the outer row asks for.
-    async fn find(&self, plan: &Plan, key: Option<Row>, run: &mut Run<'_>) -> Result<Batch> {
+    async fn find(&self, plan: &Plan, key: Option<pairs::Key>, run: &mut Run<'_>) -> Result<Batch> {
         let Plan::Scan(scan) = plan else { return run.charged(self.rows.with_key(key).cloned().collect()) };
         let limit = row_count(scan.limit.as_ref(), "LIMIT", run.eval)?;
         let mut found = Batch { rows: Vec::new(), memory: run.reservation() };

@@ -8,8 +8,9 @@ use async_trait::async_trait;
 
 use super::{
     Run, mismatch,
+    narrowing::{Narrowing, Source},
     operator::{Batch, Input, Operator, Output},
-    pairs::{Pairing, Probe, Table, key},
+    pairs::{Key, Pairing, Probe, Table, key},
     parts::Parts,
     seen::Usage,
 };
@@ -53,7 +54,10 @@ impl HashJoin {
                 return Ok(Table::unkeyed(Vec::new(), run.reservation()));
             }
         }
-        table(join, held, run).await
+        let mut narrowing = Narrowing::new(join, (streaming.0, streaming.1));
+        let table = table(join, held, run, |key| narrowing.insert(key)).await?;
+        narrowing.finish(join, (streaming.0, streaming.1));
+        Ok(table)
     }
 
     /// Pairs streaming rows until the output is full or they have ended.
@@ -66,7 +70,7 @@ impl HashJoin {
         let Some(table) = &mut self.held else { return Err(mismatch()) };
         pairing.is_last = self.parts.as_ref().is_none_or(Parts::is_last);
         // Nothing can come of rows without a partner that do not come out by themselves.
-        let over = table.rows.is_empty() && !pairing.keeps_probes && join.kind != JoinKind::Anti;
+        let over = table.rows.is_empty() && !pairing.keeps_probes && (join.kind != JoinKind::Anti || join.holds_left);
         while self.rest.is_none() && !over {
             if let Some(probe) = &mut self.probe {
                 if !probe.fill(output, table, pairing, run).await? {
@@ -79,7 +83,7 @@ impl HashJoin {
             }
             let next = match &mut self.parts {
                 _ if output.is_full() => return Ok(()),
-                Some(parts) => parts.next_probe(join.kind, run).await?,
+                Some(parts) => parts.next_probe(join, run).await?,
                 None if streaming.may_fill(output) => streaming.row(plan, run).await?.map(|row| (row, false)),
                 None => return Ok(()),
             };
@@ -96,13 +100,18 @@ impl HashJoin {
         Ok(())
     }
 
-    /// Held rows without a partner, where they come out.
-    async fn unmatched(&mut self, join: &plan::Join, output: &mut Output, run: &mut Run<'_>) -> Result<()> {
+    /// Held rows that come out by themselves: those without a partner, or of a semi join those with one.
+    async fn alone(&mut self, join: &plan::Join, output: &mut Output, run: &mut Run<'_>) -> Result<()> {
         let (Some(table), Some(next)) = (&self.held, &mut self.rest) else { return Ok(()) };
-        let nulls = vec![Value::Null; if join.holds_left { join.right.width() } else { join.left.width() }];
+        let missing = match join.kind {
+            JoinKind::Semi | JoinKind::Anti => 0,
+            _ if join.holds_left => join.right.width(),
+            _ => join.left.width(),
+        };
+        let nulls = vec![Value::Null; missing];
         while *next < table.matched.len() && !output.is_full() {
             run.step().await?;
-            if !table.matched[*next] {
+            if table.matched[*next] == (join.kind == JoinKind::Semi) {
                 let held = &table.rows[*next];
                 output.push(if join.holds_left {
                     [&held[..], &nulls[..]].concat()
@@ -123,7 +132,7 @@ impl HashJoin {
         let held = parts.next_held(join, run).await?;
         let found = held.is_some();
         let held = held.unwrap_or_else(|| Batch { rows: Vec::new(), memory: run.reservation() });
-        self.held = Some(table(join, held, run).await?);
+        self.held = Some(table(join, held, run, |_| ()).await?);
         (self.probe, self.rest) = (None, if found { None } else { Some(0) });
         Ok(found)
     }
@@ -146,7 +155,7 @@ impl Operator for HashJoin {
         let mut output = run.output();
         loop {
             self.stream(join, &mut output, run).await?;
-            self.unmatched(join, &mut output, run).await?;
+            self.alone(join, &mut output, run).await?;
             if !output.is_empty() {
                 return Ok(output.finish());
             }
@@ -158,29 +167,43 @@ impl Operator for HashJoin {
             }
         }
     }
+
+    fn source(&mut self, plan: &Plan, slot: usize) -> Option<Source<'_>> {
+        let Plan::Join(join) = plan else { return None };
+        match slot.checked_sub(join.left.width()) {
+            None if !join.kind.keeps_right() => self.left.source(&join.left, slot),
+            Some(slot) if !join.kind.keeps_left() => self.right.source(&join.right, slot),
+            _ => None,
+        }
+    }
 }
 
-/// Held rows, ready to be looked up.
-async fn table(join: &plan::Join, held: Batch, run: &mut Run<'_>) -> Result<Table> {
+/// Held rows, ready to be looked up. `seen` is told each key.
+async fn table(join: &plan::Join, held: Batch, run: &mut Run<'_>, mut seen: impl FnMut(&Key) + Send) -> Result<Table> {
     let mut memory = held.memory;
-    let keeps_held = if join.holds_left { join.kind.keeps_left() } else { join.kind.keeps_right() };
+    let keeps_held = match join.kind {
+        JoinKind::Semi | JoinKind::Anti => join.holds_left,
+        kind if join.holds_left => kind.keeps_left(),
+        kind => kind.keeps_right(),
+    };
+    let key = |_, row: &Row, eval: &EvalContext| Ok(held_key(join, row, eval)?.inspect(&mut seen));
     let matched = if keeps_held { vec![false; held.rows.len()] } else { Vec::new() };
     memory.add_bytes(matched.len())?;
     let mut table = match join.keys.is_empty() {
         true => Table::unkeyed(held.rows, memory),
-        false => Table::keyed(held.rows, memory, run, |_, row, eval| held_key(join, row, eval)).await?,
+        false => Table::keyed(held.rows, memory, run, key).await?,
     };
     table.matched = matched;
     Ok(table)
 }
 
 /// The key of a held row; `None` where one of its values is NULL.
-pub(super) fn held_key(join: &plan::Join, row: &Row, eval: &EvalContext) -> Result<Option<Row>> {
+pub(super) fn held_key(join: &plan::Join, row: &Row, eval: &EvalContext) -> Result<Option<Key>> {
     key(join.keys.iter().map(|(left, right)| if join.holds_left { left } else { right }), row, eval)
 }
 
 /// The same for a row of the other side.
-pub(super) fn probe_key(join: &plan::Join, row: &Row, eval: &EvalContext) -> Result<Option<Row>> {
+pub(super) fn probe_key(join: &plan::Join, row: &Row, eval: &EvalContext) -> Result<Option<Key>> {
     key(join.keys.iter().map(|(left, right)| if join.holds_left { right } else { left }), row, eval)
 }
 

@@ -10,8 +10,9 @@ use super::{
     Run,
     memory::Reservation,
     mismatch,
+    narrowing::Source,
     operator::{Batch, Held, Input, Operator, Output},
-    pairs::{Pairing, Probe, Table, key},
+    pairs::{Key, Pairing, Probe, Table, key},
     recheck, rows,
     scan::{project, project_columns, rows_with_prefix},
 };
@@ -170,11 +171,13 @@ async fn entries(layout: &IndexLayout, wanted: &[Vec<Value>], run: &mut Run<'_>)
 pub(super) fn point_values(scan: &Scan, run: &Run<'_>) -> Result<Vec<Vec<Value>>> {
     match &scan.access {
         // The common case needs no set.
-        Access::Points(keys) if keys.len() == 1 => Ok(key(keys[0].iter(), &[], run.eval)?.into_iter().collect()),
+        Access::Points(keys) if keys.len() == 1 => {
+            Ok(Vec::from_iter(key(keys[0].iter(), &[], run.eval)?.map(Key::into_vec)))
+        }
         Access::Points(keys) => {
             let mut wanted = BTreeSet::new();
             for exprs in keys {
-                wanted.extend(key(exprs.iter(), &[], run.eval)?);
+                wanted.extend(key(exprs.iter(), &[], run.eval)?.map(Key::into_vec));
             }
             Ok(wanted.into_iter().collect())
         }
@@ -194,7 +197,7 @@ pub(crate) struct LookupJoin {
 }
 
 struct LookedUp {
-    rows: std::vec::IntoIter<(Row, Option<Vec<Value>>)>,
+    rows: std::vec::IntoIter<(Row, Option<Key>)>,
     table: Table,
     /// The row that is being paired.
     probe: Option<Probe>,
@@ -230,14 +233,14 @@ async fn partners(join: &plan::LookupJoin, keys: BTreeSet<Vec<Value>>, run: &mut
     run.state.earlier.correct(join, &keys, &mut found)?;
     let mut memory = run.reservation();
     let (mut rows, mut row_keys) = (Vec::new(), Vec::new());
-    for (row, key) in found {
+    for (mut row, key) in found {
         run.step().await?;
         if join.filter.as_ref().map_or(Ok(true), |filter: &Expr| filter.eval_filter(&row, run.eval))? {
             let columns = layout.columns().iter().take(join.keys.len());
             let values: Row = columns.map(|column| row[column.slot].clone()).collect();
-            let output = project_columns(&join.columns, join.with_key, row, key);
+            let output = project_columns(&join.columns, join.with_key, &mut row, key);
             memory.add_bytes(row_bytes(&values) + row_bytes(&output))?;
-            row_keys.push(Some(values));
+            row_keys.push(Some(Key::from_vec(values)));
             rows.push(output);
         }
     }
@@ -252,7 +255,7 @@ impl LookedUp {
             let key = key(join.keys.iter(), &row, run.eval)?;
             rows.push((row, key));
         }
-        let keys = rows.iter().filter_map(|(_, key)| key.clone()).collect();
+        let keys = rows.iter().filter_map(|(_, key)| key.as_deref().map(Vec::from)).collect();
         let table = partners(join, keys, run).await?;
         Ok(LookedUp { rows: rows.into_iter(), table, probe: None, _memory: batch.memory })
     }
@@ -297,5 +300,10 @@ impl Operator for LookupJoin {
             }
         }
         Ok(output.finish())
+    }
+
+    fn source(&mut self, plan: &Plan, slot: usize) -> Option<Source<'_>> {
+        let Plan::LookupJoin(join) = plan else { return None };
+        self.input.source(&join.input, slot).filter(|_| slot < join.input.width())
     }
 }

@@ -8,6 +8,7 @@ use txn::Txn;
 
 use super::{
     Run,
+    narrowing::Source,
     operator::{Batch, Operator},
 };
 use crate::{
@@ -108,5 +109,9 @@ impl Operator for Measured {
         let rows = result.as_ref().ok().and_then(Option::as_ref).map_or(0, |batch| batch.rows.len());
         run.leave(stage, rows as u64, !std::mem::replace(&mut self.started, true));
         result
+    }
+
+    fn source(&mut self, plan: &Plan, slot: usize) -> Option<Source<'_>> {
+        self.inner.source(plan, slot)
     }
 }

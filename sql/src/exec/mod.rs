@@ -26,6 +26,7 @@ mod lock;
 mod lookup;
 mod measure;
 mod memory;
+mod narrowing;
 mod operator;
 pub(crate) mod pace;
 mod pairs;

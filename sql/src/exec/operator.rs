@@ -4,8 +4,8 @@ use async_trait::async_trait;
 
 use super::{
     BATCH_BYTES, BATCH_ROWS, Run, aggregate, apply, basic, change, cte, earlier::AsBefore, hashed::HashedScan, join,
-    lock, lookup, measure::Measured, memory::Reservation, project_set, recursive, scan, search, sequence, set,
-    settled::SettledScan, sort, window,
+    lock, lookup, measure::Measured, memory::Reservation, narrowing::Source, project_set, recursive, scan, search,
+    sequence, set, settled::SettledScan, sort, window,
 };
 use crate::{
     error::Result,
@@ -18,6 +18,12 @@ use crate::{
 pub(crate) trait Operator: Send {
     /// The next rows; `None` at the end, and again when asked again.
     async fn next(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Batch>>;
+
+    /// Returns the scan that an output column comes from unchanged, if it has not begun, and if a row that is missing there does
+    /// nothing but leave out the rows that it would have led to here.
+    fn source(&mut self, _plan: &Plan, _slot: usize) -> Option<Source<'_>> {
+        None
+    }
 }
 
 /// Rows (at least one), and the memory that they take.
@@ -126,6 +132,13 @@ impl Input {
             }
         }
         Ok(all)
+    }
+
+    /// See [`Operator::source`].
+    pub fn source(&mut self, plan: &Plan, slot: usize) -> Option<Source<'_>> {
+        let mut has_effects = false;
+        plan.for_each_own_expr(&mut |expr| has_effects |= expr.is_volatile());
+        self.operator.source(plan, slot).filter(|_| !has_effects)
     }
 
     /// Whether another row should be taken for this output: there is room, and what it holds does not wait for a new batch.

@@ -1,26 +1,30 @@
 //! What joins have in common: the rows of one side in memory, in chains of equal keys, and the pairs that rows of the other
 //! side make with them. Pairs are made a batch at a time, however many there are.
 
-use std::collections::HashMap;
+use foldhash::{HashMap, HashMapExt};
+use smallvec::SmallVec;
 
 use super::{Run, memory::Reservation, operator::Output};
 use crate::{
     error::Result,
     expr::{EvalContext, Expr},
     plan::JoinKind,
-    types::{Row, Value, row_bytes},
+    types::{Row, Value},
 };
+
+/// The values that a join compares. Most often there is one, which takes no allocation.
+pub(super) type Key = SmallVec<[Value; 1]>;
 
 /// The end of a chain.
 const END: u32 = u32::MAX;
 /// What the entry of a key costs besides the key.
-const ENTRY_BYTES: usize = 2 * std::mem::size_of::<(Vec<Value>, u32)>();
+const ENTRY_BYTES: usize = std::mem::size_of::<(Key, u32)>();
 
 /// Rows held in memory.
 pub(super) struct Table {
     pub rows: Vec<Row>,
     /// The first row of each key; `None`: every row is a candidate for every other.
-    first: Option<HashMap<Vec<Value>, u32>>,
+    first: Option<HashMap<Key, u32>>,
     /// From each row to the next one of the same key.
     next: Vec<u32>,
     /// Which rows have found a partner; empty where that does not matter.
@@ -39,16 +43,16 @@ impl Table {
         rows: Vec<Row>,
         mut memory: Reservation,
         run: &mut Run<'_>,
-        mut key: impl FnMut(usize, &Row, &EvalContext) -> Result<Option<Vec<Value>>> + Send,
+        mut key: impl FnMut(usize, &Row, &EvalContext) -> Result<Option<Key>> + Send,
     ) -> Result<Table> {
         memory.add_bytes(rows.len() * (std::mem::size_of::<u32>() + ENTRY_BYTES))?;
-        let mut first: HashMap<Vec<Value>, u32> = HashMap::with_capacity(rows.len());
+        let mut first: HashMap<Key, u32> = HashMap::with_capacity(rows.len());
         let mut next = vec![END; rows.len()];
         // Backwards, so that the chains come out in the order of the rows.
         for position in (0..rows.len()).rev() {
             run.step().await?;
             if let Some(key) = key(position, &rows[position], run.eval)? {
-                let bytes = row_bytes(&key);
+                let bytes = key.iter().map(Value::size_bytes).sum();
                 if let Some(after) = first.insert(key, position as u32) {
                     next[position] = after;
                 } else {
@@ -65,7 +69,7 @@ impl Table {
     }
 
     /// A row of the other side begins to look for partners. `key` is not asked for where there are no keys.
-    pub fn probe(&self, row: Row, key: impl FnOnce(&Row) -> Result<Option<Vec<Value>>>) -> Result<Probe> {
+    pub fn probe(&self, row: Row, key: impl FnOnce(&Row) -> Result<Option<Key>>) -> Result<Probe> {
         let at = match &self.first {
             None if self.rows.is_empty() => END,
             None => 0,
@@ -75,13 +79,13 @@ impl Table {
     }
 
     /// Returns the rows of a keyed table that have this key, in their order.
-    pub fn with_key(&self, key: Option<Vec<Value>>) -> impl Iterator<Item = &Row> {
+    pub fn with_key(&self, key: Option<Key>) -> impl Iterator<Item = &Row> {
         let known = |at: u32| (at != END).then_some(at);
         std::iter::successors(known(self.first_with(key)), move |at| known(self.after(*at)))
             .map(|at| &self.rows[at as usize])
     }
 
-    fn first_with(&self, key: Option<Vec<Value>>) -> u32 {
+    fn first_with(&self, key: Option<Key>) -> u32 {
         self.first.as_ref().zip(key).and_then(|(first, key)| first.get(&key).copied()).unwrap_or(END)
     }
 
@@ -97,7 +101,7 @@ impl Table {
 /// How two rows become one.
 #[derive(Clone, Copy)]
 pub(super) struct Pairing<'p> {
-    /// Semi and Anti: what comes out is the probing row.
+    /// Semi and Anti: what comes out is the probing row; or nothing yet where the left side is held, whose rows are only marked.
     pub kind: JoinKind,
     pub on: Option<&'p Expr>,
     /// The columns of the held rows come first.
@@ -147,6 +151,10 @@ impl Probe {
         pairing: Pairing<'_>,
         run: &mut Run<'_>,
     ) -> Result<bool> {
+        let is_existence = matches!(pairing.kind, JoinKind::Semi | JoinKind::Anti);
+        if is_existence && pairing.held_first {
+            return self.mark(table, pairing, run).await.map(|()| true);
+        }
         let mut pair = Row::new();
         while self.at != END {
             if output.is_full() {
@@ -155,14 +163,16 @@ impl Probe {
             run.step().await?;
             let position = self.at as usize;
             self.at = table.after(self.at);
-            pairing.pair(&self.row, &table.rows[position], &mut pair);
+            if pairing.on.is_some() || !is_existence {
+                pairing.pair(&self.row, &table.rows[position], &mut pair);
+            }
             if let Some(on) = pairing.on
                 && !run.holds(on, &pair).await?
             {
                 continue;
             }
             self.found = true;
-            if matches!(pairing.kind, JoinKind::Semi | JoinKind::Anti) {
+            if is_existence {
                 self.at = END;
             } else {
                 table.matched.get_mut(position).into_iter().for_each(|matched| *matched = true);
@@ -179,15 +189,34 @@ impl Probe {
         }
         Ok(true)
     }
+
+    /// Marks the held rows that this one is a partner of. They leave their chain, but for its first row, so that the many rows of a
+    /// frequent key are not passed again and again.
+    async fn mark(&mut self, table: &mut Table, pairing: Pairing<'_>, run: &mut Run<'_>) -> Result<()> {
+        let (mut pair, mut previous) = (Row::new(), None);
+        while self.at != END {
+            run.step().await?;
+            let position = self.at as usize;
+            self.at = table.after(self.at);
+            table.matched[position] = match pairing.on {
+                Some(on) if !table.matched[position] => {
+                    pairing.pair(&self.row, &table.rows[position], &mut pair);
+                    run.holds(on, &pair).await?
+                }
+                _ => true,
+            };
+            match previous.and_then(|previous: usize| table.next.get_mut(previous)) {
+                Some(link) if table.matched[position] => *link = self.at,
+                _ => previous = Some(position),
+            }
+        }
+        Ok(())
+    }
 }
 
 /// The values of the key expressions; `None` when one is NULL, which equals nothing.
-pub(super) fn key<'e>(
-    exprs: impl Iterator<Item = &'e Expr>,
-    row: &[Value],
-    eval: &EvalContext,
-) -> Result<Option<Vec<Value>>> {
-    let mut values = Vec::new();
+pub(super) fn key<'e>(exprs: impl Iterator<Item = &'e Expr>, row: &[Value], eval: &EvalContext) -> Result<Option<Key>> {
+    let mut values = Key::new();
     for expr in exprs {
         match expr.eval(row, eval)? {
             Value::Null => return Ok(None),

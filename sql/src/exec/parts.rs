@@ -8,7 +8,9 @@ use super::{
     Run,
     join::{held_key, probe_key},
     memory::Reservation,
+    narrowing::Narrowing,
     operator::{Batch, Input},
+    pairs::Key,
     seen::Usage,
     spill::{Partitions, Tape, TapeReader},
 };
@@ -52,15 +54,22 @@ impl Parts {
     ) -> Result<Parts> {
         let memory = run.reservation();
         let mut parted = Partitions::new(0, &memory).await?;
+        let mut narrowing = Narrowing::new(join, (streaming.0, streaming.1));
+        let mut key_of = |row: &Row, run: &Run<'_>| {
+            let key = held_key(join, row, run.eval)?;
+            key.iter().for_each(|key| narrowing.insert(key));
+            Result::Ok(key)
+        };
         for row in held.rows {
             run.step().await?;
-            put(&mut parted, held_key(join, &row, run.eval)?, row).await?;
+            put(&mut parted, key_of(&row, run)?, row).await?;
         }
         drop(held.memory);
         let mut parts = Parts { waiting: Vec::new(), now: None, memory, usage: Usage::default() };
         while let Some(row) = holding.0.row(holding.1, run).await? {
-            put(&mut parted, held_key(join, &row, run.eval)?, row).await?;
+            put(&mut parted, key_of(&row, run)?, row).await?;
         }
+        narrowing.finish(join, (streaming.0, streaming.1));
         let mut others = Partitions::new(0, &parts.memory).await?;
         while let Some(row) = streaming.0.row(streaming.1, run).await? {
             put(&mut others, probe_key(join, &row, run.eval)?, row).await?;
@@ -146,14 +155,14 @@ impl Parts {
     }
 
     /// The next row that looks for partners, and whether it has found one before.
-    pub async fn next_probe(&mut self, kind: JoinKind, run: &mut Run<'_>) -> Result<Option<(Row, bool)>> {
+    pub async fn next_probe(&mut self, join: &plan::Join, run: &mut Run<'_>) -> Result<Option<(Row, bool)>> {
         let Some(part) = &mut self.now else { return Ok(None) };
         while let Some(row) = part.probes.next().await? {
             run.step().await?;
             let found = part.found.get(part.number).copied().unwrap_or(false);
             part.number += 1;
             // One partner tells all there is to know.
-            if !(found && matches!(kind, JoinKind::Semi | JoinKind::Anti)) {
+            if !(found && !join.holds_left && matches!(join.kind, JoinKind::Semi | JoinKind::Anti)) {
                 return Ok(Some((row, found)));
             }
         }
@@ -195,7 +204,7 @@ impl Part {
 }
 
 /// Rows with a NULL in their key (`None`) have no partner; they are kept for the sake of outer joins.
-async fn put(parted: &mut Partitions<Row>, key: Option<Row>, row: Row) -> Result<()> {
+async fn put(parted: &mut Partitions<Row>, key: Option<Key>, row: Row) -> Result<()> {
     let place = parted.place_of(&key);
     parted.push(place, &row).await
 }

@@ -13,6 +13,7 @@ use super::{
     lookup::{Read, fetch},
     memory::Reservation,
     mismatch,
+    narrowing::{KeyFilters, Source},
     operator::{self, Batch, Operator},
     recheck, rows,
 };
@@ -31,6 +32,8 @@ const ENTRY_BYTES: usize = std::mem::size_of::<(Bytes, Bytes)>();
 #[derive(Default)]
 pub(crate) struct RangeScan {
     state: State,
+    /// From joins above, until it begins.
+    key_filters: KeyFilters,
 }
 
 #[derive(Default)]
@@ -52,6 +55,8 @@ struct Running {
     filter: Option<Expr>,
     /// Slots to decode from the entries of the index.
     needed: Vec<bool>,
+    /// Where each entry is decoded.
+    row: Row,
     /// Whether the rows themselves must be fetched.
     incomplete: bool,
 }
@@ -77,7 +82,7 @@ impl Operator for RangeScan {
                 let row = recheck::scan(scan, reaches, pinned, run)?;
                 return row.map(|row| run.charged(vec![row])).transpose();
             }
-            self.state = match start(scan, run)? {
+            self.state = match start(scan, std::mem::take(&mut self.key_filters), run)? {
                 Some(running) => State::Running(Box::new(running)),
                 None => State::Done,
             };
@@ -95,10 +100,15 @@ impl Operator for RangeScan {
         }
         Ok(None)
     }
+
+    fn source(&mut self, plan: &Plan, slot: usize) -> Option<Source<'_>> {
+        let (Plan::Scan(scan), State::Unstarted) = (plan, &self.state) else { return None };
+        Source::of(scan, slot, &mut self.key_filters)
+    }
 }
 
 /// `None`: nothing can match.
-fn start(scan: &Scan, run: &mut Run<'_>) -> Result<Option<Running>> {
+fn start(scan: &Scan, mut key_filters: KeyFilters, run: &mut Run<'_>) -> Result<Option<Running>> {
     let Access::Range { prefix, lower, upper } = &scan.access else { return Err(mismatch()) };
     let layout = &scan.layouts[scan.index];
     let Some(span) = span(layout, prefix, lower.as_ref(), upper.as_ref(), run.eval)? else { return Ok(None) };
@@ -130,8 +140,9 @@ fn start(scan: &Scan, run: &mut Run<'_>) -> Result<Option<Running>> {
         let all =
             needs_key || (0..layout.width()).all(|slot| slots.contains(&slot) || Some(slot) == layout.hidden_slot());
         let output = if all { Output::Rows } else { Output::Columns(slots) };
-        if filter.is_some() || !all {
-            program = Some(Program::new(layout.clone(), filter.clone(), output, run.eval).encode()?);
+        key_filters.retain(|(slot, _)| layout.provides(*slot));
+        if filter.is_some() || !all || !key_filters.is_empty() {
+            program = Some(Program::new(layout.clone(), filter.clone(), output, run.eval).encode_with(&key_filters)?);
         }
         // Own rows do not pass the program.
         if !own_writes {
@@ -144,7 +155,7 @@ fn start(scan: &Scan, run: &mut Run<'_>) -> Result<Option<Running>> {
     let needed = if needs_key { vec![true; layout.width()] } else { wanted };
     let request = Some(ScanRequest { span, reverse: scan.reverse, limit_rows: 0, pushdown: program });
     let page = PageRows { entries: Vec::new().into_iter(), memory: run.reservation() };
-    Ok(Some(Running { request, page, left, filter, needed, incomplete }))
+    Ok(Some(Running { request, page, left, filter, needed, row: layout.empty_row(), incomplete }))
 }
 
 impl Running {
@@ -180,7 +191,8 @@ impl Running {
             }
             for (row, key) in fetch(&scan.layouts, keys, Read::Plain, run).await? {
                 run.step().await?;
-                self.emit(scan, row, key, output, run)?;
+                self.row = row;
+                self.emit(scan, key, output, run)?;
             }
             return Ok(());
         }
@@ -188,45 +200,38 @@ impl Running {
             && let Some((key, value)) = self.page.entries.next()
         {
             run.step().await?;
-            let mut row = layout.empty_row();
-            layout.decode(&key, &value, &mut row, Some(&self.needed))?;
+            layout.decode(&key, &value, &mut self.row, Some(&self.needed))?;
             let key = match scan.index {
                 0 => key,
-                _ if scan.with_key => scan.layouts[0].encode_key(&row)?,
+                _ if scan.with_key => scan.layouts[0].encode_key(&self.row)?,
                 _ => Bytes::new(),
             };
-            self.emit(scan, row, key, output, run)?;
+            self.emit(scan, key, output, run)?;
         }
         Ok(())
     }
 
-    /// Puts a storage row out, if it is wanted.
-    fn emit(&mut self, scan: &Scan, row: Row, key: Bytes, output: &mut operator::Output, run: &Run<'_>) -> Result<()> {
-        let matches = self.filter.as_ref().map_or(Ok(true), |filter| filter.eval_filter(&row, run.eval))?;
+    /// Puts the storage row out, if it is wanted.
+    fn emit(&mut self, scan: &Scan, key: Bytes, output: &mut operator::Output, run: &Run<'_>) -> Result<()> {
+        let matches = self.filter.as_ref().map_or(Ok(true), |filter| filter.eval_filter(&self.row, run.eval))?;
         if !matches || self.left == Some(0) {
             return Ok(());
         }
         self.left.iter_mut().for_each(|left| *left -= 1);
-        output.push(project(scan, row, key))
+        output.push(project_columns(&scan.columns, scan.with_key, &mut self.row, key))
     }
 }
 
 /// The output row of a scan.
-pub(super) fn project(scan: &Scan, row: Row, key: Bytes) -> Row {
-    project_columns(&scan.columns, scan.with_key, row, key)
+pub(super) fn project(scan: &Scan, mut row: Row, key: Bytes) -> Row {
+    project_columns(&scan.columns, scan.with_key, &mut row, key)
 }
 
-pub(super) fn project_columns(columns: &[usize], with_key: bool, mut row: Row, key: Bytes) -> Row {
-    let in_place = columns.iter().copied().eq(0..columns.len());
-    let mut output = if in_place {
-        row.truncate(columns.len());
-        row
-    } else {
-        columns.iter().map(|&slot| row[slot].clone()).collect()
-    };
-    if with_key {
-        output.push(Value::Bytea(key));
-    }
+/// Moves columns out of a storage row. A scan names none of them twice.
+pub(super) fn project_columns(columns: &[usize], with_key: bool, row: &mut [Value], key: Bytes) -> Row {
+    let mut output = Row::with_capacity(columns.len() + usize::from(with_key));
+    output.extend(columns.iter().map(|&slot| std::mem::take(&mut row[slot])));
+    output.extend(with_key.then_some(Value::Bytea(key)));
     output
 }
 

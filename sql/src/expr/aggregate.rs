@@ -235,12 +235,12 @@ impl State {
                 *sum += i128::from(integer(first)?);
             }
             Data::Numerics { count, sum, squares } => {
-                let value = Numeric::from_number(first)?;
+                let value = if let Value::Numeric(value) = first { value } else { &Numeric::from_number(first)? };
                 *count += 1;
                 if matches!(kind, Kind::Spread { .. }) {
-                    *squares = squares.add(&value.mul(&value)?)?;
+                    *squares = squares.add(&value.mul(value)?)?;
                 }
-                *sum = sum.add(&value)?;
+                *sum = sum.add(value)?;
             }
             Data::Floats { count, sum, squares } => {
                 let spread = matches!(kind, Kind::Spread { .. });

@@ -118,7 +118,30 @@ impl Expr {
 
     /// Whether a condition holds: NULL counts as false.
     pub fn eval_filter(&self, row: &[Value], context: &EvalContext) -> Result<bool> {
-        Ok(matches!(&*self.eval_ref(row, context)?, Value::Bool(true)))
+        match self {
+            Expr::And(parts) => {
+                for part in parts {
+                    if !part.eval_filter(row, context)? {
+                        return Ok(false);
+                    }
+                }
+                Ok(true)
+            }
+            Expr::Call { function, args, .. } => {
+                Ok(matches!(self.eval_call(*function, args, row, context)?, Value::Bool(true)))
+            }
+            _ => Ok(matches!(&*self.eval_ref(row, context)?, Value::Bool(true))),
+        }
+    }
+
+    /// Returns the value of a column or a constant. Most arguments are such, and need not pass [`Expr::eval_ref`].
+    #[inline]
+    fn at_hand<'a>(&'a self, row: &'a [Value]) -> Option<&'a Value> {
+        match self {
+            Expr::Const { value, .. } => Some(value),
+            Expr::Column { slot, .. } => row.get(*slot),
+            _ => None,
+        }
     }
 
     /// The rows of a set-returning call (one value a row; a `Record` where there are several columns). An expression that
@@ -150,11 +173,12 @@ impl Expr {
         let call = Call { name: function.name, context, ty: self.ty(), args };
         match (&function.body, args) {
             (Body::Two(body), [a, b]) => {
-                let (a, b) = (a.eval_ref(row, context)?, b.eval_ref(row, context)?);
+                let a = if let Some(a) = a.at_hand(row) { a } else { &*a.eval_ref(row, context)? };
+                let b = if let Some(b) = b.at_hand(row) { b } else { &*b.eval_ref(row, context)? };
                 if function.strict && (a.is_null() || b.is_null()) {
                     return Ok(Value::Null);
                 }
-                interrupt::call(is_large(&a) || is_large(&b), || body(&call, &a, &b))
+                interrupt::call(is_large(a) || is_large(b), || body(&call, a, b))
             }
             (Body::One(body), [a]) => {
                 let a = a.eval_ref(row, context)?;
@@ -224,7 +248,8 @@ impl Expr {
         }
         let mut unknown = false;
         for item in list {
-            match compare(function, &left, &*item.eval_ref(row, context)?, context)? {
+            let item = if let Some(item) = item.at_hand(row) { item } else { &*item.eval_ref(row, context)? };
+            match compare(function, &left, item, context)? {
                 Value::Bool(true) => return Ok(Value::Bool(true)),
                 Value::Bool(false) => {}
                 _ => unknown = true,

@@ -1,31 +1,57 @@
-//! Which index a scan uses, and how: by full unique key where the conditions give one, else by the longest prefix they fix.
+//! Which index a scan uses, and how: by full unique key where the conditions give one, else through the one that leads to the fewest rows.
 
 use std::ops::ControlFlow;
 
-use super::{bottom_up, estimate, push_filters::renumbered};
+use super::{bottom_up, cost, estimate, push_filters::renumbered};
 use crate::{
     error::Result,
     expr::{
         Expr,
+        aggregate::Kind,
         cast::can_cast,
         function,
         implied::implied,
-        predicates::{combine, comparison, in_common_zone, is_fixed_for_scan, split},
+        predicates::{combine, comparison, in_common_zone, is_fixed, is_fixed_for_scan, split},
     },
-    plan::{Access, Bound, Plan, Probe, Scan},
+    plan::{Access, ApplyKind, Bound, Plan, Probe, Scan},
     types::{DataType, Value, convert::CastContext, registry},
 };
 
+/// Chooses the index of every scan, for a trial. The rule itself is `lookup_join`.
 pub(super) fn apply(mut plan: Plan) -> Result<Plan> {
     choose_below_calls(&mut plan);
     bottom_up(plan, &mut |plan| match plan {
-        Plan::Scan(scan) => Ok(Plan::Scan(Box::new(choose(*scan, Vec::new())))),
+        Plan::Scan(scan) => Ok(Plan::Scan(Box::new(choose(*scan, Vec::new(), Reading::All)))),
         other => Ok(other),
     })
 }
 
+/// How many of the rows of a plan are asked for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Reading {
+    All,
+    /// Perhaps only the first: an index then pays, however many rows it could lead to.
+    First,
+}
+
+impl Reading {
+    /// Returns how the inputs of `plan` are read.
+    pub fn below(self, plan: &Plan) -> Reading {
+        match plan {
+            Plan::Limit { .. } => Reading::First,
+            Plan::Apply { kind, .. } if matches!(kind.unguarded(), ApplyKind::Exists) => Reading::First,
+            // See `extremes`.
+            Plan::Aggregate { groups, aggregates, .. } => {
+                let are_extremes = aggregates.iter().all(|call| matches!(call.kind(), Ok(Kind::Min | Kind::Max)));
+                if groups.is_empty() && are_extremes { Reading::First } else { Reading::All }
+            }
+            _ => self,
+        }
+    }
+}
+
 /// Conditions that call functions of users stay in a filter above their scan. They help to choose its index all the same.
-fn choose_below_calls(plan: &mut Plan) {
+pub(super) fn choose_below_calls(plan: &mut Plan) {
     if let Plan::Filter { input, predicate } = plan
         && let Plan::Scan(scan) = &mut **input
         && predicate.calls_routine()
@@ -33,7 +59,7 @@ fn choose_below_calls(plan: &mut Plan) {
         let is_of_table = |condition: &Expr| condition.columns().iter().all(|slot| *slot < scan.columns.len());
         let above = split(predicate.clone()).into_iter().filter(is_of_table);
         let above = above.map(|condition| renumbered(condition, &|slot| scan.columns[slot])).collect();
-        **scan = choose(Scan::clone(scan), above);
+        **scan = choose(Scan::clone(scan), above, Reading::First);
     }
     plan.for_each_child_mut(&mut |child, _| choose_below_calls(child));
 }
@@ -77,11 +103,18 @@ struct Candidate {
     cost: f64,
 }
 
-/// Fetching a row by key next to reading one in a scan.
-const FETCH: f64 = 5.0;
+/// Returns the columns of the table that the filter of a scan gives a value, each with that value.
+pub(super) fn fixed_columns(scan: &Scan) -> Vec<(usize, Expr)> {
+    let conditions = scan.filter.clone().into_iter().flat_map(split);
+    let fixed = conditions.filter_map(|condition| match fact(&condition, scan)? {
+        (slot, Fact::Equal(value)) if is_fixed(&value) => Some((slot, value)),
+        _ => None,
+    });
+    fixed.collect()
+}
 
 /// `above`: conditions that are applied to the rows of the scan in any case.
-fn choose(mut scan: Scan, above: Vec<Expr>) -> Scan {
+pub(super) fn choose(mut scan: Scan, above: Vec<Expr>, reading: Reading) -> Scan {
     if !scan.access.is_whole() || scan.index != 0 || scan.filter.is_none() && above.is_empty() {
         return scan;
     }
@@ -95,10 +128,14 @@ fn choose(mut scan: Scan, above: Vec<Expr>) -> Scan {
     let usable = (0..scan.layouts.len()).filter(|index| has_all_rows(&scan, *index, &conditions));
     let whole = usable.filter(|index| scan.table().indexes[*index].is_whole());
     let candidates = whole.filter_map(|index| match scan.layouts[index].inverted_parts() {
-        [] => candidate(&scan, index, &facts).or_else(|| Some(search(index, list(&scan, index, &facts)?))),
-        _ => conditions.iter().find_map(|condition| terms(&scan, index, condition)).map(|probe| search(index, probe)),
+        [] => candidate(&scan, index, &facts).or_else(|| Some(search(&scan, index, list(&scan, index, &facts)?))),
+        _ => conditions
+            .iter()
+            .find_map(|condition| terms(&scan, index, condition))
+            .map(|probe| search(&scan, index, probe)),
     });
     let best = candidates.min_by(|a, b| a.cost.total_cmp(&b.cost));
+    let best = best.filter(|best| reading == Reading::First || !is_worse_than_whole(&scan, best));
     conditions.truncate(own);
     if let Some(best) = best {
         scan.index = best.index;
@@ -113,6 +150,16 @@ fn choose(mut scan: Scan, above: Vec<Expr>) -> Scan {
     }
     scan.filter = combine(conditions);
     scan
+}
+
+/// Whether statistics show that an index leads to so many rows that reading the table costs less than fetching them. They cannot
+/// show that for a value that comes later: the plan must serve the rare ones too.
+fn is_worse_than_whole(scan: &Scan, candidate: &Candidate) -> bool {
+    let is_about_columns = !scan.layouts[candidate.index].is_computed();
+    let is_known = !candidate.access.any_expr(&|value| !matches!(value, Expr::Const { .. }));
+    let is_range = matches!(candidate.access, Access::Range { .. }) && cost::per_row(scan, candidate.index) > 1.0;
+    let is_analysed = scan.statistics.as_ref().is_some_and(|statistics| statistics.rows >= 1.0);
+    is_analysed && is_range && is_about_columns && is_known && candidate.cost > cost::whole(scan)
 }
 
 /// Whether an index has all rows that the conditions leave: a partial one only if they imply its predicate.
@@ -150,11 +197,11 @@ fn candidate(scan: &Scan, index: usize, facts: &[Option<(usize, Fact)>]) -> Opti
         used.push(at);
     }
     let count = layout.columns().len();
-    // Any entry of a secondary index leads to the row, unless all that is asked for is in the entry.
-    let covered = scan.columns.iter().all(|&slot| layout.provides(slot)) && index != 0;
-    let per_row = if index == 0 || covered { 1.0 } else { FETCH };
+    let per_row = cost::per_row(scan, index);
     if table_index.unique && prefix.len() == count {
-        return Some(Candidate { index, access: Access::Points(vec![prefix]), used, cost: 0.5 * per_row });
+        // One row at most, whatever the statistics say: below the cost of any scan.
+        let cost = per_row / (1.0 + cost::FETCH);
+        return Some(Candidate { index, access: Access::Points(vec![prefix]), used, cost });
     }
     // `None`: all columns are fixed, and several rows may have these values.
     let next = layout.columns().get(prefix.len());
@@ -175,7 +222,6 @@ fn candidate(scan: &Scan, index: usize, facts: &[Option<(usize, Fact)>]) -> Opti
             return Some(Candidate { index, access, used, cost: keys as f64 * per_row });
         }
     }
-    let mut bounds = 0;
     let (mut lower, mut upper) = (None, None);
     for (at, fact) in next.into_iter().flat_map(|next| about(next.slot)) {
         match fact {
@@ -183,21 +229,23 @@ fn candidate(scan: &Scan, index: usize, facts: &[Option<(usize, Fact)>]) -> Opti
             Fact::Upper(bound) if upper.is_none() => upper = Some(bound.clone()),
             _ => continue,
         }
-        bounds += 1;
         used.push(at);
     }
     let is_partial = layout.predicate_slot().is_some();
     if used.is_empty() && !is_partial {
         return None;
     }
-    // A scan that finds next to nothing is still more than a point read. The predicate is taken for as good as a fixed column.
-    let cost = (1.0 + estimate::range_rows(prefix.len() + usize::from(is_partial), bounds)) * per_row;
-    Some(Candidate { index, access: Access::Range { prefix, lower, upper }, used, cost })
+    // A scan that finds next to nothing is still more than a point read.
+    let access = Access::Range { prefix, lower, upper };
+    let cost = (1.0 + estimate::reached(scan, index, &access)) * per_row;
+    Some(Candidate { index, access, used, cost })
 }
 
-/// A search uses up no condition. It is taken for a little worse than one fixed column.
-fn search(index: usize, probe: Probe) -> Candidate {
-    Candidate { index, access: Access::Search(probe), used: Vec::new(), cost: 2.0 * estimate::range_rows(1, 0) * FETCH }
+/// A search uses up no condition. It is taken for a little worse than a range with as many rows.
+fn search(scan: &Scan, index: usize, probe: Probe) -> Candidate {
+    let access = Access::Search(probe);
+    let cost = 2.0 * (0.5 + estimate::reached(scan, index, &access)) * cost::FETCH;
+    Candidate { index, access, used: Vec::new(), cost }
 }
 
 /// The values that `IN` or `= ANY` leaves to the first column of an ordered index.

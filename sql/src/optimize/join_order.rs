@@ -1,16 +1,44 @@
-//! The order of inner joins: greedily, the smallest input first, then always one that is connected by an equality.
+//! The order of inner joins. With statistics it is the cheapest one (`search`). Without, and for more than ten inputs, it is found
+//! greedily: the smallest input first, then always one that is connected by an equality.
 
-use std::collections::BTreeSet;
+mod search;
 
-use super::{access, estimate, rewrite_children};
+use std::{collections::BTreeSet, ops::Range};
+
+use self::search::Input;
+use super::{
+    access::{self, comparable},
+    push_filters::{filtered, renumbered},
+    rewrite_children,
+};
 use crate::{
     error::Result,
     expr::{
-        Expr,
+        Expr, function,
         predicates::{combine, equality, split},
     },
+    interrupt,
     plan::{Join, JoinKind, Plan},
+    types::DataType,
 };
+
+/// Classes are not made of more conditions: each is compared with all.
+const CONDITIONS_MAX: usize = 256;
+
+/// The conditions of a tree of inner joins, over the columns of all its inputs side by side.
+struct Graph {
+    /// The first slot of each input.
+    starts: Vec<usize>,
+    conditions: Vec<Expr>,
+    /// Slots that the conditions make equal, directly or through others.
+    classes: Vec<Vec<usize>>,
+}
+
+/// An order of joins.
+enum Tree {
+    Input(usize),
+    Join(Box<[Tree; 2]>),
+}
 
 pub(super) fn apply(plan: Plan) -> Result<Plan> {
     match plan {
@@ -50,68 +78,133 @@ fn flatten(plan: Plan, offset: usize, leaves: &mut Vec<Plan>, conditions: &mut V
 }
 
 fn ordered(leaves: Vec<Plan>, conditions: Vec<Expr>) -> Result<Plan> {
+    interrupt::check()?;
     let widths: Vec<usize> = leaves.iter().map(Plan::width).collect();
     let types: Vec<_> = leaves.iter().flat_map(Plan::types).collect();
-    let starts: Vec<usize> = widths
-        .iter()
-        .scan(0, |next, width| {
-            let start = *next;
-            *next += width;
-            Some(start)
-        })
-        .collect();
-    let owner = |slot: usize| starts.partition_point(|start| *start <= slot) - 1;
-    // What an index could give once it is chosen.
-    let sizes: Vec<f64> = leaves
-        .iter()
-        .map(|leaf| access::apply(leaf.clone()).map(|leaf| estimate::rows(&leaf)))
-        .collect::<Result<_>>()?;
-    let order = greedy(&sizes, &edges(&conditions, &owner));
-    let mut leaves: Vec<Option<Plan>> = leaves.into_iter().map(Some).collect();
+    let starts = widths.iter().scan(0, |next, width| Some(std::mem::replace(next, *next + width))).collect();
+    let mut graph = Graph { starts, conditions, classes: Vec::new() };
+    let tree = graph.order(&leaves)?;
     // Old slot to new slot.
     let mut slots = vec![0; types.len()];
-    let mut next = 0;
-    for &leaf in &order {
-        for slot in &mut slots[starts[leaf]..starts[leaf] + widths[leaf]] {
-            *slot = next;
-            next += 1;
-        }
-    }
-    let mut conditions: Vec<Expr> = conditions
-        .into_iter()
-        .map(|condition| {
-            condition.transform(&mut |part| match part {
-                Expr::Column { slot, ty } => Expr::Column { slot: slots[slot], ty },
-                other => other,
-            })
-        })
-        .collect();
-    let mut plan: Option<Plan> = None;
-    let mut width = 0;
-    for &leaf in &order {
-        let Some(right) = leaves[leaf].take() else { continue };
-        width += widths[leaf];
-        plan = Some(match plan {
-            None => right,
-            Some(left) => {
-                let (here, later): (Vec<Expr>, Vec<Expr>) =
-                    conditions.into_iter().partition(|condition| condition.columns().iter().all(|slot| *slot < width));
-                conditions = later;
-                let (kind, on) = (JoinKind::Inner, combine(here));
-                Plan::Join(Box::new(Join { kind, left, right, on, keys: Vec::new(), holds_left: false }))
-            }
-        });
-    }
-    let mut plan = plan.unwrap_or_else(Plan::one_row);
-    if let Some(predicate) = combine(conditions) {
-        plan = Plan::Filter { input: Box::new(plan), predicate };
-    }
-    if order.iter().copied().eq(0..order.len()) {
+    let old_slots = tree.inputs().into_iter().flat_map(|leaf| graph.starts[leaf]..graph.starts[leaf] + widths[leaf]);
+    old_slots.enumerate().for_each(|(new, old)| slots[old] = new);
+    let column = |old: usize| Expr::Column { slot: slots[old], ty: types[old] };
+    let mut builder = Builder {
+        leaves: leaves.into_iter().zip(widths).map(Some).collect(),
+        conditions: graph.conditions.into_iter().map(|condition| renumbered(condition, &|slot| slots[slot])).collect(),
+        classes: graph
+            .classes
+            .iter()
+            .map(|class| class.iter().map(|old| (slots[*old], types[*old])).collect())
+            .collect(),
+    };
+    let (plan, _) = builder.build(&tree, 0);
+    let plan = filtered(plan, builder.conditions);
+    if slots.iter().copied().eq(0..slots.len()) {
         return Ok(plan);
     }
-    let columns = types.into_iter().enumerate();
-    let expressions = columns.map(|(slot, ty)| Expr::Column { slot: slots[slot], ty }).collect();
-    Ok(Plan::Project { input: Box::new(plan), expressions })
+    Ok(Plan::Project { input: Box::new(plan), expressions: (0..types.len()).map(column).collect() })
+}
+
+impl Graph {
+    /// Returns the input that a slot belongs to.
+    fn owner(&self, slot: usize) -> usize {
+        self.starts.partition_point(|start| *start <= slot) - 1
+    }
+
+    fn order(&mut self, leaves: &[Plan]) -> Result<Tree> {
+        // Two inputs are joined as they are written: `build_side` decides which one is held in memory.
+        if leaves.len() < 3 {
+            return Ok(Tree::chain(0..leaves.len()));
+        }
+        let input = |leaf: &Plan| Ok(Input::new(leaf, &access::apply(leaf.clone())?));
+        let inputs = leaves.iter().map(input).collect::<Result<Vec<Input>>>()?;
+        let is_small = inputs.len() <= search::INPUTS_MAX && self.conditions.len() <= CONDITIONS_MAX;
+        if is_small && inputs.iter().any(Input::is_informed) {
+            self.classes = classes(&self.conditions);
+            if let Some(tree) = search::cheapest(self, &inputs) {
+                return Ok(tree);
+            }
+        }
+        let sizes: Vec<f64> = inputs.iter().map(Input::rows).collect();
+        Ok(Tree::chain(greedy(&sizes, &edges(&self.conditions, &|slot| self.owner(slot)))))
+    }
+}
+
+impl Tree {
+    /// Joins each input with all before it.
+    fn chain(inputs: impl IntoIterator<Item = usize>) -> Tree {
+        let joined = inputs.into_iter().map(Tree::Input).reduce(|left, right| Tree::Join(Box::new([left, right])));
+        joined.unwrap_or(Tree::Input(0))
+    }
+
+    /// From left to right.
+    fn inputs(&self) -> Vec<usize> {
+        match self {
+            Tree::Input(input) => vec![*input],
+            Tree::Join(sides) => sides.iter().flat_map(Tree::inputs).collect(),
+        }
+    }
+}
+
+/// Returns the slots of `a = b`, where equality carries over from one such pair to the next.
+fn equal_columns(condition: &Expr) -> Option<[usize; 2]> {
+    let (Expr::Column { slot: a, ty }, Expr::Column { slot: b, ty: other }) = equality(condition)? else { return None };
+    let is_transitive = ty == other || comparable(*ty, DataType::INT8) && comparable(*other, DataType::INT8);
+    (is_transitive && !condition.is_volatile()).then_some([*a, *b])
+}
+
+fn classes(conditions: &[Expr]) -> Vec<Vec<usize>> {
+    let mut classes: Vec<BTreeSet<usize>> = Vec::new();
+    for pair in conditions.iter().filter_map(equal_columns) {
+        let touched = classes.extract_if(.., |class| pair.iter().any(|slot| class.contains(slot)));
+        let merged = touched.flatten().chain(pair).collect();
+        classes.push(merged);
+    }
+    classes.into_iter().map(Vec::from_iter).collect()
+}
+
+/// Makes the plan of a tree. Slots are those of its output.
+struct Builder {
+    /// With their widths.
+    leaves: Vec<Option<(Plan, usize)>>,
+    /// Those that no join has taken yet.
+    conditions: Vec<Expr>,
+    classes: Vec<Vec<(usize, DataType)>>,
+}
+
+impl Builder {
+    /// Returns the plan of a subtree whose columns begin at `start`, and where they end.
+    fn build(&mut self, tree: &Tree, start: usize) -> (Plan, usize) {
+        let sides = match tree {
+            Tree::Join(sides) => sides,
+            Tree::Input(leaf) => {
+                let (plan, width) = self.leaves[*leaf].take().expect("a tree has each input once");
+                return (plan, start + width);
+            }
+        };
+        let (left, middle) = self.build(&sides[0], start);
+        let (right, end) = self.build(&sides[1], middle);
+        let is_here = |condition: &mut Expr| condition.columns().iter().all(|slot| (start..end).contains(slot));
+        let mut here: Vec<Expr> = self.conditions.extract_if(.., is_here).collect();
+        let implied = self.classes.iter().filter_map(|class| implied(class, start..middle, middle..end, &here));
+        here.extend(Vec::from_iter(implied));
+        let on = combine(here).map(|on| renumbered(on, &|slot| slot - start));
+        let join = Join { kind: JoinKind::Inner, left, right, on, keys: Vec::new(), holds_left: false };
+        (Plan::Join(Box::new(join)), end)
+    }
+}
+
+/// Returns an equality between two sides that a class connects, unless one is `written`. It removes rows that would go later anyway.
+fn implied(class: &[(usize, DataType)], left: Range<usize>, right: Range<usize>, written: &[Expr]) -> Option<Expr> {
+    let is_member = |slot: usize| class.iter().any(|(member, _)| *member == slot);
+    let connects = |[a, b]: [usize; 2]| is_member(a) && left.contains(&a) != left.contains(&b);
+    if written.iter().filter_map(equal_columns).any(connects) {
+        return None;
+    }
+    let member = |side: &Range<usize>| class.iter().find(|(slot, _)| side.contains(slot));
+    let [a, b] = [member(&left)?, member(&right)?].map(|&(slot, ty)| Expr::Column { slot, ty });
+    function::operator("=", Some(a), b).ok()
 }
 
 /// Pairs of inputs that an equality connects.
@@ -130,10 +223,6 @@ fn edges(conditions: &[Expr], owner: &dyn Fn(usize) -> usize) -> BTreeSet<(usize
 
 fn greedy(sizes: &[f64], edges: &BTreeSet<(usize, usize)>) -> Vec<usize> {
     let count = sizes.len();
-    // Two inputs are joined as they are written: `build_side` decides which one is held in memory.
-    if count < 3 {
-        return (0..count).collect();
-    }
     let smallest = |candidates: &mut dyn Iterator<Item = usize>| {
         candidates.min_by(|a, b| sizes[*a].total_cmp(&sizes[*b]).then(a.cmp(b)))
     };

@@ -1,113 +1,155 @@
-//! A join of few rows with a table whose index has the join's keys looks the rows up instead of scanning the table.
+//! How each table is reached. A join of few rows with a table whose index has the join's keys looks the rows up; any other scan takes
+//! the index that its own conditions suggest (`access`). Both are decided in one pass, because each is weighed against the other.
 
 use super::{
-    access::{column, comparable},
-    bottom_up, estimate,
+    access::{self, Reading, column, comparable},
+    cost, estimate, rewrite_children,
 };
 use crate::{
     bind::shift_columns,
     error::Result,
     expr::Expr,
+    interrupt,
     plan::{Join, JoinKind, LookupJoin, Plan, Scan},
 };
 
-/// Up to so many rows are looked up by full key (in batches) …
-const UNIQUE_ROWS_MAX: f64 = 500.0;
-/// … or by a prefix (a scan each).
-const PREFIX_ROWS_MAX: f64 = 20.0;
+pub(super) fn apply(mut plan: Plan) -> Result<Plan> {
+    access::choose_below_calls(&mut plan);
+    rewrite(plan, Reading::All)
+}
 
-pub(super) fn apply(plan: Plan) -> Result<Plan> {
-    bottom_up(plan, &mut |plan| {
-        let Plan::Join(join) = plan else { return Ok(plan) };
-        if join.keys.is_empty()
-            || !matches!(join.kind, JoinKind::Inner | JoinKind::Left | JoinKind::Semi | JoinKind::Anti)
-        {
-            return Ok(Plan::Join(join));
-        }
-        if let Some(choice) = choose(&join.left, &join.right, join.keys.iter().map(|(l, r)| (l, r))) {
-            return Ok(lookup(*join, &choice));
-        }
-        // An inner join can be turned round.
-        if join.kind == JoinKind::Inner
-            && let Some(choice) = choose(&join.right, &join.left, join.keys.iter().map(|(l, r)| (r, l)))
-        {
-            return Ok(turned(*join, &choice));
-        }
-        // So can a semi join, if each key comes once.
-        if join.kind == JoinKind::Semi
-            && join.on.is_none()
-            && let Some(choice) = choose(&join.right, &join.left, join.keys.iter().map(|(l, r)| (r, l)))
-            && choice.pairs.len() == join.keys.len()
-        {
-            return Ok(turned_semi(*join, &choice));
-        }
-        Ok(Plan::Join(join))
+fn rewrite(mut plan: Plan, reading: Reading) -> Result<Plan> {
+    interrupt::check()?;
+    let tables = match &plan {
+        Plan::Join(join) if !join.keys.is_empty() => [Lookups::of(&join.left), Lookups::of(&join.right)],
+        _ => [None, None],
+    };
+    let below = reading.below(&plan);
+    rewrite_children(&mut plan, &mut |child| rewrite(child, below))?;
+    Ok(match plan {
+        Plan::Scan(scan) => Plan::Scan(Box::new(access::choose(*scan, Vec::new(), reading))),
+        Plan::Join(join) => joined(*join, tables),
+        other => other,
     })
 }
 
-/// An index, and for each of its first columns which pair of join keys fixes it.
-struct Choice {
-    index: usize,
-    pairs: Vec<usize>,
+/// `tables`: its sides before their indexes were chosen.
+fn joined(join: Join, [left, right]: [Option<Lookups>; 2]) -> Plan {
+    let keeps_order = matches!(join.kind, JoinKind::Inner | JoinKind::Left | JoinKind::Semi | JoinKind::Anti);
+    let pairs: Vec<(&Expr, &Expr)> = join.keys.iter().map(|(left, right)| (left, right)).collect();
+    let straight = right.filter(|_| keeps_order).and_then(|table| table.against(&join.left, &join.right, &pairs));
+    // An inner join can be turned round. So can a semi join, if each key comes once.
+    let may_turn = join.kind == JoinKind::Inner || join.kind == JoinKind::Semi && join.on.is_none();
+    let pairs: Vec<(&Expr, &Expr)> = pairs.into_iter().map(|(left, right)| (right, left)).collect();
+    let round = left.filter(|_| may_turn).and_then(|table| table.against(&join.right, &join.left, &pairs));
+    let round = round.filter(|found| join.kind == JoinKind::Inner || found.pairs().count() == pairs.len());
+    match (straight, round) {
+        (Some(straight), round) if round.as_ref().is_none_or(|round| round.saving <= straight.saving) => {
+            lookup(join.kind, join.left, join.on, join.keys, straight)
+        }
+        (_, Some(round)) if join.kind == JoinKind::Inner => turned(join, round),
+        (_, Some(round)) => turned_semi(join, round),
+        (_, None) => Plan::Join(Box::new(join)),
+    }
 }
 
-fn choose<'e>(outer: &Plan, inner: &Plan, keys: impl Iterator<Item = (&'e Expr, &'e Expr)>) -> Option<Choice> {
-    let Plan::Scan(scan) = inner else { return None };
-    if !scan.access.is_whole() || scan.limit.is_some() || scan.lock.is_some() {
-        return None;
+/// A table in which rows can be looked up.
+pub(super) struct Lookups {
+    scan: Scan,
+    /// Columns of the table that its filter gives a value.
+    fixed: Vec<(usize, Expr)>,
+}
+
+/// An index, and where the value of each of its first columns comes from.
+pub(super) struct Choice {
+    index: usize,
+    parts: Vec<Part>,
+    /// Of one lookup.
+    pub cost: f64,
+}
+
+#[derive(Clone, Copy)]
+enum Part {
+    /// A position among the keys of the join.
+    Joined(usize),
+    /// A position in `Lookups::fixed`.
+    Fixed(usize),
+}
+
+/// Lookups that cost less than a scan.
+struct Found {
+    table: Lookups,
+    choice: Choice,
+    saving: f64,
+}
+
+impl Found {
+    /// The keys of the join that the index covers.
+    fn pairs(&self) -> impl Iterator<Item = usize> {
+        self.choice.parts.iter().filter_map(|part| if let Part::Joined(pair) = part { Some(*pair) } else { None })
     }
-    let keys: Vec<(&Expr, &Expr)> = keys.collect();
-    let rows = estimate::rows(outer);
-    let mut best: Option<(bool, Choice)> = None;
-    for index in 0..scan.layouts.len() {
+}
+
+impl Lookups {
+    /// Returns `None` for anything but a scan whose index is still open.
+    pub fn of(plan: &Plan) -> Option<Lookups> {
+        let Plan::Scan(scan) = plan else { return None };
+        let is_open = scan.access.is_whole() && scan.limit.is_none() && scan.lock.is_none();
+        is_open.then(|| Lookups { scan: Scan::clone(scan), fixed: access::fixed_columns(scan) })
+    }
+
+    /// Returns the cheapest index, where the join has keys for these output columns of the scan.
+    pub fn best(&self, keyed: &[usize]) -> Option<Choice> {
+        let choices = (0..self.scan.layouts.len()).filter_map(|index| self.choice(index, keyed));
+        choices.min_by(|a, b| a.cost.total_cmp(&b.cost))
+    }
+
+    fn choice(&self, index: usize, keyed: &[usize]) -> Option<Choice> {
+        let (scan, layout) = (&self.scan, &self.scan.layouts[index]);
         let table_index = &scan.table().indexes[index];
         // The join's keys are columns, and say nothing of what a partial index leaves out.
-        if table_index.hidden_row_id || !table_index.is_whole() || scan.layouts[index].is_computed() {
-            continue;
+        if table_index.hidden_row_id || !table_index.is_whole() || layout.is_computed() {
+            return None;
         }
-        let pair_of = |slot: usize| {
-            keys.iter().position(|(outer, inner)| {
-                column(inner).is_some_and(|(at, ty)| scan.columns.get(at) == Some(&slot) && comparable(ty, outer.ty()))
-            })
+        let part = |slot: usize| {
+            let joined = keyed.iter().position(|at| scan.columns.get(*at) == Some(&slot)).map(Part::Joined);
+            joined.or_else(|| self.fixed.iter().position(|(fixed, _)| *fixed == slot).map(Part::Fixed))
         };
-        let columns = scan.layouts[index].columns();
-        let pairs: Vec<usize> = columns.iter().map_while(|column| pair_of(column.slot)).collect();
-        let unique = table_index.unique && pairs.len() == columns.len();
-        let limit = if unique { UNIQUE_ROWS_MAX } else { PREFIX_ROWS_MAX };
-        if pairs.is_empty() || rows > limit {
-            continue;
+        let parts: Vec<Part> = layout.columns().iter().map_while(|column| part(column.slot)).collect();
+        if !parts.iter().any(|part| matches!(part, Part::Joined(_))) {
+            return None;
         }
-        let better = best.as_ref().is_none_or(|(best_unique, best)| {
-            (unique && !best_unique) || (unique == *best_unique && pairs.len() > best.pairs.len())
-        });
-        if better {
-            best = Some((unique, Choice { index, pairs }));
-        }
+        let cost = if table_index.unique && parts.len() == layout.columns().len() {
+            if index == 0 { cost::FETCH } else { 2.0 * cost::FETCH }
+        } else {
+            let slots = layout.columns().iter().take(parts.len()).map(|column| column.slot);
+            cost::REQUEST + estimate::rows_per_key(scan, slots) * if index == 0 { cost::SHIP } else { cost::FETCH }
+        };
+        Some(Choice { index, parts, cost })
     }
-    best.map(|(_, choice)| choice)
+
+    /// Weighs lookups for the rows of `outer` against `scanned`, the same table through its best index. In each of the `keys` the
+    /// outer side comes first.
+    fn against(self, outer: &Plan, scanned: &Plan, keys: &[(&Expr, &Expr)]) -> Option<Found> {
+        let Plan::Scan(scanned) = scanned else { return None };
+        let keyed = |(outer, inner): &(&Expr, &Expr)| column(inner).filter(|(_, ty)| comparable(*ty, outer.ty()));
+        let keyed: Vec<usize> = keys.iter().map(|pair| keyed(pair).map_or(usize::MAX, |(at, _)| at)).collect();
+        let choice = self.best(&keyed)?;
+        let saving = cost::scan(scanned) - estimate::rows(outer).max(1.0) * choice.cost;
+        (saving >= 0.0 && !scanned.is_point()).then_some(Found { table: self, choice, saving })
+    }
 }
 
-fn lookup(join: Join, choice: &Choice) -> Plan {
-    let Join { kind, left, right, on, keys, holds_left } = join;
-    let Plan::Scan(scan) = right else {
-        return Plan::Join(Box::new(Join { kind, left, right, on, keys, holds_left }));
-    };
-    let width = left.width();
-    lookup_scan(kind, left, *scan, width, on, keys, choice)
-}
-
-fn lookup_scan(
-    kind: JoinKind,
-    input: Plan,
-    scan: Scan,
-    width: usize,
-    on: Option<Expr>,
-    keys: Vec<(Expr, Expr)>,
-    choice: &Choice,
-) -> Plan {
-    let looked_up = choice.pairs.iter().map(|&pair| keys[pair].0.clone()).collect();
+fn lookup(kind: JoinKind, input: Plan, on: Option<Expr>, keys: Vec<(Expr, Expr)>, found: Found) -> Plan {
+    let (width, covered) = (input.width(), Vec::from_iter(found.pairs()));
+    let Found { table: Lookups { scan, fixed }, choice, .. } = found;
+    let looked_up = choice.parts.iter().map(|part| match *part {
+        Part::Joined(pair) => keys[pair].0.clone(),
+        Part::Fixed(position) => fixed[position].1.clone(),
+    });
+    let looked_up = looked_up.collect();
     // Keys that the index does not cover are conditions.
-    let rest = keys.into_iter().enumerate().filter(|(pair, _)| !choice.pairs.contains(pair));
+    let rest = keys.into_iter().enumerate().filter(|(pair, _)| !covered.contains(pair));
     let rest = rest.filter_map(|(_, (left, mut right))| {
         shift_columns(&mut right, width);
         crate::expr::function::operator("=", Some(left), right).ok()
@@ -126,16 +168,14 @@ fn lookup_scan(
         filter: scan.filter,
         on,
         alias: scan.alias,
+        statistics: scan.statistics,
     }))
 }
 
 /// The lookup from the right side into the left, with the columns put back in order.
-fn turned(join: Join, choice: &Choice) -> Plan {
-    let Join { kind, left, right, on, keys, holds_left } = join;
-    let Plan::Scan(scan) = left else {
-        return Plan::Join(Box::new(Join { kind, left, right, on, keys, holds_left }));
-    };
-    let (left_types, right_types) = (scan.types(), right.types());
+fn turned(join: Join, found: Found) -> Plan {
+    let Join { kind, left, right, on, keys, .. } = join;
+    let (left_types, right_types) = (left.types(), right.types());
     let (left_width, right_width) = (left_types.len(), right_types.len());
     let on = on.map(|on| {
         on.transform(&mut |part| match part {
@@ -145,19 +185,19 @@ fn turned(join: Join, choice: &Choice) -> Plan {
         })
     });
     let keys = keys.into_iter().map(|(left, right)| (right, left)).collect();
-    let plan = lookup_scan(kind, right, *scan, right_width, on, keys, choice);
+    let plan = lookup(kind, right, on, keys, found);
     let lefts = left_types.into_iter().enumerate().map(|(slot, ty)| Expr::Column { slot: slot + right_width, ty });
     let rights = right_types.into_iter().enumerate().map(|(slot, ty)| Expr::Column { slot, ty });
     Plan::Project { expressions: lefts.chain(rights).collect(), input: Box::new(plan) }
 }
 
 /// The lookup of the distinct keys of the right side in the left.
-fn turned_semi(join: Join, choice: &Choice) -> Plan {
+fn turned_semi(join: Join, found: Found) -> Plan {
     let (own, expressions): (Vec<Expr>, Vec<Expr>) = join.keys.into_iter().unzip();
     let right =
         Plan::Distinct { input: Box::new(Plan::Project { input: Box::new(join.right), expressions }), on: None };
     let (keys, width) = (own.into_iter().zip(right.columns()).collect(), join.left.width());
-    let mut plan = turned(Join { kind: JoinKind::Inner, right, keys, ..join }, choice);
+    let mut plan = turned(Join { kind: JoinKind::Inner, right, keys, ..join }, found);
     if let Plan::Project { expressions, .. } = &mut plan {
         expressions.truncate(width);
     }

@@ -4,8 +4,10 @@
 mod access;
 mod build_side;
 mod calls;
+mod cost;
 mod ctes;
 mod decorrelate;
+mod disjunctions;
 pub(crate) mod estimate;
 mod extremes;
 mod fold;
@@ -19,6 +21,7 @@ mod locks;
 mod lookup_join;
 mod prune;
 mod push_filters;
+mod restrictions;
 mod single_values;
 mod unread;
 
@@ -37,16 +40,17 @@ pub struct Rule {
 /// In order.
 pub const RULES: &[Rule] = &[
     Rule { name: "fold", apply: fold::apply },
+    Rule { name: "disjunctions", apply: disjunctions::apply },
     Rule { name: "ctes", apply: ctes::apply },
     Rule { name: "decorrelate", apply: decorrelate::apply },
     Rule { name: "push_filters", apply: push_filters::apply },
     Rule { name: "init_plans", apply: init_plans::apply },
     Rule { name: "single_values", apply: single_values::apply },
     Rule { name: "lateral", apply: lateral::apply },
+    Rule { name: "restrictions", apply: restrictions::apply },
     Rule { name: "join_order", apply: join_order::apply },
     Rule { name: "join_keys", apply: join_keys::apply },
     Rule { name: "prune", apply: prune::apply },
-    Rule { name: "access", apply: access::apply },
     Rule { name: "lookup_join", apply: lookup_join::apply },
     Rule { name: "build_side", apply: build_side::apply },
     Rule { name: "limits", apply: limits::apply },

@@ -17,15 +17,18 @@ use super::{
     figures::{Figures, NodeKey},
     table_of,
 };
-use crate::{catalog::Relation, expr::function};
+use crate::{
+    catalog::Relation,
+    expr::{Expr, function},
+};
 
 /// The lines of a statement's plan.
 pub fn explain(statement: &Statement) -> Vec<String> {
     report(statement, None, None).lines()
 }
 
-/// Guesses how many rows a plan gives.
-pub type Estimate = fn(&Plan) -> f64;
+/// Tells how many rows a plan is expected to give, where that is to be shown.
+pub type Estimate = fn(&Plan) -> Option<f64>;
 
 /// Describes a statement's plan, with what each node took if it has run.
 pub fn report(statement: &Statement, figures: Option<Figures>, estimate: Option<Estimate>) -> Report {
@@ -113,7 +116,7 @@ impl Output {
 
     fn plan(&mut self, plan: &Plan, depth: usize, role: &str) {
         let inner = depth + 1;
-        self.next = Some((NodeKey::from(plan), self.estimate.map(|estimate| estimate(plan))));
+        self.next = Some((NodeKey::from(plan), self.estimate.and_then(|estimate| estimate(plan))));
         match plan {
             Plan::Values { rows, types } if rows.len() == 1 && types.is_empty() => self.node(depth, role, "Result"),
             Plan::Values { rows, .. } => {
@@ -150,7 +153,7 @@ impl Output {
             Plan::LookupJoin(join) => self.lookup_join(join, depth, role),
             Plan::Apply { input, subplan, kind } => self.apply(input, subplan, kind, depth, role),
             Plan::Aggregate { input, groups, aggregates } => {
-                self.node(depth, role, if groups.is_empty() { "Aggregate" } else { "Hash Aggregate" });
+                self.node(depth, role, aggregate_name(input, groups));
                 if !groups.is_empty() {
                     self.notes("Group Key", self.over(input, |scope| scope.each(groups)));
                 }
@@ -258,7 +261,8 @@ impl Output {
     fn change(&mut self, change: &Change, depth: usize, role: &str) {
         let rows = self
             .estimate
-            .map(|estimate| if change.returning_types().is_empty() { 0.0 } else { estimate(change.source()) });
+            .and_then(|estimate| estimate(change.source()))
+            .map(|rows| if change.returning_types().is_empty() { 0.0 } else { rows });
         self.next = Some((NodeKey::from(change), rows));
         let (kind, is_locked) = match change {
             Change::Insert(_) => ("Insert", false),
@@ -457,6 +461,14 @@ fn named(relation: &Relation, alias: Option<&str>) -> String {
     match alias {
         Some(alias) if alias != relation.name => format!("{} {alias}", relation.name),
         _ => relation.name.clone(),
+    }
+}
+
+fn aggregate_name(input: &Plan, groups: &[Expr]) -> &'static str {
+    match input {
+        _ if groups.is_empty() => "Aggregate",
+        Plan::Scan(scan) if scan.is_ordered_by(groups) => "Group Aggregate",
+        _ => "Hash Aggregate",
     }
 }
 

@@ -17,7 +17,7 @@ use txn::{LockMode, WaitPolicy};
 
 use self::scan::table_types;
 use crate::{
-    catalog::Relation,
+    catalog::{Relation, TableStatistics},
     expr::Expr,
     parse::Exclusion,
     types::{DataType, Value},
@@ -61,6 +61,8 @@ pub struct ExplainOptions {
     pub timing: bool,
     /// Then tell the time of the whole.
     pub summary: bool,
+    /// Tell the estimates.
+    pub costs: bool,
     /// One JSON document in place of lines of text.
     pub is_json: bool,
 }
@@ -241,7 +243,7 @@ pub struct Join {
     /// Pairs that must be equal, left over the left row and right over the right row. The optimiser takes them out of `on`;
     /// with them the join hashes, without it is nested loops.
     pub keys: Vec<(Expr, Expr)>,
-    /// The left side is held in memory and the right one streams past it, not the other way round. Not for Semi and Anti.
+    /// The left side is held in memory and the right one streams past it, not the other way round.
     pub holds_left: bool,
 }
 
@@ -264,6 +266,7 @@ pub struct LookupJoin {
     /// Over the output columns of both sides.
     pub on: Option<Expr>,
     pub alias: Option<String>,
+    pub statistics: Option<Arc<TableStatistics>>,
 }
 
 #[derive(Clone, Debug)]

@@ -6,7 +6,7 @@ use txn::{LockMode, WaitPolicy};
 
 use crate::{
     catalog::{Relation, Table, TableStatistics, details::Computed},
-    encode::IndexLayout,
+    encode::{IndexLayout, KeyColumn},
     error::Result,
     expr::Expr,
     types::DataType,
@@ -120,6 +120,17 @@ impl Scan {
         let layout = &self.layouts[self.index];
         let filtered = self.filter.as_ref().map(Expr::columns).unwrap_or_default();
         self.columns.iter().copied().chain(filtered).all(|slot| layout.provides(slot))
+    }
+
+    /// Whether its rows come in the ascending order of these output columns, NULLs last.
+    pub fn is_ordered_by(&self, columns: &[Expr]) -> bool {
+        let Access::Range { prefix, .. } = &self.access else { return false };
+        let parts = &self.layouts[self.index].columns()[prefix.len()..];
+        let leads = |(column, part): (&Expr, &KeyColumn)| {
+            matches!(column, Expr::Column { slot, .. } if self.columns.get(*slot) == Some(&part.slot))
+                && !(part.descending || part.nulls_first)
+        };
+        !self.reverse && (1..=parts.len()).contains(&columns.len()) && columns.iter().zip(parts).all(leads)
     }
 
     /// Whether every access is by full unique key.

@@ -44,20 +44,41 @@ pub(super) async fn prepare_named(
     Ok(Advance::Finished(Vec::new(), "PREPARE".to_owned()))
 }
 
-/// EXECUTE: the portal becomes one of the named statement.
+/// EXECUTE, or EXPLAIN of it: the portal becomes one of the named statement, or of its explanation.
 pub(super) async fn execute_named(
     session: &mut Session,
     portal: &mut Portal,
     syntax: &Ast,
     max_rows: usize,
 ) -> Result<Advance> {
-    let Ast::Execute { name: Some(name), parameters, .. } = syntax else {
-        return Err(SqlError::unsupported("EXECUTE without a name"));
-    };
-    let (_, name) = object_name(name)?;
-    let (prepared, values) = with_arguments(session, &name, parameters).await?;
+    let (name, parameters) = executed(syntax).ok_or_else(|| SqlError::unsupported("EXECUTE without a name"))?;
+    let (mut prepared, values) = with_arguments(session, &object_name(name)?.1, parameters).await?;
+    if matches!(syntax, Ast::Explain { .. }) {
+        prepared = prepare_explanation(session, syntax, name).await?;
+    }
     start_plan(session, portal, &prepared, values.into()).await?;
     advance_plan(session, portal, max_rows).await
+}
+
+/// Returns the name and the arguments of EXECUTE, which may stand behind EXPLAIN.
+pub(super) fn executed(syntax: &Ast) -> Option<(&ast::ObjectName, &[ast::Expr])> {
+    let explained = if let Ast::Explain { statement, .. } = syntax { statement } else { syntax };
+    let Ast::Execute { name, parameters, .. } = explained else { return None };
+    Some((name.as_ref()?, parameters))
+}
+
+/// Prepares `explain` with the statement of this name in the place of its EXECUTE.
+pub(super) async fn prepare_explanation(
+    session: &mut Session,
+    explain: &Ast,
+    name: &ast::ObjectName,
+) -> Result<Arc<Prepared>> {
+    let (named, mut explain) = (session.statements.named(&object_name(name)?.1)?, explain.clone());
+    let (Ast::Explain { statement, .. }, Body::Sql(syntax)) = (&mut explain, &named.statement.parsed.body) else {
+        return Err(SqlError::unsupported("EXPLAIN of this statement"));
+    };
+    statement.clone_from(syntax);
+    Box::pin(prepare_statement(session, &synthetic(&explain), &named.parameters)).await
 }
 
 /// `CREATE TABLE AS EXECUTE`: returns the statement with the prepared query in it, and leaves the values of its parameters to the

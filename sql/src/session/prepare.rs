@@ -7,6 +7,7 @@ use sqlparser::ast;
 
 use super::{
     Prepared, Session, Statement, cursor,
+    named::{executed, prepare_explanation},
     portal::Planned,
     program::prepare_call,
     state::{State, Transaction, failed_block},
@@ -85,7 +86,12 @@ pub(super) async fn prepare_statement(
             Box::pin(prepare_call(session, statement, call, types)).await.map(Arc::new)
         }
         Some(syntax) => {
-            let columns = utility_columns(session, syntax)?;
+            let columns = match (syntax, executed(syntax)) {
+                (ast::Statement::Explain { .. }, Some((name, _))) => {
+                    Box::pin(prepare_explanation(session, syntax, name)).await?.columns.clone()
+                }
+                _ => utility_columns(session, syntax)?,
+            };
             Ok(Arc::new(Prepared { columns, ..Prepared::bare(statement) }))
         }
         None => {

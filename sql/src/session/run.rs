@@ -17,7 +17,7 @@ use super::{
     identity::identity_statement,
     job::change_with_job,
     listen::signal_statement,
-    named::{execute_named, prepare_named},
+    named::{execute_named, executed, prepare_named},
     operation::operate,
     portal::{Planned, Run, Running},
     prepare::current_plan,
@@ -222,7 +222,7 @@ async fn begin_portal(session: &mut Session, portal: &mut Portal, max_rows: usiz
             Box::pin(prepare_named(session, name, &text, data_types, statement)).await
         }
         ast::Statement::Call(_) => Box::pin(call_procedure(session, portal)).await,
-        ast::Statement::Execute { .. } => Box::pin(execute_named(session, portal, syntax, max_rows)).await,
+        syntax if executed(syntax).is_some() => Box::pin(execute_named(session, portal, syntax, max_rows)).await,
         ast::Statement::Declare { stmts } => Box::pin(declare(session, portal, stmts)).await,
         syntax if crate::bind::is_plannable(syntax) => {
             let prepared = Arc::clone(&portal.prepared);

@@ -111,6 +111,7 @@ impl Ord for Value {
             (Value::Text(a), Value::Described(Described::Padded(b))) => Padded(a.clone()).cmp(b),
             (Value::Described(Described::Padded(a)), Value::Text(b)) => a.cmp(&Padded(b.clone())),
             (Value::Null, Value::Null) => Ordering::Equal,
+            (Value::Date(days), Value::Timestamp(micros)) => datetime::date_to_timestamp_saturating(*days).cmp(micros),
             (a, b) => {
                 if let (Some(a), Some(b)) = (a.as_integer(), b.as_integer()) {
                     return a.cmp(&b);

@@ -49,6 +49,7 @@ pub(crate) fn collect_items(items: impl IntoIterator<Item = Value>) -> Result<Ve
 const LARGE_BYTES: usize = 256 << 10;
 
 /// Whether a call over this value may take long.
+#[inline]
 pub(crate) fn is_large(value: &Value) -> bool {
     match value {
         Value::Text(text) => text.len() > LARGE_BYTES,

@@ -26,6 +26,7 @@ pub mod json;
 pub(crate) mod limit;
 pub mod name;
 pub mod numeric;
+mod numeric_bytes;
 pub mod numeric_math;
 pub mod record;
 pub mod registry;

@@ -17,8 +17,13 @@ use crate::error::{Result, SqlError, SqlState};
 
 #[derive(Clone, Debug)]
 pub enum Numeric {
-    /// The scale of the decimal is the display scale, never negative.
-    Finite(Box<BigDecimal>),
+    /// `digits / 10^scale`, for every value that fits: it takes no allocation. The scale is the display scale.
+    Small {
+        digits: i64,
+        scale: u16,
+    },
+    /// Any other finite value. Its scale is never negative.
+    Large(Box<BigDecimal>),
     NaN,
     Infinity,
     NegativeInfinity,
@@ -26,7 +31,7 @@ pub enum Numeric {
 
 /// PostgreSQL's limits: digits before and after the point.
 const WHOLE_DIGITS_MAX: u64 = 131_072;
-const SCALE_MAX: i64 = 16_383;
+pub(super) const SCALE_MAX: i64 = 16_383;
 /// A quotient has at least so many significant digits, and at most so many after the point.
 pub(super) const SIGNIFICANT_DIGITS_MIN: i64 = 16;
 pub(super) const DISPLAY_SCALE_MAX: i64 = 1000;
@@ -34,23 +39,29 @@ pub(super) const DISPLAY_SCALE_MAX: i64 = 1000;
 impl Numeric {
     pub fn new(digits: BigInt, scale: i64) -> Numeric {
         debug_assert!(scale >= 0);
-        Numeric::Finite(Box::new(BigDecimal::new(digits, scale)))
+        let small = digits.to_i64().and_then(|digits| Numeric::small(digits, scale));
+        small.unwrap_or_else(|| Numeric::Large(Box::new(BigDecimal::new(digits, scale))))
+    }
+
+    fn small(digits: i64, scale: i64) -> Option<Numeric> {
+        Some(Numeric::Small { digits, scale: u16::try_from(scale).ok().filter(|_| scale <= SCALE_MAX)? })
     }
 
     pub fn zero() -> Numeric {
-        Numeric::new(BigInt::zero(), 0)
+        Numeric::from(0_i64)
     }
 
     /// Digits and display scale of a finite value.
     pub fn parts(&self) -> Option<(Cow<'_, BigInt>, i64)> {
         match self {
-            Numeric::Finite(decimal) => Some(decimal.as_bigint_and_scale()),
+            Numeric::Small { digits, scale } => Some((Cow::Owned(BigInt::from(*digits)), i64::from(*scale))),
+            Numeric::Large(decimal) => Some(decimal.as_bigint_and_scale()),
             _ => None,
         }
     }
 
     pub fn is_special(&self) -> bool {
-        !matches!(self, Numeric::Finite(_))
+        !matches!(self, Numeric::Small { .. } | Numeric::Large(_))
     }
 
     pub fn is_nan(&self) -> bool {
@@ -58,14 +69,11 @@ impl Numeric {
     }
 
     pub fn is_zero(&self) -> bool {
-        self.parts().is_some_and(|(digits, _)| digits.is_zero())
+        self.signum() == Some(0)
     }
 
     pub fn is_negative(&self) -> bool {
-        match self {
-            Numeric::Finite(decimal) => decimal.sign() == Sign::Minus,
-            other => matches!(other, Numeric::NegativeInfinity),
-        }
+        self.signum() == Some(-1)
     }
 
     /// Digits after the point that are shown.
@@ -79,13 +87,8 @@ impl Numeric {
             Numeric::NaN => None,
             Numeric::Infinity => Some(1),
             Numeric::NegativeInfinity => Some(-1),
-            Numeric::Finite(_) => Some(if self.is_zero() {
-                0
-            } else if self.is_negative() {
-                -1
-            } else {
-                1
-            }),
+            Numeric::Small { digits, .. } => Some(digits.signum() as i32),
+            Numeric::Large(decimal) => Some(decimal.sign().cmp(&Sign::NoSign) as i32),
         }
     }
 
@@ -122,7 +125,7 @@ impl Numeric {
             Numeric::Infinity => f64::INFINITY,
             Numeric::NegativeInfinity => f64::NEG_INFINITY,
             // Through text: the one conversion that rounds correctly at any length.
-            Numeric::Finite(_) => self.to_string().parse().unwrap_or(f64::NAN),
+            _ => self.to_string().parse().unwrap_or(f64::NAN),
         }
     }
 
@@ -164,6 +167,11 @@ impl Numeric {
         if whole.len() as i64 - scale + fraction.len() as i64 > WHOLE_DIGITS_MAX as i64 || scale > SCALE_MAX {
             return Err(overflow());
         }
+        let push = |digits: i64, byte: u8| digits.checked_mul(10)?.checked_add(i64::from(byte - b'0'));
+        let digits = whole.bytes().chain(fraction.bytes()).try_fold(0, push);
+        if let Some(small) = digits.and_then(|digits| Numeric::small(if negative { -digits } else { digits }, scale)) {
+            return Ok(small);
+        }
         let digits = format!("{whole}{fraction}");
         let mut digits: BigInt = digits.parse().map_err(|_| invalid())?;
         if negative {
@@ -173,8 +181,13 @@ impl Numeric {
     }
 
     pub fn add(&self, other: &Numeric) -> Result<Numeric> {
+        if let Some((a, b, scale)) = aligned_small(self, other)
+            && let Some(digits) = a.checked_add(b)
+        {
+            return Ok(Numeric::Small { digits, scale });
+        }
         match (self, other) {
-            (Numeric::Finite(_), Numeric::Finite(_)) => {
+            _ if !self.is_special() && !other.is_special() => {
                 let (a, b, scale) = aligned(self, other);
                 checked(a.as_ref() + b.as_ref(), scale)
             }
@@ -182,7 +195,7 @@ impl Numeric {
             (Numeric::Infinity, Numeric::NegativeInfinity) | (Numeric::NegativeInfinity, Numeric::Infinity) => {
                 Ok(Numeric::NaN)
             }
-            (Numeric::Finite(_), special) | (special, _) => Ok(special.clone()),
+            _ => Ok(if self.is_special() { self } else { other }.clone()),
         }
     }
 
@@ -192,10 +205,10 @@ impl Numeric {
 
     pub fn neg(&self) -> Numeric {
         match self {
-            Numeric::Finite(decimal) => Numeric::Finite(Box::new(-decimal.as_ref().clone())),
-            Numeric::NaN => Numeric::NaN,
+            Numeric::Small { digits, scale } if *digits > i64::MIN => Numeric::Small { digits: -digits, scale: *scale },
             Numeric::Infinity => Numeric::NegativeInfinity,
             Numeric::NegativeInfinity => Numeric::Infinity,
+            other => other.parts().map_or(Numeric::NaN, |(digits, scale)| Numeric::new(-digits.into_owned(), scale)),
         }
     }
 
@@ -204,6 +217,11 @@ impl Numeric {
     }
 
     pub fn mul(&self, other: &Numeric) -> Result<Numeric> {
+        if let (&Numeric::Small { digits: a, scale: s }, &Numeric::Small { digits: b, scale: t }) = (self, other)
+            && let Some(product) = a.checked_mul(b).and_then(|digits| Numeric::small(digits, i64::from(s + t)))
+        {
+            return Ok(product);
+        }
         match (self.parts(), other.parts()) {
             (Some((a, s)), Some((b, t))) => {
                 let product = checked(a.as_ref() * b.as_ref(), s + t)?;
@@ -254,18 +272,14 @@ impl Numeric {
     /// The remainder, with the sign of the dividend. 22012 for zero.
     pub fn rem(&self, other: &Numeric) -> Result<Numeric> {
         match (self, other) {
-            (Numeric::Finite(_), Numeric::Finite(_)) => {
-                if other.is_zero() {
-                    return Err(division_by_zero());
-                }
+            (Numeric::NaN, _) | (_, Numeric::NaN) => Ok(Numeric::NaN),
+            _ if other.is_zero() => Err(division_by_zero()),
+            _ if self.is_special() => Ok(Numeric::NaN),
+            _ if other.is_special() => Ok(self.clone()),
+            _ => {
                 let (a, b, scale) = aligned(self, other);
                 Ok(Numeric::new(a.as_ref() % b.as_ref(), scale))
             }
-            (Numeric::Finite(_), Numeric::Infinity | Numeric::NegativeInfinity) => Ok(self.clone()),
-            (Numeric::Infinity | Numeric::NegativeInfinity, Numeric::Finite(_)) if other.is_zero() => {
-                Err(division_by_zero())
-            }
-            _ => Ok(Numeric::NaN),
         }
     }
 
@@ -279,6 +293,9 @@ impl Numeric {
     }
 
     fn rescale(&self, scale: i64, round: bool) -> Numeric {
+        if matches!(self, Numeric::Small { scale: current, .. } if i64::from(*current) == scale) {
+            return self.clone();
+        }
         let Some((digits, current)) = self.parts() else { return self.clone() };
         let wanted = scale.clamp(-SCALE_MAX * 10, SCALE_MAX);
         if wanted >= current {
@@ -319,15 +336,17 @@ impl Numeric {
         match self {
             Numeric::NaN => Ok(Numeric::NaN),
             Numeric::Infinity | Numeric::NegativeInfinity => too_large("cannot hold an infinite value."),
-            Numeric::Finite(_) => {
+            Numeric::Small { .. } | Numeric::Large(_) => {
                 let rounded = self.round(i64::from(scale));
                 let whole = precision - scale;
-                let fits = match rounded.parts() {
-                    Some((digits, _)) if digits.is_zero() => true,
-                    Some((digits, kept)) => decimal_digits(&digits) as i64 - kept <= i64::from(whole),
-                    None => false,
+                let whole_digits = match &rounded {
+                    Numeric::Small { digits, scale } => {
+                        digits.unsigned_abs().checked_ilog10().map(|more| i64::from(more) + 1 - i64::from(*scale))
+                    }
+                    large => large.parts().map(|(digits, kept)| decimal_digits(&digits) as i64 - kept),
                 };
-                if fits {
+                // Zero has none.
+                if whole_digits.is_none_or(|digits| digits <= i64::from(whole)) {
                     return Ok(rounded);
                 }
                 match whole {
@@ -372,8 +391,8 @@ impl Numeric {
 }
 
 impl From<i64> for Numeric {
-    fn from(value: i64) -> Numeric {
-        Numeric::new(BigInt::from(value), 0)
+    fn from(digits: i64) -> Numeric {
+        Numeric::Small { digits, scale: 0 }
     }
 }
 
@@ -395,16 +414,17 @@ impl Ord for Numeric {
     fn cmp(&self, other: &Numeric) -> Ordering {
         let rank = |numeric: &Numeric| match numeric {
             Numeric::NegativeInfinity => 0,
-            Numeric::Finite(_) => 1,
+            Numeric::Small { .. } | Numeric::Large(_) => 1,
             Numeric::Infinity => 2,
             Numeric::NaN => 3,
         };
-        match (self, other) {
-            (Numeric::Finite(_), Numeric::Finite(_)) => {
+        match aligned_small(self, other) {
+            Some((a, b, _)) => a.cmp(&b),
+            None if !self.is_special() && !other.is_special() => {
                 let (a, b, _) = aligned(self, other);
                 a.cmp(&b)
             }
-            _ => rank(self).cmp(&rank(other)),
+            None => rank(self).cmp(&rank(other)),
         }
     }
 }
@@ -426,79 +446,17 @@ impl Eq for Numeric {}
 impl Hash for Numeric {
     fn hash<H: Hasher>(&self, state: &mut H) {
         // 1.0 and 1.00 are equal, so the trailing zeros must not count.
-        let trimmed = self.trim_scale();
-        std::mem::discriminant(self).hash(state);
-        if let Some((digits, scale)) = trimmed.parts() {
-            digits.hash(state);
-            scale.hash(state);
-        }
-    }
-}
-
-/// As bytes: the library's own form does not survive `postcard`.
-impl serde::Serialize for Numeric {
-    fn serialize<S: serde::Serializer>(&self, serializer: S) -> std::result::Result<S::Ok, S::Error> {
-        serde::Serialize::serialize(&self.to_bytes(), serializer)
-    }
-}
-
-impl<'de> serde::Deserialize<'de> for Numeric {
-    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> std::result::Result<Numeric, D::Error> {
-        let bytes = <Vec<u8> as serde::Deserialize>::deserialize(deserializer)?;
-        Numeric::from_bytes(&bytes).ok_or_else(|| serde::de::Error::custom("malformed numeric"))
-    }
-}
-
-impl Numeric {
-    /// A compact form: a byte for the specials, else the scale and the two's complement digits.
-    pub fn to_bytes(&self) -> Vec<u8> {
-        match self {
-            Numeric::NaN => vec![1],
-            Numeric::Infinity => vec![2],
-            Numeric::NegativeInfinity => vec![3],
-            Numeric::Finite(decimal) => {
-                let (digits, scale) = decimal.as_bigint_and_scale();
-                let mut bytes = vec![0];
-                bytes.extend_from_slice(&(scale as u16).to_le_bytes());
-                match digits.to_i64() {
-                    // The common case needs no big integer.
-                    Some(small) => bytes.extend_from_slice(trimmed(&small.to_le_bytes())),
-                    None => bytes.extend_from_slice(&digits.to_signed_bytes_le()),
+        let trimmed = if let Numeric::Large(_) = self { &self.trim_scale() } else { self };
+        match *trimmed {
+            Numeric::Small { mut digits, mut scale } => {
+                while scale > 0 && digits % 10 == 0 {
+                    (digits, scale) = (digits / 10, scale - 1);
                 }
-                bytes
+                (digits, scale).hash(state);
             }
+            _ => trimmed.parts().hash(state),
         }
     }
-
-    pub fn from_bytes(bytes: &[u8]) -> Option<Numeric> {
-        match bytes {
-            [1] => Some(Numeric::NaN),
-            [2] => Some(Numeric::Infinity),
-            [3] => Some(Numeric::NegativeInfinity),
-            [0, low, high, digits @ ..] => {
-                let scale = i64::from(u16::from_le_bytes([*low, *high]));
-                (scale <= SCALE_MAX).then(|| Numeric::new(BigInt::from_signed_bytes_le(digits), scale))
-            }
-            _ => None,
-        }
-    }
-}
-
-/// Without the sign bytes that the next lower byte repeats.
-fn trimmed(bytes: &[u8; 8]) -> &[u8] {
-    let mut len = 8;
-    while len > 1 {
-        let redundant = match bytes[len - 1] {
-            0x00 => bytes[len - 2] < 0x80,
-            0xff => bytes[len - 2] >= 0x80,
-            _ => false,
-        };
-        if !redundant {
-            break;
-        }
-        len -= 1;
-    }
-    &bytes[..len]
 }
 
 pub(super) fn power_of_ten(exponent: i64) -> BigInt {
@@ -514,6 +472,19 @@ pub(super) fn decimal_digits(digits: &BigInt) -> u64 {
         Some(small) => u64::from(small.checked_ilog10().unwrap_or(0)) + 1,
         None => digits.magnitude().to_string().len() as u64,
     }
+}
+
+/// As [`aligned`], where both fit into a word then.
+fn aligned_small(a: &Numeric, b: &Numeric) -> Option<(i64, i64, u16)> {
+    let (&Numeric::Small { digits: a, scale: s }, &Numeric::Small { digits: b, scale: t }) = (a, b) else {
+        return None;
+    };
+    let scaled = |digits: i64, by: u16| digits.checked_mul(10_i64.checked_pow(by.into())?);
+    Some(match s.cmp(&t) {
+        Ordering::Equal => (a, b, s),
+        Ordering::Less => (scaled(a, t - s)?, b, t),
+        Ordering::Greater => (a, scaled(b, s - t)?, s),
+    })
 }
 
 /// Both numbers' digits at the greater scale.
@@ -595,3 +566,7 @@ pub(super) fn overflow() -> SqlError {
 pub(crate) fn division_by_zero() -> SqlError {
     SqlError::new(SqlState::DIVISION_BY_ZERO, "division by zero")
 }
+
+#[cfg(test)]
+#[path = "numeric_test.rs"]
+mod tests;

@@ -2,7 +2,7 @@
 
 use std::mem::size_of;
 
-use super::{Row, Value};
+use super::{Numeric, Row, Value};
 
 impl Value {
     /// Its bytes, those on the heap included. What values share counts for each.
@@ -16,7 +16,7 @@ impl Value {
         match self {
             Value::Text(text) => text.len() + 16,
             Value::Bytea(bytes) => bytes.len() + 32,
-            Value::Numeric(_) => 48,
+            Value::Numeric(Numeric::Large(_)) => 48,
             Value::Array(array) => array.values.iter().map(Value::size_bytes).sum::<usize>() + 48,
             Value::Record(record) => record.values.iter().map(Value::size_bytes).sum::<usize>() + 32,
             Value::Enum(value) => value.rank.bytes().len() + 16,

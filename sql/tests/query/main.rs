@@ -8,6 +8,7 @@
 
 mod heavy;
 mod own_writes;
+mod planning;
 mod schema;
 mod spilling;
 mod world;

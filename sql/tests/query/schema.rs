@@ -9,7 +9,7 @@ use sql::{
     bind::data_type,
     catalog::{
         CatalogView, CheckConstraint, Column, ColumnId, ForeignKey, ForeignKeyAction, Index, IndexColumn, IndexKind,
-        Relation, RelationKind, Schema, Table, View, descriptor::Meanings,
+        Relation, RelationKind, Schema, Table, TableStatistics, View, descriptor::Meanings,
     },
 };
 use sqlparser::ast;
@@ -18,6 +18,7 @@ use sqlparser::ast;
 pub struct Catalog {
     relations: BTreeMap<String, Arc<Relation>>,
     next: u32,
+    pub statistics: BTreeMap<TableId, Arc<TableStatistics>>,
 }
 
 impl CatalogView for Catalog {
@@ -27,6 +28,10 @@ impl CatalogView for Catalog {
 
     fn relation_by_id(&self, id: TableId) -> Option<Arc<Relation>> {
         self.relations.values().find(|relation| relation.id == id).cloned()
+    }
+
+    fn statistics(&self, table: TableId) -> Option<Arc<TableStatistics>> {
+        self.statistics.get(&table).cloned()
     }
 
     fn schemas(&self) -> Vec<Arc<Schema>> {

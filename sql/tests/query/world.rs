@@ -34,7 +34,7 @@ use crate::{
 pub struct World {
     inner: txn::testing::World,
     client: TxnClient,
-    catalog: Catalog,
+    pub catalog: Catalog,
     sequences: Arc<Sequences>,
     pub isolation: Isolation,
 }

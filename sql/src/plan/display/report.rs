@@ -34,10 +34,11 @@ impl Report {
     /// One line for each node, and one for each of its properties.
     pub fn lines(&self) -> Vec<String> {
         let mut lines = Vec::new();
-        for Node { depth, role, kind, subject, actual, notes, .. } in &self.nodes {
+        for Node { depth, role, kind, subject, rows, actual, notes, .. } in &self.nodes {
             let arrow = if *depth == 0 { String::new() } else { "  ".repeat(depth * 2 - 1) + "->  " };
             let actual = actual.as_ref().map(summary).unwrap_or_default();
-            lines.push(format!("{arrow}{role}{kind}{subject}{actual}"));
+            let rows = rows.map(|rows| format!("  (rows={})", rows.ceil() as u64)).unwrap_or_default();
+            lines.push(format!("{arrow}{role}{kind}{subject}{rows}{actual}"));
             let indent = "  ".repeat(depth * 2 + 1);
             lines.extend(notes.iter().map(|(name, values)| format!("{indent}{name}: {}", values.join(", "))));
         }

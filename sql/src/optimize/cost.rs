@@ -1,0 +1,51 @@
+//! What the steps of a plan cost. The unit is one row that a range leader looks at, about a quarter of a microsecond.
+
+use crate::plan::{Access, Scan};
+
+use super::estimate;
+
+/// A row that travels to the gateway and is decoded there.
+pub(super) const SHIP: f64 = 2.0;
+/// A row that is read by its key, together with others.
+pub(super) const FETCH: f64 = 20.0;
+/// A round trip for a scan of its own.
+pub(super) const REQUEST: f64 = 300.0;
+/// A row that goes into a hash table, looks into one, or is made of two.
+const BUILD: f64 = 4.0;
+const PROBE: f64 = 1.0;
+const PAIR: f64 = 1.5;
+
+/// A whole table is never read for less. A small one may have grown since it was analysed, and at SERIALIZABLE whoever has read all
+/// of it conflicts with every writer.
+const WHOLE_MIN: f64 = 10_000.0;
+
+/// Returns the cost of each row that is reached through an index. An entry that lacks a column leads to the row.
+pub(super) fn per_row(scan: &Scan, index: usize) -> f64 {
+    let is_covered = index == 0 || scan.columns.iter().all(|&slot| scan.layouts[index].provides(slot));
+    if is_covered { 1.0 } else { FETCH }
+}
+
+/// Returns the cost of reading all rows of the scan's table.
+pub(super) fn whole(scan: &Scan) -> f64 {
+    estimate::table_rows(scan).max(WHOLE_MIN)
+}
+
+/// Returns the cost of reaching the rows of a scan, without that of shipping them.
+pub(super) fn scan(scan: &Scan) -> f64 {
+    let reached = estimate::reached(scan, scan.index, &scan.access);
+    match scan.access {
+        Access::Points(_) | Access::PointArray(_) => reached * FETCH,
+        _ if scan.index == 0 && scan.access.is_whole() => whole(scan),
+        _ => reached * per_row(scan, scan.index),
+    }
+}
+
+/// Returns the cost of a hash join of inputs with so many rows, without that of the inputs.
+pub(super) fn hash_join(left: f64, right: f64, output: f64) -> f64 {
+    left.min(right) * BUILD + left.max(right) * PROBE + output * PAIR
+}
+
+/// As [`hash_join`], where every pair is looked at.
+pub(super) fn nested_loop(left: f64, right: f64) -> f64 {
+    left.min(right) * BUILD + left * right * PAIR
+}

@@ -1,0 +1,61 @@
+//! What all alternatives of an OR have in common is a condition of its own: `(a AND b) OR (a AND c)` becomes `a AND (b OR c)`. Then it
+//! can be the key of a join or lead into an index.
+
+use super::bottom_up;
+use crate::{
+    error::Result,
+    expr::{
+        Expr,
+        predicates::{combine, conjunction, split},
+    },
+    plan::Plan,
+};
+
+/// An alternative of more parts is left alone: all are compared with all.
+const PARTS_MAX: usize = 64;
+
+pub(super) fn apply(plan: Plan) -> Result<Plan> {
+    bottom_up(plan, &mut |mut plan| {
+        let predicate = match &mut plan {
+            Plan::Filter { predicate, .. } => Some(predicate),
+            Plan::Join(join) => join.on.as_mut(),
+            _ => None,
+        };
+        if let Some(predicate) = predicate {
+            let parts = split(std::mem::replace(predicate, Expr::boolean(true)));
+            *predicate = conjunction(parts.into_iter().flat_map(factored));
+        }
+        Ok(plan)
+    })
+}
+
+/// Returns conditions that hold together exactly where this one does.
+fn factored(condition: Expr) -> Vec<Expr> {
+    let Expr::Or(alternatives) = &condition else { return vec![condition] };
+    let Some(first) = alternatives.first().map(parts).filter(|first| first.len() <= PARTS_MAX) else {
+        return vec![condition];
+    };
+    let is_common = |part: &&Expr| alternatives[1..].iter().all(|other| has(parts(other), part));
+    let mut common: Vec<Expr> = first.iter().filter(is_common).cloned().collect();
+    if common.is_empty() || condition.is_volatile() {
+        return vec![condition];
+    }
+    let rest = |alternative| combine(parts(alternative).iter().filter(|part| !has(&common, part)).cloned().collect());
+    // An alternative that has nothing besides holds wherever the common parts do.
+    let rests: Option<Vec<Expr>> = alternatives.iter().map(rest).collect();
+    common.extend(rests.map(Expr::Or));
+    common
+}
+
+/// Returns the parts of a conjunction, which folding has flattened.
+pub(super) fn parts(condition: &Expr) -> &[Expr] {
+    match condition {
+        Expr::And(parts) => parts,
+        other => std::slice::from_ref(other),
+    }
+}
+
+/// Equal constants may still be told apart, as 1.0 and 1.00 are by their text. Their encodings differ then.
+fn has(parts: &[Expr], wanted: &Expr) -> bool {
+    parts.iter().any(|part| part == wanted && postcard::to_stdvec(part).ok() == postcard::to_stdvec(wanted).ok())
+}
