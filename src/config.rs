@@ -102,6 +102,10 @@ pub struct NodeSettings {
     pub planted_fault: Option<PlantedFault>,
 }
 
+/// How soon a gateway plans with the statistics that another one has stored.
+const STATISTICS_INTERVAL: Duration = Duration::from_secs(2);
+const ANALYZE_INTERVAL: Duration = Duration::from_secs(10);
+
 /// How much a gateway takes for itself and its clients.
 #[derive(Args, Clone, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields, rename_all = "kebab-case")]
@@ -132,6 +136,10 @@ pub struct GatewaySettings {
     /// further behind fails; the same on all gateways [default: 86400]
     #[arg(long, env = "LOCUS_RETENTION_MAX_SECONDS", value_name = "SECONDS")]
     pub retention_max_seconds: Option<u64>,
+    /// How often to look for tables that have changed enough to be analysed, in seconds; 0: only ANALYZE makes statistics
+    /// [default: 10]
+    #[arg(long, env = "LOCUS_ANALYZE_INTERVAL_SECONDS", value_name = "SECONDS")]
+    pub analyze_interval_seconds: Option<u64>,
     /// Given for all tiers at once: see [`File::plant`].
     #[arg(skip)]
     #[serde(skip)]
@@ -238,6 +246,7 @@ impl GatewaySettings {
                 operation_timeout_seconds,
                 retention_seconds,
                 retention_max_seconds,
+                analyze_interval_seconds,
                 planted_fault,
                 secrets,
                 insecure,
@@ -273,6 +282,9 @@ impl GatewaySettings {
         set(&mut options.memory_bytes_max, self.memory_bytes_max);
         set(&mut options.retention, self.retention_seconds.map(Duration::from_secs));
         set(&mut options.retention_max, self.retention_max_seconds.map(Duration::from_secs));
+        options.statistics_interval = Some(STATISTICS_INTERVAL);
+        let analyze_interval = self.analyze_interval_seconds.map_or(ANALYZE_INTERVAL, Duration::from_secs);
+        options.analyze_interval = Some(analyze_interval).filter(|interval| !interval.is_zero());
         set(&mut options.faults, self.planted_fault.map(PlantedFault::in_sessions));
         Ok(options)
     }

@@ -13,6 +13,7 @@ use super::{
     publication::{Actions, Publications},
     role::{BOOTSTRAP_ROLE, DefaultAcl, RoleSet},
     routine::{Routine, Routines, Trigger},
+    statistics::{Analyses, TableStatistics},
     store::Stored,
     system,
 };
@@ -44,6 +45,8 @@ pub struct Snapshot {
     pub publications: Publications,
     /// By name.
     pub(crate) created_extensions: BTreeMap<String, Extension>,
+    /// Not read with the rest, and not of its timestamp: what the gateway knew when a transaction took the catalog.
+    pub analyses: Analyses,
     /// See [`Snapshot::with_rights_of`].
     then: Option<Arc<Snapshot>>,
 }
@@ -255,7 +258,7 @@ impl Snapshot {
         self.roles.has_roles_of(&other.roles) && self.schemas.ptr_eq(&other.schemas) && self.database == other.database
     }
 
-    /// Whether a relation, what refers to it and its triggers are the same in another catalog; or a type, or a function.
+    /// Whether a relation, what refers to it, its triggers and its statistics are the same in another catalog; or a type, or a function.
     pub fn shares(&self, other: &Snapshot, oid: u32) -> bool {
         let id = TableId(oid);
         if let (Some(here), Some(there)) = (self.types.get(&DataType(oid)), other.types.get(&DataType(oid))) {
@@ -270,7 +273,11 @@ impl Snapshot {
             let (here, there) = (self.routines.triggers_of(id), other.routines.triggers_of(id));
             here.len() == there.len() && here.iter().zip(there).all(|(here, there)| Arc::ptr_eq(here, there))
         };
-        is_same && referencing(self) == referencing(other) && have_triggers_of_each_other()
+        let analysis = |snapshot: &Snapshot| snapshot.analyses.get(&id).map(Arc::as_ptr);
+        is_same
+            && referencing(self) == referencing(other)
+            && have_triggers_of_each_other()
+            && analysis(self) == analysis(other)
     }
 
     pub fn default_acls(&self) -> impl Iterator<Item = &DefaultAcl> {
@@ -517,6 +524,10 @@ impl CatalogView for SessionCatalog {
 
     fn published(&self, relation: &Relation) -> Actions {
         Actions::published(relation, self.snapshot.publications.iter())
+    }
+
+    fn statistics(&self, table: TableId) -> Option<Arc<TableStatistics>> {
+        self.snapshot.analyses.get(&table)?.statistics(self.snapshot.get(table)?.table()?)
     }
 
     fn triggers(&self, table: TableId) -> Vec<Arc<Trigger>> {

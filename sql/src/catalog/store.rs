@@ -13,6 +13,7 @@
 //! | 30 | name | a replication slot (`shared::slots`) |
 //! | 31 | location | a continuous backup (`shared::continuous`) |
 //! | 32 | random number | a hold on old versions (`shared::holds`) |
+//! | 40–43 | table | its statistics (`shared::analysis`) |
 //! | 25 | length of a period, place in a ring | statements of that period (`shared::history`) |
 //! | 6–11 | | what `security` keeps of factors, tickets, failures, rules, and the audit log |
 //! | 12 | scope, name | OID of what was given the name last: [`name_key`] |

@@ -1,9 +1,12 @@
 //! Who may look after an object: VACUUM, ANALYZE, REINDEX, CLUSTER and CHECKPOINT.
 
+use std::sync::Arc;
+
 use sqlparser::ast;
 
 use super::{
     SchemaChange,
+    analyze::analyze,
     foreign::stored,
     no_column, no_relation, no_schema,
     owner::{must_own, must_own_relation},
@@ -13,18 +16,30 @@ use super::{
 use crate::{
     catalog::{CatalogView, Relation, snapshot::Named, system::is_system_schema},
     error::{Result, SqlError, SqlState},
-    names::object_name,
+    names::{is_temporary, object_name},
     parse::Maintained,
 };
 
-/// There is nothing to do, but the tables must exist, and belong to whoever names them.
-pub(super) fn maintain(change: &mut SchemaChange<'_>, tag: &str, objects: &[Maintained]) -> Result<()> {
+/// There is nothing to do unless the statement `analyzes`, but the tables must exist, and belong to whoever names them.
+pub(super) async fn maintain(
+    change: &mut SchemaChange<'_>,
+    tag: &str,
+    objects: &[Maintained],
+    analyzes: bool,
+) -> Result<()> {
     if tag == "CHECKPOINT" && !is_superuser(change) {
         return Err(SqlError::new(DENIED, "must be superuser to do CHECKPOINT"));
     }
+    if analyzes && objects.is_empty() {
+        return analyze_database(change).await;
+    }
     for object in objects {
         match object {
-            Maintained::Table(name, columns) => maintain_table(change, tag, name, columns)?,
+            Maintained::Table(name, columns) => {
+                if let Some(relation) = maintained_table(change, tag, name, columns)?.filter(|_| analyzes) {
+                    analyze(change, &relation, columns).await?;
+                }
+            }
             Maintained::Ordered(name, index) => {
                 let relation = change.find(name)?;
                 must_own_relation(change, &relation)?;
@@ -61,7 +76,29 @@ pub(super) fn maintain(change: &mut SchemaChange<'_>, tag: &str, objects: &[Main
     Ok(())
 }
 
-fn maintain_table(change: &mut SchemaChange<'_>, tag: &str, name: &ast::ObjectName, columns: &[String]) -> Result<()> {
+/// Analyses all tables that the role may look after.
+async fn analyze_database(change: &mut SchemaChange<'_>) -> Result<()> {
+    let relations: Vec<Arc<Relation>> = change.catalog.snapshot.relations().cloned().collect();
+    for relation in relations {
+        if !is_of_another_session(change, &relation) && (acts_as(change, &relation.owner) || owns_database(change)) {
+            analyze(change, &relation, &[]).await?;
+        }
+    }
+    Ok(())
+}
+
+fn is_of_another_session(change: &SchemaChange<'_>, relation: &Relation) -> bool {
+    is_temporary(&relation.schema)
+        && change.environment.eval.session.temporary_schema.as_ref() != Some(&relation.schema)
+}
+
+/// Returns the table that is named; `None`: it is skipped.
+fn maintained_table(
+    change: &mut SchemaChange<'_>,
+    tag: &str,
+    name: &ast::ObjectName,
+    columns: &[String],
+) -> Result<Option<Arc<Relation>>> {
     let (schema, plain) = object_name(name)?;
     // `vacuumdb` names the tables of the system too.
     let of_system = change.catalog.relation(schema.as_deref(), &plain).filter(|found| is_system_schema(&found.schema));
@@ -70,13 +107,14 @@ fn maintain_table(change: &mut SchemaChange<'_>, tag: &str, name: &ast::ObjectNa
         return Err(no_column(&relation, unknown));
     }
     if !matches!(tag, "VACUUM" | "ANALYZE") {
-        return must_own_relation(change, &relation);
+        return must_own_relation(change, &relation).map(|()| Some(relation));
     }
     if !acts_as(change, &relation.owner) && !owns_database(change) {
         let message = format!("skipping \"{plain}\" --- only table or database owner can {} it", tag.to_lowercase());
         change.warning(SqlState("01000"), message);
+        return Ok(None);
     }
-    Ok(())
+    Ok(Some(relation).filter(|relation| !is_of_another_session(change, relation)))
 }
 
 pub(super) fn owns_database(change: &SchemaChange<'_>) -> bool {

@@ -9,6 +9,7 @@
 
 mod absent;
 mod alter;
+mod analyze;
 pub mod backfill;
 mod callers;
 mod cascade;
@@ -95,11 +96,12 @@ use crate::{
     optimize,
     parse::{Body, OwnStatement},
     security::audit,
-    shared::{Canceller, Database, cache, placement::tell_soon},
+    shared::{Canceller, Database, analysis, cache, placement::tell_soon},
     types::Row,
 };
 
 pub use self::{
+    analyze::PendingStatistics,
     command::{changes_catalog, tag},
     temporary::begins_with_temporary,
 };
@@ -135,6 +137,7 @@ pub struct ChangeState {
     own_sequences: BTreeSet<TableId>,
     dropped_roles: BTreeSet<RoleId>,
     wishes: placement::ChangedWishes,
+    pub statistics: PendingStatistics,
 }
 
 /// A part of a schema change whose functions must see the catalog as changed.
@@ -155,6 +158,7 @@ impl ChangeState {
             (Some(own), _) => {
                 let mut merged = Snapshot::clone(&base);
                 self.changed.iter().for_each(|oid| merged.take_over(own, *oid));
+                self.statistics.overlay(&mut merged);
                 Arc::new(merged)
             }
         };
@@ -225,6 +229,14 @@ impl ChangeState {
         database.end_sessions_of(&self.dropped_roles);
         if self.wishes.is_any {
             tell_soon(database);
+        }
+        self.statistics.publish(database).await;
+        if let Some(own) = &self.own {
+            let gone = self.changed.iter().filter(|oid| own.home_of(**oid).is_none()).map(|oid| TableId(*oid));
+            let analysed: Vec<TableId> = gone.filter(|id| database.analyses.get(*id).is_some()).collect();
+            if !analysed.is_empty() {
+                analysis::stored::remove_soon(database, analysed);
+            }
         }
     }
 }
@@ -309,7 +321,7 @@ impl<'a> SchemaChange<'a> {
                 if let Some(start) = start {
                     self.txn.release(start);
                 }
-                if !self.state.changed.is_empty() {
+                if !self.state.changed.is_empty() || self.state.statistics.has_analyses() {
                     self.state.own = Some(self.catalog.snapshot);
                 }
                 Ok(Done::Yes(self.rows, tag))
@@ -338,7 +350,9 @@ impl SchemaChange<'_> {
             }
             Body::Own(own) => {
                 match &**own {
-                    OwnStatement::Maintenance { tag, objects } => maintain::maintain(self, tag, objects)?,
+                    OwnStatement::Maintenance { tag, objects, analyzes } => {
+                        Box::pin(maintain::maintain(self, tag, objects, *analyzes)).await?
+                    }
                     OwnStatement::Materialized(statement) => {
                         Box::pin(materialized::materialized_statement(self, statement)).await?
                     }

@@ -34,13 +34,8 @@ impl Maintained {
 
 pub(super) fn read(parser: &mut Parser<'_>, tag: &'static str) -> Result<Read, ParserError> {
     skip(parser, 1);
-    if parser.consume_token(&Token::LParen) {
-        while !matches!(parser.peek_token().token, Token::RParen | Token::EOF) {
-            skip(parser, 1);
-        }
-        parser.expect_token(&Token::RParen)?;
-    }
-    while ["FULL", "FREEZE", "VERBOSE", "ANALYZE", "ANALYSE"].iter().any(|option| word(parser, option)) {}
+    let has_option = options(parser)?;
+    let analyzes = tag == "ANALYZE" || (tag == "VACUUM" && has_option);
     let objects = match tag {
         "REINDEX" => vec![reindexed(parser)?],
         _ if tag == "CHECKPOINT" || parser.peek_token().token == Token::EOF => Vec::new(),
@@ -53,7 +48,27 @@ pub(super) fn read(parser: &mut Parser<'_>, tag: &'static str) -> Result<Read, P
         }
         _ => list(parser, table)?,
     };
-    Ok(Read::Own(OwnStatement::Maintenance { tag, objects }))
+    Ok(Read::Own(OwnStatement::Maintenance { tag, objects, analyzes }))
+}
+
+/// Reads the options, in parentheses or not. Returns true if ANALYZE is on.
+fn options(parser: &mut Parser<'_>) -> Result<bool, ParserError> {
+    let mut analyzes = false;
+    if parser.consume_token(&Token::LParen) {
+        while !matches!(parser.peek_token().token, Token::RParen | Token::EOF) {
+            if word(parser, "ANALYZE") || word(parser, "ANALYSE") {
+                let value = parser.peek_token().token.to_string().to_ascii_lowercase();
+                analyzes = !matches!(value.trim_matches('\''), "false" | "off" | "0");
+            } else {
+                skip(parser, 1);
+            }
+        }
+        parser.expect_token(&Token::RParen)?;
+    }
+    while let Some(option) = ["FULL", "FREEZE", "VERBOSE", "ANALYZE", "ANALYSE"].iter().find(|it| word(parser, it)) {
+        analyzes |= option.starts_with("ANALY");
+    }
+    Ok(analyzes)
 }
 
 fn table(parser: &mut Parser<'_>) -> Result<Maintained, ParserError> {

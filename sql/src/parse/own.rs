@@ -31,10 +31,12 @@ use super::{
 /// A statement with a tree of our own.
 #[derive(Clone, Debug)]
 pub enum OwnStatement {
-    /// VACUUM, ANALYZE, REINDEX, CLUSTER, CHECKPOINT: there is nothing to do, but the tables must exist.
+    /// VACUUM, ANALYZE, REINDEX, CLUSTER, CHECKPOINT: there is nothing to do but to analyse, and the tables must exist.
     Maintenance {
         tag: &'static str,
         objects: Vec<Maintained>,
+        /// ANALYZE, or VACUUM with that option.
+        analyzes: bool,
     },
     Materialized(MaterializedStatement),
     DropAbsent(DropAbsent),

@@ -6,11 +6,11 @@ use std::{
 };
 
 use super::{job::adopt_jobs, temporary::drop_orphans};
-use crate::shared::{Database, garbage::collect, placement::keep_telling};
+use crate::shared::{Database, analysis::automatic, garbage::collect, placement::keep_telling};
 
 impl Database {
     /// Starts the work that each gateway does in the background: clearing dropped key spaces, dropping old versions, the indexes and
-    /// continuous backups that another gateway has left, and telling storage where tables are to lie.
+    /// continuous backups that another gateway has left, telling storage where tables are to lie, and the statistics of tables.
     pub fn start_background(self: &Arc<Database>) {
         let task = adopt_jobs(Arc::downgrade(self));
         self.client.runtime.spawn(Box::pin(task));
@@ -18,6 +18,12 @@ impl Database {
         if let Some(interval) = self.options.garbage_interval {
             let task = sweep(Arc::downgrade(self), interval);
             self.client.runtime.spawn(Box::pin(task));
+        }
+        if let Some(interval) = self.options.statistics_interval {
+            self.client.runtime.spawn(Box::pin(automatic::keep_refreshing(Arc::downgrade(self), interval)));
+        }
+        if let Some(interval) = self.options.analyze_interval {
+            self.client.runtime.spawn(Box::pin(automatic::keep_analyzing(Arc::downgrade(self), interval)));
         }
     }
 }

@@ -173,12 +173,14 @@ pub(super) async fn finish_copy(session: &mut Session, portal: &mut Portal, endi
     let Run::CopyIn(copy, foresight) = std::mem::replace(&mut portal.run, Run::Done) else { return Err(not_copying()) };
     let limits = session.limits();
     session.state.must_be_in(copy.serial)?;
+    let (table, database) = (copy.relation.id, Arc::clone(&session.database));
     let rows = {
-        let mut lent = Lent::new(session, &[copy.relation.id.0], copy.view.clone())?;
+        let mut lent = Lent::new(session, &[table.0], copy.view.clone())?;
         lent.foresight = Some(foresight);
         let (txn, mut host) = lent.parts();
         limits.guard(pin!(copy.finish(txn, &mut host, &limits.canceller))).await?
     };
+    session.transaction().ok_or_else(failed_block)?.changes.statistics.add_changed_rows(&database, table, rows);
     if ending == Ending::Commit && matches!(session.state, State::Implicit(_)) {
         session.commit_implicit().await?;
     }

@@ -1,6 +1,6 @@
 //! Runs one portal: implicit transactions, batches of rows, the end. What meets a conflict is repeated (`repeat`).
 
-use std::{pin::pin, sync::Arc};
+use std::{cell::RefCell, pin::pin, sync::Arc};
 
 use sqlparser::ast;
 use txn::{Isolation, Stamp, Txn};
@@ -30,10 +30,12 @@ use super::{
     utility::{self, Class, session_statement},
 };
 use crate::{
+    ddl::PendingStatistics,
     error::{Notice, Result, SqlError, SqlState},
     exec::{self, routine::Routines},
     parse::{Body, OwnStatement},
-    plan::Writing,
+    plan::{self, Plan, Writing},
+    shared::Database,
     types::{DataType, Row, Value, row_bytes, to_text},
 };
 
@@ -364,6 +366,9 @@ pub(super) async fn advance_plan(session: &mut Session, portal: &mut Portal, max
     let database = Arc::clone(&session.database);
     if let Some(transaction) = session.transaction() {
         transaction.account_writes(&database)?;
+        if ended && database.options.analyze_interval.is_some() && !transaction.txn.is_read_only() {
+            count_changed_rows(&mut transaction.changes.statistics, &database, running);
+        }
     }
     running.portion.rows += rows.len();
     // Where there are rows, those count that this call has brought.
@@ -387,6 +392,27 @@ pub(super) async fn advance_plan(session: &mut Session, portal: &mut Portal, max
         }
         None => Ok(Advance::Step(Step::Rows(rows))),
     }
+}
+
+/// Notes what a plan has changed, for automatic analyses. How many rows a change within `WITH` had is not known here: as many as the
+/// statement, by a guess.
+fn count_changed_rows(pending: &mut PendingStatistics, database: &Database, running: &Running) {
+    let rows = running.cursor.affected();
+    let query = match &*running.planned.statement {
+        plan::Statement::Query(query) => query,
+        plan::Statement::Change(change) => {
+            pending.add_changed_rows(database, change.target().relation.id, rows);
+            change.source()
+        }
+        plan::Statement::Explain { .. } => return,
+    };
+    let pending = RefCell::new(pending);
+    query.any(&|node| {
+        if let Plan::Change(change) = node {
+            pending.borrow_mut().add_changed_rows(database, change.target().relation.id, rows.max(1));
+        }
+        false
+    });
 }
 
 /// A portal of a transaction that was begun anew goes on where it is now.

@@ -234,9 +234,10 @@ impl Transaction {
         if self.past.is_none() {
             database.review_sessions(&snapshot);
         }
-        let snapshot = self.changes.overlay(database.catalog.seen_from(&snapshot, home)?);
+        let plain = database.catalog.seen_from(&snapshot, home)?;
+        let snapshot = self.changes.overlay(database.analyses.attach(Arc::clone(&plain)));
         let snapshot = match &self.past {
-            Some(present) if !Arc::ptr_eq(present, &snapshot) => Arc::new(snapshot.with_rights_of(present)),
+            Some(present) if !Arc::ptr_eq(present, &plain) => Arc::new(snapshot.with_rights_of(present)),
             _ => snapshot,
         };
         // Loading may have moved the transaction: the catalog is then true for the later stamp.

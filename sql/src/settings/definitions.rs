@@ -74,7 +74,7 @@ pub const DEFINITIONS: &[Definition] = &[
     define("data_directory_mode", Kind::ReadOnly, "0700", "Shows that only their owner may read the files of a node."),
     define("DateStyle", Kind::DateStyle, "ISO, MDY", "Sets the display format for date and time values."),
     define("deadlock_timeout", Kind::Millis(1, INT_MAX), "1000", "Sets the time to wait on a lock before checking for deadlock."),
-    define("default_statistics_target", Kind::Int(1, 10000), "100", HINT),
+    define("default_statistics_target", Kind::Int(1, 10000), "100", "Sets how many common values and histogram buckets ANALYZE keeps of a column."),
     define("default_table_access_method", Kind::Enum(&["heap"]), "heap", "Sets the default table access method for new tables."),
     define("default_tablespace", Kind::Enum(&["", "pg_default"]), "", "Sets the default tablespace to create tables and indexes in."),
     define("default_text_search_config", Kind::Enum(&["pg_catalog.english", "pg_catalog.simple", "english", "simple"]), "pg_catalog.english", "Sets default text search configuration."),

@@ -16,6 +16,7 @@ use txn::{LockMode, Txn, TxnClient, WaitPolicy};
 
 use super::{
     activity::Activity,
+    analysis::cache::AnalysisCache,
     archive::{BackupOptions, Transfers},
     cache::CatalogCache,
     conflict_statistics::ConflictStatistics,
@@ -62,6 +63,10 @@ pub struct Options {
     pub adopt_interval: Duration,
     /// How often each gateway looks for garbage. `None`: never.
     pub garbage_interval: Option<Duration>,
+    /// How often each gateway looks for statistics of tables that others have stored. `None`: never.
+    pub statistics_interval: Option<Duration>,
+    /// How often each gateway looks for tables that have changed enough to be analysed. `None`: never.
+    pub analyze_interval: Option<Duration>,
     /// Attempts of a request that meets serialization failures or deadlocks.
     pub attempts_max: u32,
     /// How long it may take to run a block again for one request.
@@ -110,6 +115,8 @@ impl Default for Options {
             retention_max: Duration::from_secs(24 * 3600),
             adopt_interval: Duration::from_secs(10),
             garbage_interval: Some(Duration::from_secs(300)),
+            statistics_interval: None,
+            analyze_interval: None,
             attempts_max: 12,
             repeat_time_max: Duration::from_secs(10),
             index_rows_at_once: 1000,
@@ -133,6 +140,7 @@ pub struct Database {
     pub(crate) memory: Arc<MemoryPool>,
     pub(crate) temp_files: Arc<FileBudget>,
     pub(crate) catalog: CatalogCache,
+    pub(crate) analyses: AnalysisCache,
     pub(crate) sequences: Arc<SequenceCache>,
     pub(crate) listeners: Arc<Listeners>,
     refusals: Arc<Backlog>,
@@ -153,6 +161,7 @@ impl Database {
     pub fn new(client: TxnClient, options: Options) -> Arc<Database> {
         Arc::new(Database {
             catalog: CatalogCache::new(client.clone()),
+            analyses: AnalysisCache::default(),
             sequences: Arc::new(SequenceCache::new(client.clone())),
             listeners: Listeners::new(client.clone()),
             statistics: Statistics::default(),

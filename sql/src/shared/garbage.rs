@@ -11,7 +11,7 @@ use base::{IndexId, Span, TableId, Timestamp};
 use bytes::Bytes;
 use txn::{LockMode, Settled, Txn, TxnClient, WaitPolicy};
 
-use super::{Database, cache::CHANGES_KEPT_MILLIS, holds, notification};
+use super::{Database, analysis::stored::remove_orphans, cache::CHANGES_KEPT_MILLIS, holds, notification};
 use crate::{
     catalog::store::{self, Garbage},
     error::{Result, SqlError},
@@ -35,7 +35,8 @@ pub async fn collect(database: &Database) -> Result<()> {
     clear_spaces(client, &settled, now).await?;
     client.drop_versions(&settled).await?;
     forget_changes(client, now).await?;
-    notification::forget(client, now.millis()).await
+    notification::forget(client, now.millis()).await?;
+    remove_orphans(database).await
 }
 
 /// Removes lists of changes that no gateway reads any more.

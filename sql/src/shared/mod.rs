@@ -3,6 +3,7 @@
 
 pub(crate) mod activity;
 pub(crate) mod advisory;
+pub(crate) mod analysis;
 pub(crate) mod archive;
 pub(crate) mod cache;
 pub(crate) mod conflict_statistics;

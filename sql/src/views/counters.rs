@@ -1,7 +1,7 @@
 //! The views of PostgreSQL's statistics. Nothing is counted, so they are as there with `track_counts = off`: each object has its
-//! row, and all counters are 0.
+//! row, and all counters are 0, except those of analyses.
 
-use super::{Output, SystemViews, flag, int4, int8, objects::shown_indexes, oid, text};
+use super::{Output, SystemViews, flag, int4, int8, objects::shown_indexes, oid, statistics::table_activity, text};
 use crate::{
     catalog::{Relation, RelationKind, Snapshot},
     types::{DataType, Value},
@@ -21,10 +21,10 @@ pub(super) fn list(views: &SystemViews, name: &str, output: &mut Output<'_>) {
     }
 }
 
-fn uncounted<const N: usize>(output: &mut Output<'_>, names: [(&'static str, Value); N]) {
+fn uncounted(output: &mut Output<'_>, names: impl IntoIterator<Item = (&'static str, Value)>) {
     output.row(names);
     let Some(row) = output.rows.last_mut() else { return };
-    for (value, column) in row.iter_mut().zip(output.columns) {
+    for (value, column) in row.iter_mut().zip(output.columns).filter(|(value, _)| value.is_null()) {
         match column.ty {
             DataType::INT8 => *value = int8(0),
             DataType::FLOAT8 => *value = Value::Float8(0.0),
@@ -40,14 +40,13 @@ fn of_relations(snapshot: &Snapshot, of_sequences: bool, output: &mut Output<'_>
         _ => false,
     };
     for relation in snapshot.relations().filter(|relation| is_meant(relation)) {
-        uncounted(
-            output,
-            [
-                ("relid", oid(relation.id.0)),
-                ("schemaname", text(relation.schema.as_str())),
-                ("relname", text(relation.name.as_str())),
-            ],
-        );
+        let names = [
+            ("relid", oid(relation.id.0)),
+            ("schemaname", text(relation.schema.as_str())),
+            ("relname", text(relation.name.as_str())),
+        ];
+        let analyses = if output.has("last_analyze") { table_activity(snapshot, relation) } else { Vec::new() };
+        uncounted(output, names.into_iter().chain(analyses));
     }
 }
 

@@ -34,6 +34,7 @@ mod routines;
 mod security;
 pub(crate) mod session_objects;
 mod standard;
+mod statistics;
 mod support;
 mod text_search;
 mod type_functions;
@@ -229,6 +230,7 @@ impl SystemRows for SystemViews {
             (LOCUS, "audit") => self.locus_audit(&mut output, txn).await?,
             (LOCUS, "verify_audit") => self.verify_audit(&mut output, txn).await?,
             (PG_CATALOG, "pg_replication_slots") => replication::pg_replication_slots(self, &mut output, txn).await?,
+            (PG_CATALOG, "pg_stats") => statistics::pg_stats(self, &mut output, eval.format()),
             (PG_CATALOG, "pg_sequences") => self.pg_sequences(&mut output, txn).await?,
             (PG_CATALOG, "pg_timezone_names") => zones::list_names(&mut output, eval.transaction_micros),
             (PG_CATALOG, "pg_timezone_abbrevs") => zones::list_abbreviations(&mut output),

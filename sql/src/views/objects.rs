@@ -95,6 +95,7 @@ impl SystemViews {
             });
             row.extend(relation.materialized().map(|view| ("relispopulated", flag(view.is_populated))));
             row.push(("relacl", self.acl(relation.acl.as_ref())));
+            row.extend(super::statistics::class_size(&self.catalog.snapshot, &relation));
             row.extend(self.persistence(&relation));
             row.extend(
                 table.and_then(|table| table.details.replica_identity).map(|(kind, _)| ("relreplident", letter(kind))),

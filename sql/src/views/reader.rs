@@ -63,7 +63,13 @@ impl Reader<'_> {
         }
     }
 
-    /// The same for one column.
+    /// Whether the reader may see the values of a column.
+    pub fn may_select(&self, relation: &Relation, column: ColumnId) -> bool {
+        let of_column = access::column_held(self.snapshot, relation, column, self.role);
+        (access::held(self.snapshot, relation, self.role) | of_column).contains(Privileges::SELECT)
+    }
+
+    /// As [`Reader::may_use`], for one column.
     pub fn may_use_column(&self, relation: &Relation, column: ColumnId) -> bool {
         let of_column = access::column_held(self.snapshot, relation, column, self.role);
         let held = access::held(self.snapshot, relation, self.role) | of_column;

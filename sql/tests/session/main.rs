@@ -9,6 +9,7 @@
 //! inherits nothing. A text that waits for another session prints `waits`; its own
 //! output comes below the command that sets it free. `archive …` does things to the files of backups (`archive.rs`); `another` goes on in a new cluster with these files.
 //! `a: changes SLOT PUBLICATION [N]` reads a replication slot up to now, or so many messages. `background` has gateway 1 look for jobs that nobody is at. `g2: history` has that gateway save its history of statements.
+//! The scripts in `statistics` have gateways that analyse tables by themselves; `restart` replaces the second, `records` counts what is stored.
 
 mod archive;
 mod changes;
@@ -23,6 +24,11 @@ use test_each_file::test_each_path;
 test_each_path! { in "./sql/tests/scripts/session" as session => test }
 test_each_path! { in "./sql/tests/scripts/schema" as schema => test }
 test_each_path! { in "./sql/tests/scripts/backup" as backup => test_blurred }
+test_each_path! { in "./sql/tests/scripts/statistics" as statistics => test_analyzing }
+
+fn test_analyzing(path: &std::path::Path) {
+    goldenscript::run(&mut Script { world: world::World::analyzing(), finish: str::to_owned }, path).expect("script");
+}
 
 fn test(path: &std::path::Path) {
     goldenscript::run(&mut Script { world: world::World::new(), finish: str::to_owned }, path).expect("script");
@@ -68,6 +74,8 @@ impl Runner for Script {
             "background" => self.world.background(),
             "another" => self.world.another_cluster(),
             "history" => self.world.save_history(&session),
+            "restart" => self.world.restart(),
+            "records" => self.world.statistics_records(),
             "garbage" => self.world.garbage(),
             sql => self.world.run(&session, sql.to_owned(), &context.tags),
         };

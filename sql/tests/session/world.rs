@@ -10,7 +10,7 @@ use base::Runtime;
 use parking_lot::Mutex;
 use sql::{
     Database, Row, Session, SqlError, Value,
-    catalog::{DatabaseInfo, role::BOOTSTRAP_OID},
+    catalog::{DatabaseInfo, records::Records, role::BOOTSTRAP_OID, store},
     plan::OutputColumn,
     pushdown::Compiler,
     session::{ClientInfo, Ending, Notice, Options, Portal, Startup, Step, TransactionStatus, replication::Lsn},
@@ -38,8 +38,41 @@ type Slot = Arc<Mutex<Option<(Session, String, Option<Portal>)>>>;
 /// A text that has not ended after so long waits for somebody. Deadlocks are found much sooner.
 const PATIENCE: Duration = Duration::from_secs(3);
 
+fn analyzing() -> Options {
+    let (statistics_interval, analyze_interval) = (Some(Duration::from_secs(2)), Some(Duration::from_secs(10)));
+    Options { statistics_interval, analyze_interval, garbage_interval: None, ..Options::default() }
+}
+
 impl World {
     pub fn new() -> World {
+        World::with(Options::default())
+    }
+
+    /// Returns a world whose gateways read each other's statistics and analyse tables by themselves.
+    pub fn analyzing() -> World {
+        let world = World::with(analyzing());
+        world.gateways.iter().for_each(Database::start_background);
+        world
+    }
+
+    /// Replaces the second gateway of such a world by one that knows nothing.
+    pub fn restart(&mut self) -> String {
+        let (_, client) = self.inner.gateway(txn::Options::default());
+        self.sessions.retain(|name, _| !name.starts_with("g2"));
+        self.gateways[1] = Database::new(client, analyzing());
+        self.gateways[1].start_background();
+        String::new()
+    }
+
+    /// Counts the records about the statistics of single tables.
+    pub fn statistics_records(&mut self) -> String {
+        let (_, client) = self.inner.gateway(txn::Options::default());
+        let span = base::Span::new(Records::<u32>::new(41).span().start, Records::<u32>::new(43).span().end);
+        let records = self.inner.block_on(async move { store::scan(&mut client.begin(), span).await });
+        format!("{} records\n", records.expect("records").len())
+    }
+
+    fn with(options: Options) -> World {
         let leaders = txn::server::Options::default();
         let factory = txn::server::evaluate_factory(Arc::new(Compiler), leaders.clone());
         let mut inner = txn::testing::World::new(1, factory);
@@ -50,7 +83,7 @@ impl World {
             retention_max: Duration::from_secs(3000),
             garbage_interval: None,
             backup: archives.options(),
-            ..Options::default()
+            ..options
         };
         let gateways: Vec<Arc<Database>> = (0..2)
             .map(|number| {
