@@ -5,7 +5,7 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-use base::TableId;
+use base::{TableId, Timestamp};
 use bytes::Bytes;
 use rpds::RedBlackTreeMapSync;
 use serde::{Deserialize, Serialize};
@@ -53,6 +53,8 @@ pub struct GroupStatistics {
 pub struct AnalysisSummary {
     /// Grows with each analysis that is stored, of whatever table; 0 before that.
     pub number: u64,
+    /// It has seen all commits up to this timestamp.
+    pub read_at: Timestamp,
     pub rows: u64,
     /// Of the keys and values of all rows.
     pub bytes: u64,

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use base::TableId;
+use base::{TableId, Timestamp};
 
 use super::SchemaChange;
 use crate::{
@@ -10,7 +10,7 @@ use crate::{
     error::Result,
     shared::{
         Database,
-        analysis::{self, Request, TARGET_DEFAULT, stored},
+        analysis::{self, Request, TARGET_DEFAULT, cache::ChangedRows, stored},
     },
 };
 
@@ -43,14 +43,14 @@ impl PendingStatistics {
     }
 
     /// Hands everything over after the commit, which a failure here cannot undo.
-    pub(super) async fn publish(&self, database: &Database) {
+    pub(super) async fn publish(&self, database: &Database, commit_ts: Timestamp) {
         if let Some(analyses) = &self.analyses
             && let Err(error) = Box::pin(stored::save_committed(database, analyses)).await
         {
             tracing::warn!(%error, "the statistics that ANALYZE has found could not be stored");
         }
-        if !self.changed_rows.is_empty() {
-            database.analyses.add_changed_rows(self.changed_rows.iter().map(|(table, rows)| (*table, *rows)));
+        for (table, rows) in &self.changed_rows {
+            database.analyses.add_changed_rows(*table, ChangedRows { rows: *rows, last: commit_ts });
         }
     }
 }

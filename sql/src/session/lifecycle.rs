@@ -107,7 +107,7 @@ impl Session {
                 if let Some(job) = transaction.changes.entered.clone() {
                     self.job = Later::Entered(job);
                 }
-                transaction.changes.after_commit(&self.database).await;
+                transaction.changes.after_commit(&self.database, commit.commit_ts).await;
                 if transaction.signals.mark() > 0 {
                     Box::pin(self.channels.apply(&transaction.signals, &self.database)).await;
                 }

@@ -9,12 +9,14 @@ use std::{
     time::Duration,
 };
 
-use base::{IndexId, TableId};
+use base::{IndexId, TableId, Timestamp};
 use serde::{Deserialize, Serialize};
 use txn::Isolation;
 
 use super::{
-    Request, TARGET_DEFAULT, analyze, scan_in_passing,
+    Request, TARGET_DEFAULT, analyze,
+    cache::ChangedRows,
+    scan_in_passing,
     stored::{self, ANALYSIS_BACKLOGS, Origin},
 };
 use crate::{
@@ -43,7 +45,7 @@ const ROUND_TIME_MAX: Duration = Duration::from_secs(10);
 /// What has happened to a table since its last analysis, as far as gateways have reported it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct AnalysisBacklog {
-    changed_rows: u64,
+    changed: ChangedRows,
     /// By the oracle's clock. Until then somebody is at work, or the table rests.
     not_before_millis: u64,
 }
@@ -115,9 +117,11 @@ impl Rounds {
         turns.rotate_left(passed);
         for id in turns {
             let threshold = threshold(tables[&id], current(database, id, tables[&id]).as_deref());
-            if counted.get(&id).is_some_and(|rows| *rows > threshold / REPORT_PARTS) || self.waiting.contains(&id) {
+            if counted.get(&id).is_some_and(|changed| changed.rows > threshold / REPORT_PARTS)
+                || self.waiting.contains(&id)
+            {
                 self.last = Some(id);
-                if let Err(error) = self.take_turn(database, id, threshold).await {
+                if let Err(error) = self.take_turn(database, id, tables[&id]).await {
                     tracing::debug!(%error, table = id.0, "analysing a table: trying again later");
                 }
             }
@@ -142,29 +146,33 @@ impl Rounds {
             let page = scan_in_passing(&mut txn, index_span(*id, table.primary().id), enough).await?;
             txn.rollback().await;
             if page.rows.len() as u64 >= enough || page.resume.is_some() {
-                database.analyses.add_changed_rows([(*id, enough)]);
+                // Any analysis that comes first is good enough.
+                database.analyses.add_changed_rows(*id, ChangedRows { rows: enough, last: Timestamp::ZERO });
             }
         }
         Ok(())
     }
 
     /// Reports this gateway's count of a table, and analyses the table if it is due and free.
-    async fn take_turn(&mut self, database: &Database, id: TableId, threshold: u64) -> Result<()> {
+    async fn take_turn(&mut self, database: &Database, id: TableId, table: &Table) -> Result<()> {
         let (key, runtime) = (ANALYSIS_BACKLOGS.key(&id.0), &database.client.runtime);
         let previous = database.analyses.get(id);
-        let counted = database.analyses.take_changed_rows(id);
+        let current = previous.clone().filter(|analysis| analysis.describes(table));
+        let threshold = threshold(table, current.as_deref());
+        let counted = database.analyses.take_changed_rows(id).unseen_by(current.as_deref());
         self.waiting.insert(id);
         let report = records::update(database, key.clone(), |backlog: &mut Option<AnalysisBacklog>, now| {
             let backlog = backlog.get_or_insert_default();
-            backlog.changed_rows = backlog.changed_rows.saturating_add(counted);
-            let is_claimed = backlog.changed_rows > threshold && backlog.not_before_millis <= now.millis();
+            backlog.changed = backlog.changed.unseen_by(current.as_deref());
+            backlog.changed.add(counted);
+            let is_claimed = backlog.changed.rows > threshold && backlog.not_before_millis <= now.millis();
             if is_claimed {
                 backlog.not_before_millis = now.millis() + CLAIM_MILLIS;
             }
-            Ok((backlog.changed_rows, is_claimed))
+            Ok((backlog.changed.rows, is_claimed))
         });
         let (changed_rows, is_claimed) =
-            report.await.inspect_err(|_| database.analyses.add_changed_rows([(id, counted)]))?;
+            report.await.inspect_err(|_| database.analyses.add_changed_rows(id, counted))?;
         if is_claimed {
             let began = runtime.now();
             let outcome = analyze_and_save(database, id, previous).await;
@@ -172,7 +180,7 @@ impl Rounds {
             let seen_rows = if outcome.is_ok() { changed_rows } else { 0 };
             let release = records::update(database, key, |backlog: &mut Option<AnalysisBacklog>, now| {
                 if let Some(backlog) = backlog {
-                    backlog.changed_rows = backlog.changed_rows.saturating_sub(seen_rows);
+                    backlog.changed.rows = backlog.changed.rows.saturating_sub(seen_rows);
                     backlog.not_before_millis = now.millis() + rest_millis;
                 }
                 Ok(())

@@ -5,8 +5,9 @@ use std::{
     sync::{Arc, Weak},
 };
 
-use base::TableId;
+use base::{TableId, Timestamp};
 use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
 
 use crate::catalog::{
     Snapshot,
@@ -17,7 +18,30 @@ use crate::catalog::{
 pub(crate) struct AnalysisCache {
     known: Mutex<Known>,
     /// Rows that commits at this gateway have changed, and that the cluster has not been told of.
-    changed_rows: Mutex<BTreeMap<TableId, u64>>,
+    changed_rows: Mutex<BTreeMap<TableId, ChangedRows>>,
+}
+
+/// Rows of a table that were inserted, updated or deleted.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ChangedRows {
+    pub rows: u64,
+    /// The latest commit among them.
+    pub last: Timestamp,
+}
+
+impl ChangedRows {
+    pub(super) fn add(&mut self, other: ChangedRows) {
+        self.rows = self.rows.saturating_add(other.rows);
+        self.last = self.last.max(other.last);
+    }
+
+    /// Returns none if the analysis has seen them all, and otherwise all.
+    pub(super) fn unseen_by(self, analysis: Option<&Analysis>) -> ChangedRows {
+        match analysis {
+            Some(analysis) if self.last <= analysis.summary.read_at => ChangedRows::default(),
+            _ => self,
+        }
+    }
 }
 
 #[derive(Default)]
@@ -81,20 +105,16 @@ impl AnalysisCache {
         known.complete_up_to = known.complete_up_to.max(number);
     }
 
-    /// Counts rows that were inserted, updated or deleted.
-    pub fn add_changed_rows(&self, counts: impl IntoIterator<Item = (TableId, u64)>) {
-        let mut changed = self.changed_rows.lock();
-        for (table, rows) in counts {
-            *changed.entry(table).or_default() += rows;
-        }
+    pub fn add_changed_rows(&self, table: TableId, changed: ChangedRows) {
+        self.changed_rows.lock().entry(table).or_default().add(changed);
     }
 
     /// Returns the count of a table, which begins anew.
-    pub(super) fn take_changed_rows(&self, table: TableId) -> u64 {
-        self.changed_rows.lock().remove(&table).unwrap_or(0)
+    pub(super) fn take_changed_rows(&self, table: TableId) -> ChangedRows {
+        self.changed_rows.lock().remove(&table).unwrap_or_default()
     }
 
-    pub(super) fn changed_rows(&self) -> BTreeMap<TableId, u64> {
+    pub(super) fn changed_rows(&self) -> BTreeMap<TableId, ChangedRows> {
         self.changed_rows.lock().clone()
     }
 }

@@ -76,6 +76,7 @@ pub(crate) async fn analyze(database: &Database, txn: &mut Txn, request: &Reques
     }
     let summary = AnalysisSummary {
         number: 0,
+        read_at: txn.stamp().await?.timestamp,
         rows: sample.table_rows,
         bytes: sample.table_bytes,
         truncations: table.details.truncations,

@@ -140,11 +140,17 @@ pub(crate) fn remove_soon(database: &Arc<Database>, tables: Vec<TableId>) {
     }));
 }
 
-/// Removes the records that dropped tables have left. Asks nothing of the cluster if this gateway knows of none.
+/// Removes the records that dropped tables have left. Asks nothing of the cluster if this gateway has no dealings with any.
 pub(crate) async fn remove_orphans(database: &Database) -> Result<()> {
     let Some(catalog) = database.catalog.latest() else { return Ok(()) };
-    let known = database.analyses.all();
-    let suspects: Vec<TableId> = known.keys().copied().filter(|table| catalog.home_of(table.0).is_none()).collect();
+    let mut tables: BTreeSet<TableId> = database.analyses.all().keys().copied().collect();
+    if database.options.analyze_interval.is_some() {
+        let mut txn = database.client.begin();
+        let backlogs = store::scan(&mut txn, ANALYSIS_BACKLOGS.span()).await?;
+        txn.rollback().await;
+        tables.extend(backlogs.iter().filter_map(|(key, _)| ANALYSIS_BACKLOGS.parse(key)).map(TableId));
+    }
+    let suspects: Vec<TableId> = tables.into_iter().filter(|table| catalog.home_of(table.0).is_none()).collect();
     remove(database, &suspects).await
 }
 
