@@ -9,12 +9,14 @@
 
 mod absent;
 mod alter;
+mod analyze;
 pub mod backfill;
 mod callers;
 mod cascade;
 mod column;
 mod command;
 mod comment;
+mod commit;
 mod composite;
 mod constraint;
 mod copy;
@@ -94,12 +96,12 @@ use crate::{
     names::always_quoted,
     optimize,
     parse::{Body, OwnStatement},
-    security::audit,
-    shared::{Canceller, Database, cache, placement::tell_soon},
+    shared::{Canceller, Database, cache},
     types::Row,
 };
 
 pub use self::{
+    analyze::PendingStatistics,
     command::{changes_catalog, tag},
     temporary::begins_with_temporary,
 };
@@ -135,6 +137,7 @@ pub struct ChangeState {
     own_sequences: BTreeSet<TableId>,
     dropped_roles: BTreeSet<RoleId>,
     wishes: placement::ChangedWishes,
+    pub statistics: PendingStatistics,
 }
 
 /// A part of a schema change whose functions must see the catalog as changed.
@@ -155,6 +158,7 @@ impl ChangeState {
             (Some(own), _) => {
                 let mut merged = Snapshot::clone(&base);
                 self.changed.iter().for_each(|oid| merged.take_over(own, *oid));
+                self.statistics.overlay(&mut merged);
                 Arc::new(merged)
             }
         };
@@ -199,33 +203,6 @@ impl ChangeState {
 
     pub fn return_to(&mut self, mark: &ChangeState) {
         *self = mark.clone();
-    }
-
-    /// What must precede the commit.
-    pub async fn announce(&self, txn: &mut Txn) -> Result<()> {
-        for record in &self.audit {
-            audit::append(txn, record.clone()).await?;
-        }
-        if !self.changed.is_empty() || !self.own_sequences.is_empty() {
-            store::open_fence(txn, &self.changed).await?;
-        }
-        Ok(())
-    }
-
-    /// Whether there is anything to announce.
-    pub fn is_empty(&self) -> bool {
-        self.changed.is_empty() && self.own_sequences.is_empty() && self.audit.is_empty()
-    }
-
-    /// What follows once the transaction has committed.
-    pub async fn after_commit(&self, database: &Arc<Database>) {
-        for sequence in &self.own_sequences {
-            database.sequences.forget(*sequence).await;
-        }
-        database.end_sessions_of(&self.dropped_roles);
-        if self.wishes.is_any {
-            tell_soon(database);
-        }
     }
 }
 
@@ -309,7 +286,7 @@ impl<'a> SchemaChange<'a> {
                 if let Some(start) = start {
                     self.txn.release(start);
                 }
-                if !self.state.changed.is_empty() {
+                if !self.state.changed.is_empty() || self.state.statistics.has_analyses() {
                     self.state.own = Some(self.catalog.snapshot);
                 }
                 Ok(Done::Yes(self.rows, tag))
@@ -338,7 +315,9 @@ impl SchemaChange<'_> {
             }
             Body::Own(own) => {
                 match &**own {
-                    OwnStatement::Maintenance { tag, objects } => maintain::maintain(self, tag, objects)?,
+                    OwnStatement::Maintenance { tag, objects, analyzes } => {
+                        Box::pin(maintain::maintain(self, tag, objects, *analyzes)).await?
+                    }
                     OwnStatement::Materialized(statement) => {
                         Box::pin(materialized::materialized_statement(self, statement)).await?
                     }

@@ -30,7 +30,7 @@ impl<'a> Source<'a> {
     pub(super) fn of(scan: &Scan, slot: usize, filters: &'a mut KeyFilters) -> Option<Source<'a>> {
         let statistics = scan.statistics.as_ref().filter(|statistics| statistics.rows >= TABLE_ROWS_MIN)?;
         let column = *scan.columns.get(slot).filter(|_| scan.limit.is_none())?;
-        let distinct = statistics.of_column(scan.relation.columns().get(column)?)?.distinct;
+        let distinct = statistics.columns.get(&scan.relation.columns().get(column)?.id)?.distinct;
         Some(Source { column, distinct, filters })
     }
 }

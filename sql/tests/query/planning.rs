@@ -29,7 +29,7 @@ struct Dice(Rng);
 
 impl Dice {
     fn below(&mut self, count: usize) -> usize {
-        (self.0.next_u64() % count as u64) as usize
+        self.0.below(count as u64) as usize
     }
 
     fn pick<T: Copy>(&mut self, choices: &[T]) -> T {

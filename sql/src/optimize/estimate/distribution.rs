@@ -19,9 +19,9 @@ pub(in crate::optimize) struct Distribution {
 }
 
 impl Distribution {
-    /// Returns `None` if the column was not there, or had another type, when the table was analysed.
+    /// Returns `None` if the column has not been analysed as it is now.
     pub fn of(table: &Arc<TableStatistics>, column: &Column) -> Option<Distribution> {
-        table.of_column(column).map(|_| Distribution { table: Arc::clone(table), id: column.id })
+        table.columns.contains_key(&column.id).then(|| Distribution { table: Arc::clone(table), id: column.id })
     }
 
     fn statistics(&self) -> &ColumnStatistics {
