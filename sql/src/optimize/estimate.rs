@@ -53,7 +53,7 @@ pub(crate) fn rows(plan: &Plan) -> f64 {
 /// As [`rows`], unless that is a mere guess.
 pub(crate) fn informed_rows(plan: &Plan) -> Option<f64> {
     let estimate = of(plan);
-    estimate.is_informed.then_some(estimate.rows)
+    estimate.is_informed.then_some(estimate.rows.round())
 }
 
 pub(super) fn of(plan: &Plan) -> Estimate {
