@@ -7,7 +7,7 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use crate::types::Value;
+use crate::types::{Value, compare::split_mix};
 
 /// 256 KiB: a filter is sent with the request for each page.
 const WORDS_MAX: usize = 32 << 10;
@@ -81,21 +81,13 @@ fn place(fingerprint: u64, words: usize) -> (usize, u64) {
 fn fingerprint(value: &Value) -> Option<u64> {
     let of_bytes = |bytes: &[u8]| {
         let word = |chunk: &[u8]| chunk.iter().fold(0, |word, byte| word << 8 | u64::from(*byte));
-        bytes.chunks(8).fold(bytes.len() as u64, |state, chunk| mixed(state ^ word(chunk)))
+        bytes.chunks(8).fold(bytes.len() as u64, |state, chunk| split_mix(state ^ word(chunk)))
     };
     match value {
         Value::Text(text) => Some(of_bytes(text.as_bytes())),
         Value::Uuid(bytes) => Some(of_bytes(bytes)),
-        other => other.as_integer().map(|integer| mixed(integer as u64)),
+        other => other.as_integer().map(|integer| split_mix(integer as u64)),
     }
-}
-
-/// The last step of SplitMix64.
-fn mixed(word: u64) -> u64 {
-    let word = word.wrapping_add(0x9e37_79b9_7f4a_7c15);
-    let word = (word ^ word >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    let word = (word ^ word >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
-    word ^ word >> 31
 }
 
 #[cfg(test)]
@@ -129,7 +121,7 @@ mod tests {
     #[test]
     fn fingerprints_stay_as_the_last_release_has_them() {
         assert_eq!(fingerprint(&Value::Int2(0)), Some(0xe220_a839_7b1d_cdaf));
-        assert_eq!(fingerprint(&Value::text("a")), Some(mixed(1 ^ 0x61)));
+        assert_eq!(fingerprint(&Value::text("a")), Some(split_mix(1 ^ 0x61)));
         assert_eq!(place(0x0000_0007_0000_3081, 4), (3, 0b1110));
     }
 }

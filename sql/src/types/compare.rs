@@ -167,3 +167,11 @@ impl Hash for Value {
         }
     }
 }
+
+/// Returns the next output of SplitMix64 in this state: a hash that is the same in every release, and that no two words share.
+pub(crate) fn split_mix(word: u64) -> u64 {
+    let word = word.wrapping_add(0x9e37_79b9_7f4a_7c15);
+    let word = (word ^ word >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+    let word = (word ^ word >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
+    word ^ word >> 31
+}

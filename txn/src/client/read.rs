@@ -9,7 +9,7 @@ use storage::Route;
 
 use crate::{
     client::{
-        Isolation, ScanPage, ScanRequest, Txn, View,
+        Isolation, ScanPage, ScanRequest, Txn, View, ahead,
         overlay::{self, Assembly},
         read_set::ReadSet,
         times::At,
@@ -221,7 +221,11 @@ impl Txn {
             if assembly.size_bytes() + pushed_bytes(&whole.pushed) >= PAGE_BYTES {
                 break;
             }
-            let count = if parallel && !is_dense { WAVE_RANGES } else { 1 };
+            let count = match (parallel, is_dense) {
+                (true, false) => WAVE_RANGES,
+                (true, true) => 1 + ahead::RANGES,
+                (false, _) => 1,
+            };
             let routes = self.nearest_ranges(&rest, request.reverse, count, deadline).await?;
             let scans = routes.into_iter().map(|(route, span)| RangeScan {
                 route,
@@ -235,9 +239,15 @@ impl Txn {
                     pushdown: request.pushdown.clone(),
                 },
             });
-            let answers = self.scan_wave(scans.collect(), read_ts, deadline).await?;
+            let mut scans: Vec<RangeScan> = scans.collect();
+            if is_dense {
+                for RangeScan { route, scan, .. } in scans.drain(scans.len().min(1)..) {
+                    self.ahead.start(&self.client, route, self.scan_command(scan, read_ts), ahead::RANGE_BYTES);
+                }
+            }
+            let answers = self.scan_wave(scans, read_ts, deadline).await?;
             let last_of_first = answers.first().and_then(|(_, pages)| pages.last());
-            is_dense = last_of_first.is_some_and(|(_, page)| page.resume.is_some());
+            is_dense = is_dense && parallel || last_of_first.is_some_and(|(_, page)| page.resume.is_some());
             for (asked, pages) in answers {
                 // After a page that ended early the others are not next any more.
                 if assembly.rest().is_none_or(|rest| !begins(rest, &asked, request.reverse)) {
@@ -303,14 +313,9 @@ impl Txn {
         while let Some(span) = rest.take() {
             outcome.requests += 1;
             let deadline = deadline.max(self.client.deadline());
-            // Also a read of the past is protected: a transaction that began before it may still be about to commit there. Below
-            // a closed timestamp that costs nothing.
-            let anywhere = self.is_answered_anywhere(read_ts);
             let request = |span: &Span| {
                 let is_long = scan.scan.is_long || *span != scan.scan.span;
-                let body = ReadBody::Scan(Scan { span: span.clone(), is_long, ..scan.scan.clone() });
-                let known = self.fates.known_at(read_ts);
-                Command::Read(Read { txn: self.open.id, read_ts, protect: true, anywhere, known, body })
+                self.scan_command(Scan { span: span.clone(), is_long, ..scan.scan.clone() }, read_ts)
             };
             let command = request(&span);
             let answer = match self.ahead.take(&command).await {
@@ -320,7 +325,7 @@ impl Txn {
             match answer {
                 Ok((ReadReply::Rows(page), _)) => {
                     if let Some(next) = page.resume.as_ref().filter(|_| scan.reads_ahead) {
-                        self.ahead.start(&self.client, scan.route.clone(), request(next));
+                        self.ahead.start(&self.client, scan.route.clone(), request(next), 0);
                     }
                     size_bytes += page.rows.iter().map(|(key, value)| key.len() + value.len()).sum::<usize>();
                     // Aggregation may leave as much as there was.
@@ -340,6 +345,13 @@ impl Txn {
             }
         }
         Ok(outcome)
+    }
+
+    /// Also a read of the past is protected: a transaction that began before it may still be about to commit there. Below a closed
+    /// timestamp that costs nothing.
+    fn scan_command(&self, scan: Scan, read_ts: Timestamp) -> Command {
+        let (anywhere, known) = (self.is_answered_anywhere(read_ts), self.fates.known_at(read_ts));
+        Command::Read(Read { txn: self.open.id, read_ts, protect: true, anywhere, known, body: ReadBody::Scan(scan) })
     }
 
     /// The ranges at the near end of a span, each with its piece, at most `count`.

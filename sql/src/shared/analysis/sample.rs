@@ -9,7 +9,7 @@ use super::estimate::width_bytes;
 use crate::{
     encode::IndexLayout,
     error::Result,
-    types::{Row, Value, row_bytes},
+    types::{Row, Value, compare::split_mix, row_bytes},
 };
 
 /// Wider values are only counted, as in PostgreSQL.
@@ -114,8 +114,5 @@ impl SampledRow {
 
 /// SplitMix64. No two positions have the same lot.
 pub(super) fn lot_of(position: u64) -> u64 {
-    let mut bits = position.wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
-    bits = (bits ^ (bits >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    bits = (bits ^ (bits >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-    bits ^ (bits >> 31)
+    split_mix(position.wrapping_mul(0x9e37_79b9_7f4a_7c15))
 }
