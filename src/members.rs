@@ -1,16 +1,17 @@
 //! `locus node ls|drain|decommission|recommission|…`: the members of a running cluster, and its [`version`]. The cluster does the
 //! work; these tools ask for it and watch, so they may be interrupted and run again.
 
+mod obstacle;
 mod version;
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
 use anyhow::{Context, Result, bail};
-use base::{NodeId, Runtime};
+use base::{Monotonic, NodeId, Runtime};
 use clap::{Args, Subcommand};
 use serde::Serialize;
 use storage::{
-    Cluster, MemberChange, MemberState, Members, RangeStatus,
+    Cluster, MemberChange, MemberState, Members, NodeStatus, RangeStatus,
     router::{Router, RouterOptions},
     shell::{TcpClient, TokioRuntime},
 };
@@ -27,6 +28,8 @@ use crate::{
 const PATIENCE: Duration = Duration::from_secs(20);
 /// How long the nodes may take to be reached before they count as silent.
 const CONNECT_PATIENCE: Duration = Duration::from_secs(2);
+/// How long a node must have looked the same before the tool says what it waits for.
+const EXPLAIN_AFTER: Duration = Duration::from_secs(3);
 const LOOK_AGAIN: Duration = Duration::from_millis(250);
 
 #[derive(Subcommand)]
@@ -73,7 +76,7 @@ pub struct Order {
 }
 
 /// A member, and what the leaders of the ranges say that it holds.
-#[derive(PartialEq, Serialize)]
+#[derive(Clone, PartialEq, Serialize)]
 struct Row {
     node_id: u64,
     address: String,
@@ -85,6 +88,9 @@ struct Row {
     locality: Option<String>,
     versions: Option<String>,
     cluster_version: Option<u16>,
+    /// Why an order for this node does not get on.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    waits_because: Option<String>,
 }
 
 pub async fn run(tool: Tool, file: &File, mut stop: StopSignal) -> Result<()> {
@@ -109,7 +115,7 @@ async fn list(session: &Session) -> Result<()> {
     let settled = session.runtime.now() + CONNECT_PATIENCE;
     let rows = loop {
         // Connections are only being made: a node that is not there yet may be there in a moment.
-        let (rows, _) = session.look(&members).await?;
+        let (rows, ..) = session.look(&members).await?;
         if rows.iter().filter(|row| row.is_live).count() == members.current().count()
             || session.runtime.now() >= settled
         {
@@ -145,27 +151,23 @@ async fn list(session: &Session) -> Result<()> {
 async fn change(order: Order, change: fn(NodeId) -> MemberChange, file: &File) -> Result<()> {
     let (node, session) = (NodeId(order.id), Session::open(order.access, file)?);
     let mut members = session.members(Some(change(node))).await?;
-    let (asked, mut last) = (members.state(node), None);
+    let (asked, mut progress) = (members.state(node), Progress::default());
     loop {
-        let (rows, ranges) = session.look(&members).await?;
+        let (rows, nodes, ranges) = session.look(&members).await?;
         let row = rows.into_iter().find(|row| row.node_id == node.0).context("the node is not listed")?;
-        match &row {
-            _ if last.as_ref() == Some(&row) => {}
-            _ if session.json => println!("{}", serde_json::to_string(&row)?),
-            Row { state, replicas, leaders, .. } => {
-                println!("node {} is {state}: {replicas} replicas, {leaders} leaders", node.0)
+        let obstacle = || obstacle::find(node, &members, &nodes, &ranges);
+        match progress.news(row, session.runtime.now(), obstacle) {
+            None => {}
+            Some(row) if session.json => println!("{}", serde_json::to_string(row)?),
+            Some(Row { state, replicas, leaders, waits_because, .. }) => {
+                let why = waits_because.as_ref().map(|why| format!("; it waits, because {why}")).unwrap_or_default();
+                println!("node {} is {state}: {replicas} replicas, {leaders} leaders{why}", node.0)
             }
         }
-        last = Some(row);
-        // The only copy of a range has nobody to hand over to.
-        let may_lead = |range: &RangeStatus| {
-            range.descriptor.voters().count() > 1
-                && range.leader.map_or(range.descriptor.is_held_by(node), |leader| leader == node)
-        };
         let is_done = match members.state(node) {
             Some(MemberState::Decommissioned) => true,
             state if state != asked => bail!("somebody else has changed the state of node {}", node.0),
-            Some(MemberState::Draining) => !ranges.iter().any(may_lead),
+            Some(MemberState::Draining) => !ranges.iter().any(|range| obstacle::must_hand_over(node, range)),
             state => state == Some(MemberState::Active),
         };
         if is_done || order.no_wait {
@@ -173,6 +175,25 @@ async fn change(order: Order, change: fn(NodeId) -> MemberChange, file: &File) -
         }
         session.runtime.sleep(LOOK_AGAIN).await;
         members = session.members(None).await?;
+    }
+}
+
+/// What was last printed of a node.
+#[derive(Default)]
+struct Progress {
+    last: Option<Row>,
+    changed_at: Monotonic,
+}
+
+impl Progress {
+    /// Returns the row if it says something new. One that has stood still for a while gets its `obstacle`.
+    fn news(&mut self, mut row: Row, now: Monotonic, obstacle: impl Fn() -> Option<String>) -> Option<&Row> {
+        if self.last.clone().is_none_or(|last| Row { waits_because: None, ..last } != row) {
+            self.changed_at = now;
+        } else if now.since(self.changed_at) >= EXPLAIN_AFTER {
+            row.waits_because = obstacle();
+        }
+        (self.last.as_ref() != Some(&row)).then(|| &*self.last.insert(row))
     }
 }
 
@@ -209,7 +230,7 @@ impl Session {
         }
     }
 
-    async fn look(&self, members: &Members) -> Result<(Vec<Row>, Vec<RangeStatus>)> {
+    async fn look(&self, members: &Members) -> Result<(Vec<Row>, Vec<NodeStatus>, Vec<RangeStatus>)> {
         let deadline = self.runtime.now() + PATIENCE;
         let (nodes, ranges) = (self.router.nodes(deadline).await?, self.router.ranges(deadline).await?);
         let live = |id: NodeId| nodes.iter().find(|node| node.id == id && node.live && members.contains(id));
@@ -223,7 +244,8 @@ impl Session {
             cluster_version: live(*id).and_then(|node| Some(node.versions?.cluster.active.0)),
             replicas: ranges.iter().filter(|range| range.descriptor.is_held_by(*id)).count(),
             leaders: ranges.iter().filter(|range| range.leader == Some(*id)).count(),
+            waits_because: None,
         });
-        Ok((rows.collect(), ranges))
+        Ok((rows.collect(), nodes, ranges))
     }
 }

@@ -82,6 +82,7 @@ pub async fn run(arguments: StatusArgs, versions: Versions) -> Result<()> {
         }
         (None, None) => Source::Gateway(arguments.url),
     };
+    source.choose_cluster().await;
     let (mut status, reasons) = look(&source).await?;
     if arguments.json {
         status["may_stop_a_node"] = json!(reasons.is_empty());
@@ -134,6 +135,14 @@ impl Source {
         let runtime: Arc<dyn Runtime> = Arc::new(TokioRuntime::new(Handle::current()));
         let router = Router::new(client.clone(), runtime.clone(), RouterOptions::new(nodes.0.clone()));
         Source::Nodes { client, router, runtime }
+    }
+
+    /// Has the system range answer, if it can. From then on a node with the disk of another cluster counts as silent, not as a copy.
+    async fn choose_cluster(&self) {
+        if let Source::Nodes { router, runtime, .. } = self {
+            // What is wrong without it shows in the status.
+            let _ = router.members(None, runtime.now() + CONNECT_PATIENCE).await;
+        }
     }
 
     async fn ask(&self) -> Result<Value> {

@@ -117,7 +117,7 @@ impl Members {
 
     /// Returns true if the two lists are known to be of different clusters.
     pub fn is_foreign_to(&self, other: &Members) -> bool {
-        self.cluster_id.zip(other.cluster_id).is_some_and(|(ours, theirs)| ours != theirs)
+        ClusterId::differ(self.cluster_id, other.cluster_id)
     }
 
     /// The list after a change, which is this one if it says so already; or the reason against it, for people.
@@ -184,6 +184,13 @@ impl Members {
                 Ok(next)
             }
         }
+    }
+}
+
+impl ClusterId {
+    /// Returns true if both are known, and are not the same.
+    pub fn differ(ours: Option<ClusterId>, theirs: Option<ClusterId>) -> bool {
+        ours.zip(theirs).is_some_and(|(ours, theirs)| ours != theirs)
     }
 }
 

@@ -45,6 +45,10 @@ struct Client {
 
 impl Nodes {
     fn start(count: u64) -> Nodes {
+        Nodes::start_with(count, |_| {})
+    }
+
+    fn start_with(count: u64, change: impl Fn(&mut NodeOptions)) -> Nodes {
         let listeners: BTreeMap<NodeId, TcpListener> = (1..=count)
             .map(|id| (NodeId(id), storage::shell::listen_on_lasting_port([127, 0, 0, 1].into()).expect("bind")))
             .collect();
@@ -58,7 +62,9 @@ impl Nodes {
         let client = Client { runtime, router };
         let mut nodes = Nodes { dirs, addresses, running: BTreeMap::new(), client };
         for (id, listener) in listeners {
-            let node = Node::start_on(listener, nodes.options(id), factory()).expect("start");
+            let mut options = nodes.options(id);
+            change(&mut options);
+            let node = Node::start_on(listener, options, factory()).expect("start");
             nodes.running.insert(id, node);
         }
         nodes
@@ -118,7 +124,6 @@ impl Client {
         }
     }
 
-    /// The sum of a counter over all nodes.
     /// Waits until the list of members is recorded.
     async fn await_cluster_id(&self) {
         let deadline = monotonic_now() + PATIENCE;
@@ -127,6 +132,7 @@ impl Client {
         }
     }
 
+    /// The sum of a counter over all nodes.
     async fn counter(&self, name: &str) -> u64 {
         let statuses = self.router.nodes(monotonic_now() + PATIENCE).await.expect("nodes");
         assert!(statuses.iter().all(|status| status.live), "{statuses:?}");
@@ -471,4 +477,63 @@ async fn a_directory_is_opened_only_by_a_binary_that_speaks_its_version() {
     assert_eq!(std::fs::read_to_string(&identity).expect("read"), format!("{unversioned}version 6\n"));
     std::fs::write(&identity, format!("{unversioned}version 7\n")).expect("write");
     assert!(start("6").is_err_and(|said| said.starts_with("this binary is too old")));
+}
+
+/// Three founders that have met, and were stopped before their first election: their cluster has no id.
+async fn stopped_before_the_id() -> Nodes {
+    let mut nodes = Nodes::start_with(3, |options| options.store.election_ticks = 100_000);
+    for node in [1, 2, 3].map(NodeId) {
+        nodes.client.wait_for(node, "nodes_that_know_this_one", 2).await;
+        nodes.client.wait_for(node, "voting", 1).await;
+    }
+    let statuses = nodes.client.router.nodes(monotonic_now() + PATIENCE).await.expect("nodes");
+    assert!(statuses.iter().all(|status| status.leaders == 0), "{statuses:?}");
+    for node in [1, 2, 3].map(NodeId) {
+        nodes.kill(node);
+    }
+    nodes
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_disk_without_an_id_is_let_in_by_its_own_cluster_only() {
+    let (mut ours, mut theirs) = tokio::join!(stopped_before_the_id(), stopped_before_the_id());
+    ours.restart(NodeId(1)).await;
+    ours.restart(NodeId(2)).await;
+    ours.client.await_cluster_id().await;
+    ours.client.append("k", 1).await;
+
+    let own_disk = ours.dirs.insert(NodeId(3), theirs.dirs.remove(&NodeId(3)).expect("a disk")).expect("a disk");
+    ours.restart(NodeId(3)).await;
+    let (stranger, end) = (ours.running[&NodeId(3)].client(), monotonic_now() + Duration::from_secs(2));
+    // Longer than any node takes to call again. Had it been heard, the others would believe that they have lost data.
+    while monotonic_now() < end {
+        ours.client.get("k").await;
+        let status = stranger.call(NodeId(3), RequestBody::NodeStatus, PATIENCE).await;
+        assert!(matches!(&status, Ok(ResponseBody::Node(status)) if status.peers.iter().all(|peer| !peer.live)));
+        ours.client.runtime.sleep(Duration::from_millis(50)).await;
+    }
+    ours.client.append("k", 2).await;
+
+    ours.kill(NodeId(3));
+    ours.dirs.insert(NodeId(3), own_disk);
+    ours.restart(NodeId(3)).await;
+    ours.client.wait_for(NodeId(3), "nodes_that_know_this_one", 2).await;
+    ours.kill(NodeId(1));
+    ours.client.append("k", 3).await;
+    assert_eq!(ours.client.get("k").await, [1, 2, 3].into());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_does_not_start_on_the_engine_of_another_cluster() {
+    let (node, mut clusters) = (NodeId(1), [Nodes::start(1), Nodes::start(1)]);
+    for nodes in &mut clusters {
+        nodes.client.await_cluster_id().await;
+        nodes.client.append("k", 1).await;
+        nodes.running.remove(&node).expect("it runs").shutdown().expect("shutdown");
+    }
+    let [ours, theirs] = clusters.each_ref().map(|nodes| nodes.dirs[&node].path().join("engine"));
+    fs::remove_dir_all(&ours).and_then(|()| fs::rename(theirs, ours)).expect("the engines are mixed up");
+    let started = Node::start_on(clusters[0].listen_as(node).await, clusters[0].options(node), factory());
+    let said = started.err().expect("a refusal").to_string();
+    assert!(said.contains("are of different clusters"), "{said}");
 }

@@ -7,7 +7,7 @@ use tokio_postgres::Client;
 use crate::{
     between::{CLUSTER, Process},
     common::{column, connect, eventually, one},
-    members::Site,
+    members::{Site, locus},
 };
 
 /// Three founders and a gateway, with a table that says `word`.
@@ -41,10 +41,17 @@ async fn a_disk_of_another_cluster_harms_nobody() {
     let stranger = ours.start(3, &["--peers", &founders, "--log-file", &log.display().to_string()]);
     await_line(&log, "belongs to another cluster").await;
     assert_eq!(one(&client, "UPDATE t SET word = word || '!' RETURNING word").await, "ours!");
+    // The tools do not count it as a copy.
+    let status = format!("status --json --cluster {CLUSTER} --nodes {founders}");
+    let status =
+        String::from_utf8_lossy(&locus(status.split(' ').map(str::to_owned).collect()).await.stdout).into_owned();
+    assert!(status.contains("node 3 does not answer"), "{status}");
     // Whichever node greets them first.
-    for _ in 0..4 {
-        let gateway = Process::gateway(&founders, &["--insecure"]);
+    for round in 0..4 {
+        let log = ours.data(0).with_extension(format!("{round}.txt"));
+        let gateway = Process::gateway(&founders, &["--insecure", "--log-file", &log.display().to_string()]);
         assert_eq!(one(&connect(&gateway.url()).await, "SELECT word FROM t").await, "ours!");
+        await_line(&log, "belongs to another cluster").await;
     }
 
     drop(stranger);

@@ -2,7 +2,7 @@
 
 use std::{
     cell::Cell,
-    io::{Read, Write},
+    io::{BufRead, BufReader, Read, Write},
     net::{SocketAddr, TcpListener, TcpStream},
     process::{Command, Output, Stdio},
     sync::Arc,
@@ -70,7 +70,7 @@ impl Site {
     /// What a node says that is turned away.
     pub async fn refusal(&self, id: usize, place: usize, cluster: &str, more: &[&str]) -> String {
         let output = locus(self.command(id, place, cluster, more)).await;
-        assert!(!output.status.success());
+        assert_eq!(output.status.code(), Some(1), "{output:?}");
         String::from_utf8_lossy(&output.stderr).into_owned()
     }
 
@@ -85,6 +85,21 @@ impl Site {
         let output = self.tool(contact, words).await;
         assert!(output.status.success(), "{words}: {}", String::from_utf8_lossy(&output.stderr));
         serde_json::from_str(String::from_utf8_lossy(&output.stdout).lines().last().expect("a line")).expect("JSON")
+    }
+
+    /// Gives an order that cannot be carried out, and returns what the tool says that it waits for.
+    async fn obstacle(&self, contact: usize, words: &str) -> String {
+        let line = format!("node {words} --stop-with-stdin --cluster {CLUSTER} --nodes {}", self.list(&[contact]));
+        let mut command = Command::new(LOCUS);
+        command.args(line.split(' ')).stdin(Stdio::piped()).stdout(Stdio::piped());
+        let run = move || {
+            let mut tool = command.spawn().expect("locus runs");
+            let mut lines = BufReader::new(tool.stdout.take().expect("a pipe")).lines().map_while(Result::ok);
+            let found = lines.find(|line| line.contains("it waits, because no"));
+            tool.kill().and_then(|()| tool.wait()).expect("it ends");
+            found.expect("an obstacle")
+        };
+        tokio::task::spawn_blocking(run).await.expect("no panic")
     }
 
     /// Waits until the members, in order, have numbers of replicas that are `wanted`.
@@ -168,6 +183,46 @@ async fn one_node_becomes_replicated_over_tls() {
     let site = Site::new(true);
     let _nodes = [site.start(1, &[]), site.join(2, 1), site.join(3, 2)];
     site.await_replicas(3, |counts| counts == [2, 2, 2]).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_that_is_not_at_its_address_is_refused_and_keeps_its_id() {
+    for site in [Site::new(false), Site::new(true)] {
+        let (_founder, _stranger) = (site.start(1, &[]), site.start_at(1, 5, &[]));
+        let contact = site.addresses[1].to_string();
+        for (place, problem) in [(6, "Connection refused"), (5, "another process answers there")] {
+            let wrong = site.addresses[place].to_string();
+            let said = site.refusal(2, 2, CLUSTER, &["--join", &contact, "--advertise", &wrong]).await;
+            assert!(said.contains(&format!("does not reach n2 at {wrong}: {problem}")), "{said}");
+        }
+        let _joined = site.join(2, 1);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_order_that_waits_says_why() {
+    let site = Site::new(false);
+    let _nodes = [site.start(1, &[]), site.join(2, 1), site.join(3, 1)];
+    site.await_replicas(1, |counts| counts == [2, 2, 2]).await;
+    drop(site.join(4, 1));
+    let said = site.obstacle(1, "decommission 3").await;
+    assert!(said.contains("no node can take its copy of range 1 (node 4 does not answer)"), "{said}");
+    site.order(1, "drain 2").await;
+    let said = site.obstacle(1, "drain 1").await;
+    assert!(said.contains("no other node can lead range 1 (node 2 is draining, node 3 is decommissioning)"), "{said}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_full_disk_ends_a_running_node_with_an_ordinary_failure() {
+    let site = Site::new(false);
+    let data = site.data(1);
+    std::fs::create_dir(&data).expect("a directory");
+    std::fs::write(data.join("IDENTITY"), format!("cluster {CLUSTER:?}\nnode 1\nversion 6\n")).expect("a file");
+    // The thread of the log writes this file when the cluster raises its version.
+    std::os::unix::fs::symlink("/dev/full", data.join("IDENTITY.tmp")).expect("a link");
+    let said = site.refusal(1, 1, CLUSTER, &[]).await;
+    let last = said.lines().last().expect("a line");
+    assert!(last.contains("the node must stop") && last.contains("the disk is full"), "{said}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -14,6 +14,7 @@ use parking_lot::Mutex;
 use tokio::runtime::Handle;
 
 use super::{
+    acquaintance::Acquaintance,
     clients::{NotBegun, Pending, timeout_ms},
     dial::{self, Caller, Session, Sessions},
     frame::{self, Frame, Role},
@@ -31,9 +32,6 @@ use crate::{
 
 /// One row travels in one piece.
 const TOO_LONG: &str = "one row, with what belongs to it, may have about 48 MB";
-
-/// Requests that a node has not taken off the connection yet.
-const BUFFERED_BYTES_MAX: usize = 128 << 20;
 
 /// [`NodeClient`] over TCP: one multiplexed connection to each member, kept alive in the background. Nodes tell it who the members
 /// are.
@@ -88,7 +86,13 @@ impl Session for Node {
             Frame::Response(response) => {
                 let connection = self.connection.lock().clone();
                 let Some(connection) = connection else { return };
-                if let (ResponseBody::Stamp(_), Some(members)) = (&response.body, &connection.members)
+                // Only the leader of a system range gives these two answers.
+                let members = match &response.body {
+                    ResponseBody::Stamp(_) => connection.members.as_deref(),
+                    ResponseBody::Members(members) => Some(members),
+                    _ => None,
+                };
+                if let Some(members) = members
                     && let Some(client) = self.client.upgrade()
                 {
                     client.choose_cluster(members);
@@ -96,12 +100,12 @@ impl Session for Node {
                 connection.pending.answer(response);
             }
             Frame::Members(members) => {
-                if let Some(client) = self.client.upgrade() {
-                    client.learn(&members);
-                }
+                let Some(client) = self.client.upgrade() else { return };
+                client.learn(&members);
                 if let Some(connection) = &mut *self.connection.lock() {
                     connection.members = Some(Arc::new(members));
                 }
+                self.connection_within(&client.caller.acquaintance);
             }
             _ => {}
         }
@@ -112,6 +116,18 @@ impl Session for Node {
         if let Some(connection) = connection {
             connection.pending.close();
         }
+    }
+}
+
+impl Node {
+    /// The connection, unless it leads to another cluster. Then it is closed: the dialer begins again, and says why it is in vain.
+    fn connection_within(&self, cluster: &Acquaintance) -> Option<Connection> {
+        let connection = self.connection.lock().clone()?;
+        if cluster.is_foreign(connection.members.as_ref().and_then(|members| members.cluster_id)) {
+            connection.link.close();
+            return None;
+        }
+        Some(connection)
     }
 }
 
@@ -146,7 +162,7 @@ impl TcpClient {
         transport: &Transport,
         tokio: &Handle,
     ) -> TcpClient {
-        let caller = Caller::of_client(Role::Client, versions, cluster, transport, tokio);
+        let caller = Caller::new(Role::Client, versions, cluster, transport, tokio);
         TcpClient::of(caller, addresses.clone(), locality)
     }
 
@@ -173,7 +189,7 @@ impl TcpClient {
     ) -> BoxFuture<'_, Result<ResponseBody, CallError>> {
         let done = |result| -> BoxFuture<'_, Result<ResponseBody, CallError>> { Box::pin(std::future::ready(result)) };
         let unsent = |why: &str| Err(CallError::Unsent(why.to_owned()));
-        let Some(connection) = self.connection(node) else { return done(unsent("not connected")) };
+        let Some(connection) = self.0.connection(node) else { return done(unsent("not connected")) };
         let call = match connection.pending.begin() {
             Ok(call) => call,
             Err(NotBegun::Closed) => return done(unsent("not connected")),
@@ -194,49 +210,24 @@ impl TcpClient {
         let _ = connection.link.flush();
         Box::pin(async move { call.wait().await.ok_or_else(|| CallError::Lost("the connection broke".into())) })
     }
-
-    fn connection(&self, node: NodeId) -> Option<Connection> {
-        let connection = self.0.nodes.get(node)?.connection.lock().clone()?;
-        if self.0.caller.acquaintance.is_foreign(connection.members.as_ref().and_then(|members| members.cluster_id)) {
-            // The dialer begins again, and says why it is in vain.
-            connection.link.close();
-            return None;
-        }
-        Some(connection)
-    }
-}
-
-impl Caller {
-    /// A caller that sends requests: a gateway, a tool, or a node that does not run yet.
-    pub(super) fn of_client(
-        role: Role,
-        versions: Versions,
-        cluster: &str,
-        transport: &Transport,
-        tokio: &Handle,
-    ) -> Caller {
-        Caller {
-            cluster: cluster.to_owned(),
-            role,
-            versions,
-            acquaintance: Arc::default(),
-            outdated: Default::default(),
-            transport: transport.clone(),
-            buffered_bytes_max: BUFFERED_BYTES_MAX,
-            tokio: tokio.clone(),
-        }
-    }
 }
 
 impl Shared {
-    /// Binds this process to the first cluster that has given it a timestamp. The first node that answers might be one with a wrong disk.
+    /// Binds this process to the first cluster whose system range has served it. The first node that answers might be one with a
+    /// wrong disk.
     fn choose_cluster(self: &Arc<Shared>, members: &Members) {
         let acquaintance = &self.caller.acquaintance;
         if acquaintance.cluster().is_none() && members.cluster_id.is_some() {
             acquaintance.belong_to(members.cluster_id);
             *self.known.lock() = None;
             self.learn(members);
+            // So that the operator hears of a wrong address now, not when that node is first needed.
+            self.given.keys().for_each(|node| drop(self.connection(*node)));
         }
+    }
+
+    fn connection(&self, node: NodeId) -> Option<Connection> {
+        self.nodes.get(node)?.connection_within(&self.caller.acquaintance)
     }
 
     fn learn(self: &Arc<Shared>, members: &Members) {

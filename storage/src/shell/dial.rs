@@ -7,14 +7,14 @@ use parking_lot::RwLock;
 use tokio::{runtime::Handle, sync::watch, task::AbortHandle, time::timeout};
 
 use super::{
-    acquaintance::{ANOTHER_CLUSTER, ANOTHER_PROCESS, Acquaintance},
+    acquaintance::Acquaintance,
     frame::{self, FRAME_BYTES_MAX, Frame, FrameReader, HELLO_BYTES_MAX, Hello, Role},
     link::Link,
     runtime::monotonic_now,
     stream::{self, Peer, Stream, Transport},
 };
 use crate::{
-    members::Members,
+    members::{self, Members},
     version::{self, Versions},
 };
 
@@ -27,6 +27,11 @@ const PATIENCE: Duration = Duration::from_secs(5);
 const REMIND_AFTER: Duration = Duration::from_secs(60);
 const BACKOFF_FIRST: Duration = Duration::from_millis(20);
 const BACKOFF_LAST: Duration = Duration::from_millis(500);
+/// Requests that a node has not taken off the connection yet.
+const BUFFERED_BYTES_MAX: usize = 128 << 20;
+
+/// The advice when a process is not who it is taken for.
+pub const CHECK_THE_LIST: &str = "Look at the list of nodes (--nodes, --peers) here and there";
 
 /// Who this process is to the nodes that it connects to.
 #[derive(Clone)]
@@ -61,7 +66,7 @@ pub struct Greeted {
     peer: Peer,
 }
 
-/// The reason that the other side gave for not talking to this process.
+/// The reason that the other side gave for not talking to this process. It says itself what to do about it.
 #[derive(Debug, thiserror::Error)]
 #[error("rejected: {0}")]
 struct Rejected(String);
@@ -125,9 +130,23 @@ pub fn addresses(members: &Members, given: &BTreeMap<NodeId, String>) -> BTreeMa
 }
 
 impl Caller {
+    /// A caller that knows no other process yet.
+    pub fn new(role: Role, versions: Versions, cluster: &str, transport: &Transport, tokio: &Handle) -> Caller {
+        Caller {
+            cluster: cluster.to_owned(),
+            role,
+            versions,
+            acquaintance: Arc::default(),
+            outdated: Default::default(),
+            transport: transport.clone(),
+            buffered_bytes_max: BUFFERED_BYTES_MAX,
+            tokio: tokio.clone(),
+        }
+    }
+
     pub fn hello(&self) -> Hello {
         let mut hello = Hello::new(self.versions, &self.cluster, self.role);
-        (hello.cluster_id, hello.process) = (self.acquaintance.cluster(), self.acquaintance.process);
+        self.acquaintance.introduce(&mut hello);
         hello
     }
 
@@ -149,12 +168,15 @@ impl Caller {
             Some(Frame::Hello(hello @ Hello { role: role @ Role::Node(node), process, .. }))
                 if expected.is_none_or(|expected| expected == node) && peer.may_be(role) =>
             {
-                match self.acquaintance.objection_to_cluster("that node", &hello) {
+                let foreign = self.acquaintance.objection_to_cluster("that node", &hello);
+                match foreign.or_else(|| self.acquaintance.objection_to_past("that node", &hello)) {
                     Some(objection) => Err(io::Error::other(objection)),
                     None => Ok(Greeted { node, process, reader, connection, peer }),
                 }
             }
-            Some(Frame::Hello(hello)) => Err(io::Error::other(format!("{:?} answers there", hello.role))),
+            Some(Frame::Hello(hello)) => {
+                Err(io::Error::other(format!("{:?} answers there. {CHECK_THE_LIST}", hello.role)))
+            }
             Some(Frame::Reject(reason)) => {
                 if version::is_outdated(&reason) {
                     self.outdated.send_replace(Some(reason.clone()));
@@ -163,6 +185,11 @@ impl Caller {
             }
             _ => Err(io::ErrorKind::InvalidData.into()),
         }
+    }
+
+    /// Returns true for a refusal that ends this process, which then tells it as its last words.
+    fn is_ended_by(&self, reason: &str) -> bool {
+        version::is_outdated(reason) || matches!(self.role, Role::Node(me) if reason == members::decommissioned(me))
     }
 }
 
@@ -195,7 +222,7 @@ impl Dialer {
                     tracing::info!(node = %self.node, address = self.address, error = %ended, "connection lost");
                 }
                 Err(error) => {
-                    if let Some(Rejected(reason)) = error.get_ref().and_then(|error| error.downcast_ref()) {
+                    if let Some(reason) = rejection(&error) {
                         session.rejected(reason);
                     }
                     self.tell(&error, &mut trouble);
@@ -211,13 +238,12 @@ impl Dialer {
         let now = monotonic_now();
         let since = *trouble.since.get_or_insert(now);
         let (node, address) = (self.node, &self.address);
-        match advice(error, &self.caller.transport) {
-            Some(advice) if now >= trouble.quiet_until && (is_refusal(error) || now.since(since) >= PATIENCE) => {
-                tracing::warn!(%node, address, "cannot connect: {error}. {advice}");
-                trouble.quiet_until = now + REMIND_AFTER;
-            }
-            _ if now == since => tracing::info!(%node, address, %error, "cannot connect; trying on"),
-            _ => {}
+        let is_due = now >= trouble.quiet_until && (is_refusal(error) || now.since(since) >= PATIENCE);
+        if is_due && !rejection(error).is_some_and(|reason| self.caller.is_ended_by(reason)) {
+            tracing::warn!(%node, address, "cannot connect: {}", explain(error, &self.caller.transport));
+            trouble.quiet_until = now + REMIND_AFTER;
+        } else if now == since {
+            tracing::info!(%node, address, %error, "cannot connect; trying on");
         }
     }
 
@@ -257,18 +283,14 @@ pub fn is_refusal(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::Other | io::ErrorKind::InvalidData)
 }
 
-pub fn advice(error: &io::Error, transport: &Transport) -> Option<&'static str> {
-    use io::ErrorKind::{ConnectionRefused, ConnectionReset, InvalidData, Other, TimedOut, UnexpectedEof};
-    let text = error.to_string();
-    Some(match (error.kind(), transport) {
-        (Other, _) if text.contains("belongs to cluster") => "Look at --cluster here and there",
-        (Other, _) if text.contains(ANOTHER_CLUSTER) => {
-            "One of the two has the directory or the addresses of another cluster. If the cluster was founded anew, restart its gateways"
-        }
-        (Other, _) if text.contains(ANOTHER_PROCESS) => "Two processes have this --id: stop this one",
-        (Other, _) if text.contains("decommissioned") || text.contains(version::OUTDATED) => return None,
-        (Other, _) if text.contains("speaks version") => "Look at the releases here and there",
-        (Other, _) => "Look at the list of nodes (--nodes, --peers) here and there",
+fn rejection(error: &io::Error) -> Option<&str> {
+    error.get_ref()?.downcast_ref().map(|Rejected(reason)| reason.as_str())
+}
+
+/// The error with what to look at. Objections bring their own advice; the errors of the network get theirs here.
+pub fn explain(error: &io::Error, transport: &Transport) -> String {
+    use io::ErrorKind::{ConnectionRefused, ConnectionReset, InvalidData, TimedOut, UnexpectedEof};
+    let advice = match (error.kind(), transport) {
         (ConnectionRefused, _) => "Nobody listens there: is the node running, and is this its address?",
         (TimedOut, _) => "Nobody answers there: is the machine up, is this its address, does a firewall drop packets?",
         (UnexpectedEof | ConnectionReset | InvalidData, Transport::Tls(_)) => {
@@ -277,8 +299,9 @@ pub fn advice(error: &io::Error, transport: &Transport) -> Option<&'static str> 
         (UnexpectedEof | ConnectionReset | InvalidData, Transport::Plain) => {
             "This process runs with --insecure; does the other speak TLS?"
         }
-        _ => return None,
-    })
+        _ => return error.to_string(),
+    };
+    format!("{error}. {advice}")
 }
 
 pub fn send(link: &Link, frame: &Frame) -> io::Result<()> {

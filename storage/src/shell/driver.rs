@@ -375,7 +375,8 @@ fn take_front(queue: &mut VecDeque<Event>) -> VecDeque<Event> {
 /// Stored state cannot be trusted, or a promise could not be kept: nothing must leave this process any more.
 pub fn fatal(reason: &str) -> ! {
     tracing::error!(reason, "the node must stop");
-    process::abort();
+    // Not `process::exit`: that would run RocksDB's destructors under its threads, while the others go on sending.
+    signal_hook::low_level::exit(1)
 }
 
 /// A core that has panicked in the middle of a step is in no known state. Tasks would swallow the panic.
@@ -384,7 +385,9 @@ pub struct AbortOnPanic;
 impl Drop for AbortOnPanic {
     fn drop(&mut self) {
         if thread::panicking() {
-            fatal("the core has panicked");
+            tracing::error!(reason = "the core has panicked", "the node must stop");
+            // A bug, unlike a full disk, is worth a core dump.
+            process::abort();
         }
     }
 }

@@ -43,12 +43,15 @@ pub struct Hello {
     /// Drawn by the sender at its start; 0 from a binary that draws none.
     #[serde(deserialize_with = "or_default")]
     pub process: u64,
+    /// From a node that knows no id of its cluster, though its disk is not new: some incarnations that the disk remembers.
+    #[serde(deserialize_with = "or_default")]
+    pub past: Vec<u64>,
 }
 
 impl Hello {
     pub fn new(versions: Versions, cluster: &str, role: Role) -> Hello {
         let Versions { oldest, newest } = versions;
-        Hello { newest, cluster: cluster.to_owned(), role, oldest, cluster_id: None, process: 0 }
+        Hello { newest, cluster: cluster.to_owned(), role, oldest, cluster_id: None, process: 0, past: Vec::new() }
     }
 
     /// What the sender speaks. One from before [`Version::FIRST`] names only one version.

@@ -3,10 +3,10 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use base::NodeId;
-use tokio::runtime::Handle;
+use tokio::{net::TcpListener, runtime::Handle};
 
 use super::{
-    NodeOptions, TcpClient, TokioRuntime,
+    NodeOptions, TcpClient, TokioRuntime, call_back,
     dial::{self, Caller},
     frame::Role,
     monotonic_now, random_u64,
@@ -32,20 +32,29 @@ pub struct Join {
     pub address: String,
 }
 
-pub(super) async fn join(join: &Join, options: &NodeOptions, tokio: &Handle) -> Result<Joined> {
+pub(super) async fn join(join: &Join, listener: &TcpListener, options: &NodeOptions, tokio: &Handle) -> Result<Joined> {
     let role = Role::Joiner(options.id);
-    let caller = Caller::of_client(role, options.store.versions, &options.cluster, &options.transport, tokio);
+    let caller = Caller::new(role, options.store.versions, &options.cluster, &options.transport, tokio);
+    let process = caller.acquaintance.process;
+    tokio::select! {
+        joined = ask(join, caller, options.id) => joined,
+        never = call_back::answer_all(listener, process, &options.transport) => match never {},
+    }
+}
+
+async fn ask(join: &Join, caller: Caller, node: NodeId) -> Result<Joined> {
+    let runtime = Arc::new(TokioRuntime::new(caller.tokio.clone()));
     let failed = |reason| Error::Environment(format!("cannot join the cluster at {}: {reason}", join.contact));
     let contact = BTreeMap::from([(reach(&join.contact, &caller).await.map_err(failed)?, join.contact.clone())]);
     let client = Arc::new(TcpClient::of(caller, contact.clone(), Locality::ANYWHERE));
-    let router = Router::new(client, Arc::new(TokioRuntime::new(tokio.clone())), RouterOptions::new(contact));
+    let router = Router::new(client, runtime, RouterOptions::new(contact));
     let nonce = random_u64();
-    let change = MemberChange::Join { node: options.id, address: join.address.clone(), nonce };
+    let change = MemberChange::Join { node, address: join.address.clone(), nonce };
     let members = router.members(Some(change), monotonic_now() + PATIENCE).await.map_err(|error| match error {
         Error::Refused(reason) => failed(reason),
         other => failed(other.to_string()),
     })?;
-    let is_new = members.nodes.get(&options.id).is_some_and(|member| member.nonce == Some(nonce));
+    let is_new = members.nodes.get(&node).is_some_and(|member| member.nonce == Some(nonce));
     Ok(Joined { members, is_new })
 }
 
@@ -56,8 +65,7 @@ async fn reach(address: &str, caller: &Caller) -> std::result::Result<NodeId, St
         match caller.connect(address, None).await {
             Ok(greeted) => return Ok(greeted.node),
             Err(error) if dial::is_refusal(&error) || monotonic_now() >= deadline => {
-                let advice = dial::advice(&error, &caller.transport);
-                return Err(advice.map_or_else(|| error.to_string(), |advice| format!("{error}. {advice}")));
+                return Err(dial::explain(&error, &caller.transport));
             }
             Err(_) => tokio::time::sleep(TRY_AGAIN).await,
         }

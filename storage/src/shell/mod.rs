@@ -25,6 +25,7 @@
 //! `docs/architecture.md` says why there are so few: waking a thread costs more than a read.
 
 mod acquaintance;
+mod call_back;
 mod client;
 mod clients;
 mod counters;
@@ -74,7 +75,8 @@ pub use stream::Transport;
 pub use tls::{Credentials, GATEWAY_NAME, PeerTls, Pem, fingerprint, node_name};
 
 use self::{
-    counters::Counters, dial::Caller, driver::Driver, frame::Role, gauges::Sampler, identity::Identity, server::Server,
+    acquaintance::Acquaintance, counters::Counters, dial::Caller, driver::Driver, frame::Role, gauges::Sampler,
+    identity::Identity, server::Server,
 };
 use crate::{
     engine::{
@@ -90,6 +92,9 @@ use crate::{
     store::{Options, Store, has_joined},
     wal::{FileLog, FileLogOptions, MemoryLog},
 };
+
+const MIXED_DIRECTORY: &str =
+    "its engine/ and its log/ are of different clusters. Put the right one back, or start the node empty with --join";
 
 #[derive(Clone, Debug)]
 pub struct NodeOptions {
@@ -182,14 +187,18 @@ impl Node {
         if let Some(join) = &options.join {
             settings.nodes.clear();
             if !has_joined(&loaded)? {
-                let joined = tokio::task::block_in_place(|| tokio.block_on(join::join(join, &options, &tokio)))?;
-                settings.joined = Some(joined);
+                let joining = join::join(join, &listener, &options, &tokio);
+                settings.joined = Some(tokio::task::block_in_place(|| tokio.block_on(joining))?);
             }
         } else if loaded.ranges.is_empty() && options.is_sole_founder_with_an_address() {
             let listening = founding::listen_for_members(&listener, &options.cluster, &options.transport);
             tokio::task::block_in_place(|| tokio.block_on(listening))?;
         }
         let store = Store::open(settings, engine.clone(), loaded, factory, rng, monotonic_now())?;
+        if store.has_foreign_engine() {
+            return Err(Error::Environment(MIXED_DIRECTORY.into()));
+        }
+        let acquaintance = Acquaintance::of_node(store.memory());
         let (members, counters) = (store.members().clone(), Arc::new(Counters::default()));
         for node in options.peers.keys().filter(|node| members.state(**node).is_none()) {
             tracing::warn!("{node} is among --peers, but no member as far as this node knows: new nodes need --join");
@@ -207,7 +216,7 @@ impl Node {
         let mut node =
             Node { id: options.id, address, driver, engine: Some(engine), outdated, tasks: vec![], threads: vec![] };
         node.start_threads(log, &options)?;
-        node.start_tasks(listener, &options, &tokio);
+        node.start_tasks(listener, acquaintance, &options, &tokio);
         tracing::info!(node = %node.id, %address, cluster = options.cluster, "node started");
         Ok(node)
     }
@@ -243,14 +252,20 @@ impl Node {
         Ok(())
     }
 
-    fn start_tasks(&mut self, listener: tokio::net::TcpListener, options: &NodeOptions, tokio: &Handle) {
+    fn start_tasks(
+        &mut self,
+        listener: tokio::net::TcpListener,
+        acquaintance: Acquaintance,
+        options: &NodeOptions,
+        tokio: &Handle,
+    ) {
         let role = Role::Node(self.id);
         let caller = Caller {
+            acquaintance: Arc::new(acquaintance),
             outdated: self.outdated.clone(),
             buffered_bytes_max: peers::BUFFERED_BYTES_MAX,
-            ..Caller::of_client(role, options.store.versions, &options.cluster, &options.transport, tokio)
+            ..Caller::new(role, options.store.versions, &options.cluster, &options.transport, tokio)
         };
-        caller.acquaintance.belong_to(self.driver.members.borrow().cluster_id);
         let server = Server::new(caller.clone(), self.driver.clone(), options.tracer.clone());
         self.tasks.push(tokio.spawn(Arc::new(server).run(listener)).abort_handle());
         let dialing = dial_members(self.id, options.peers.clone(), caller, self.driver.clone());

@@ -160,7 +160,7 @@ impl Repair {
 
     fn survey(&self) -> Survey {
         let role = Role::Joiner(self.node);
-        let caller = Caller::of_client(role, self.versions, &self.cluster, &self.transport, &Handle::current());
+        let caller = Caller::new(role, self.versions, &self.cluster, &self.transport, &Handle::current());
         Survey::new(self.node, caller, self.addresses())
     }
 

@@ -22,8 +22,9 @@ use tokio::{
 };
 
 use super::{
+    call_back,
     clients::{self, Connection, IN_FLIGHT_MAX},
-    dial::{Caller, CloseOnDrop, send},
+    dial::{CHECK_THE_LIST, Caller, CloseOnDrop, send},
     driver::Driver,
     frame::{FRAME_BYTES_MAX, Frame, FrameReader, HELLO_BYTES_MAX, Hello, Role},
     link::Link,
@@ -32,7 +33,7 @@ use super::{
 };
 use crate::{
     members::{self, MemberChange, MemberState, Members},
-    message::{ClientId, Event, Request, RequestBody, Response},
+    message::{ClientId, Event, Request, RequestBody, Response, ResponseBody},
 };
 
 const CONNECTIONS_MAX: usize = 4096;
@@ -129,30 +130,31 @@ impl Server {
         Ok((reader, connection, hello, peer))
     }
 
+    /// Returns why the sender of `hello` is not let in, with what its operator can do.
     fn objection(&self, hello: &Hello, peer: &Peer) -> Option<String> {
-        if hello.cluster != self.me.cluster {
-            return Some(format!("this node belongs to cluster {:?}, not {:?}", self.me.cluster, hello.cluster));
-        }
-        if let Some(reason) = self.me.acquaintance.objection_to_cluster("the caller", hello) {
-            return Some(reason);
-        }
-        if let Role::Node(node) = hello.role
-            && let Some(reason) = self.objection_to(node, hello)
-        {
-            return Some(reason);
+        let (ours, theirs) = (&self.me.cluster, &hello.cluster);
+        if ours != theirs {
+            return Some(format!(
+                "this node belongs to cluster {ours:?}, not {theirs:?}. Look at --cluster here and there"
+            ));
         }
         if !peer.may_be(hello.role) {
-            return Some(format!("the certificate is not that of {:?}", hello.role));
+            return Some(format!("the certificate is not that of {:?}. {CHECK_THE_LIST}", hello.role));
         }
         if let Role::Node(node) = hello.role
             && hello.role == self.me.role
         {
-            return Some(format!("this node is {node} itself"));
+            return Some(format!("this node is {node} itself. {CHECK_THE_LIST}"));
         }
-        self.objection_to_versions(hello)
+        self.objection_by_now(hello).or_else(|| self.me.acquaintance.objection_to_past("the caller", hello))
     }
 
-    /// Asked again for all that arrives: the version of the cluster may have been raised meanwhile.
+    /// The objections that depend on what this node has heard of its cluster, and so may come up while a connection lasts.
+    fn objection_by_now(&self, hello: &Hello) -> Option<String> {
+        let foreign = self.me.acquaintance.objection_to_cluster("the caller", hello);
+        foreign.or_else(|| self.objection_to_node(hello)).or_else(|| self.objection_to_versions(hello))
+    }
+
     fn objection_to_versions(&self, hello: &Hello) -> Option<String> {
         let (theirs, members) = (hello.versions(), self.driver.members.borrow());
         let cluster = members.cluster_version;
@@ -164,13 +166,14 @@ impl Server {
         Some(if members.version > 0 {
             objection
         } else {
-            format!("this node speaks version {}, not {theirs}", self.me.versions)
+            format!("this node speaks version {}, not {theirs}. Look at the releases here and there", self.me.versions)
         })
     }
 
     /// An unknown node may have joined since this one last heard of the cluster; the core takes nothing from it but that news. Then it
     /// knows the id of the cluster, as this one does.
-    fn objection_to(&self, node: NodeId, hello: &Hello) -> Option<String> {
+    fn objection_to_node(&self, hello: &Hello) -> Option<String> {
+        let Role::Node(node) = hello.role else { return None };
         let members = self.driver.members.borrow();
         match members.state(node) {
             None if members.nodes.len() == 1 || members.cluster_id.is_some() && hello.cluster_id.is_none() => {
@@ -198,9 +201,7 @@ impl Server {
         loop {
             read(reader, &mut frames).await?;
             // It connects again, and is told why.
-            let foreign = self.me.acquaintance.objection_to_cluster("the caller", hello);
-            let objection = foreign.or_else(|| self.objection_to(from, hello));
-            if let Some(reason) = objection.or_else(|| self.objection_to_versions(hello)) {
+            if let Some(reason) = self.objection_by_now(hello) {
                 return Err(io::Error::other(reason));
             }
             let pinged = frames.iter().any(|frame| matches!(frame, Frame::Ping));
@@ -241,7 +242,12 @@ impl Server {
             for frame in frames.drain(..) {
                 match frame {
                     Frame::Request(request, caller) if may_ask(hello.role, &request.body) => {
-                        self.request(client, &connection, request, caller)
+                        match self.objection_to_address(hello, &request.body).await {
+                            Some(reason) => {
+                                connection.send(&Response { id: request.id, body: ResponseBody::Refused(reason) })
+                            }
+                            None => self.request(client, &connection, request, caller),
+                        }
                     }
                     Frame::Subscribe(known) => subscription = Some(self.subscribe(known)?),
                     Frame::Ping => send(link, &Frame::Pong)?,
@@ -255,6 +261,18 @@ impl Server {
             self.driver.drive();
             link.flush()?;
         }
+    }
+
+    /// Calls back a node that asks to join. An id or an address that the list has already is left to the core.
+    async fn objection_to_address(&self, hello: &Hello, body: &RequestBody) -> Option<String> {
+        let RequestBody::Members { change: Some(change @ MemberChange::Join { node, address, .. }) } = body else {
+            return None;
+        };
+        let is_new = {
+            let members = self.driver.members.borrow();
+            members.state(*node).is_none() && members.changed(change).is_ok()
+        };
+        if is_new { Box::pin(call_back::objection(*node, address, hello, &self.me.transport)).await } else { None }
     }
 
     /// A sole founder that has lost its disk founds another cluster. Clients of the one that has grown must not take it for theirs.

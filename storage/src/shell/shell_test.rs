@@ -309,7 +309,7 @@ async fn serve(driver: Arc<Driver>) -> SocketAddr {
 
 fn node(id: u64) -> Caller {
     let tokio = tokio::runtime::Handle::current();
-    Caller::of_client(Role::Node(NodeId(id)), crate::Versions::BINARY, "test", &Transport::Plain, &tokio)
+    Caller::new(Role::Node(NodeId(id)), crate::Versions::BINARY, "test", &Transport::Plain, &tokio)
 }
 
 fn client(address: SocketAddr, node: u64, cluster: &str) -> TcpClient {

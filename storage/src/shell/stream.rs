@@ -74,7 +74,11 @@ pub async fn accept(tcp: TcpStream, transport: &Transport) -> io::Result<Stream>
 
 /// The client's side of a new connection to a node. If that is not named, the caller must ask [`Peer::may_be`].
 pub async fn connect(address: &str, node: Option<NodeId>, transport: &Transport) -> io::Result<Stream> {
-    let tcp = TcpStream::connect(address).await?;
+    begin(TcpStream::connect(address).await?, node, transport).await
+}
+
+/// As [`connect`], on a socket that is connected already.
+pub async fn begin(tcp: TcpStream, node: Option<NodeId>, transport: &Transport) -> io::Result<Stream> {
     tcp.set_nodelay(true)?;
     match transport {
         Transport::Plain => Ok(plain(tcp)),

@@ -109,6 +109,10 @@ impl Introductions {
         members_of(&self.memory, options)
     }
 
+    pub(super) fn memory(&self) -> &Memory {
+        &self.memory
+    }
+
     /// Returns true if the node has joined, or has heard of a recorded list of members.
     pub(super) fn remembers_members(&self) -> bool {
         self.memory.members.is_some()

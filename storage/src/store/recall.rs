@@ -12,7 +12,7 @@ use crate::{
     members::{self, MemberState, Members},
     message::Level,
     range::{admin, apply::ReplicaState, log::INITIAL_INDEX},
-    store::{Options, host::Host},
+    store::{Options, Store, host::Host},
     version::ClusterVersion,
 };
 
@@ -26,6 +26,19 @@ pub fn has_joined(loaded: &Loaded) -> Result<bool> {
         Some(_) => Err(Error::Environment(
             "this directory is that of a cluster's founder: start it without --join, or join with an empty one".into(),
         )),
+    }
+}
+
+/// What the shell looks at before the first step.
+impl Store {
+    /// What the log says of this node and of the others.
+    pub(crate) fn memory(&self) -> &Memory {
+        self.introductions.memory()
+    }
+
+    /// Returns true if the engine holds the system range of another cluster than the one that the log names.
+    pub(crate) fn has_foreign_engine(&self) -> bool {
+        self.replicas.system().is_some_and(|system| system.members.is_foreign_to(&self.host.members))
     }
 }
 
