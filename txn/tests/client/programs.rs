@@ -148,3 +148,39 @@ fn work_is_pushed_down_to_all_ranges() {
         assert_eq!(odd.resume, None);
     }
 }
+
+/// Where many rows come back, later ranges are read ahead. Their pages must neither be lost nor come twice, also when a range splits
+/// meanwhile, and must not hide what the transaction writes early.
+#[test]
+fn ranges_that_are_read_ahead_give_the_same_rows() {
+    let (mut world, _) = world(Limits { versions_max: 7, ..Limits::default() }, 200, 30_000);
+    for border in (0..200).step_by(40) {
+        world.cell.split(format!("k{border:03}").as_bytes());
+    }
+    let (_, client) = world.gateway(Options { early_write_bytes: 1, ..Options::default() });
+    for (reverse, split) in [(false, "k105"), (true, "k055")] {
+        let (mut txn, mut rest, mut found) = (client.begin(), Some(Span::new("k", "l")), Vec::new());
+        let doomed = key(if reverse { "k125" } else { "k075" });
+        for number in 0.. {
+            let Some(span) = rest else { break };
+            let doomed = doomed.clone();
+            let page;
+            (txn, page) = world.block_on(async move {
+                if number == 1 {
+                    txn.delete(doomed).unwrap();
+                }
+                let page = txn.scan(&ScanRequest { span, reverse, ..request("odd") }).await.unwrap();
+                (txn, page)
+            });
+            world.run_for(Duration::from_millis(50));
+            if number == 2 {
+                world.cell.split(split.as_bytes());
+            }
+            found.extend(page.rows.into_iter().map(|(key, _)| key));
+            rest = page.resume;
+        }
+        world.block_on(txn.rollback());
+        let expected = (1..200).step_by(2).map(|row| Bytes::from(format!("k{row:03}"))).filter(|key| *key != doomed);
+        assert_eq!(found, if reverse { Vec::from_iter(expected.rev()) } else { Vec::from_iter(expected) });
+    }
+}
