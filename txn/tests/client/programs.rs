@@ -166,8 +166,8 @@ fn ranges_that_are_read_ahead_give_the_same_rows() {
             let doomed = doomed.clone();
             let page;
             (txn, page) = world.block_on(async move {
-                if number == 1 {
-                    txn.delete(doomed).unwrap();
+                if number == 2 {
+                    txn.delete(doomed, true).unwrap();
                 }
                 let page = txn.scan(&ScanRequest { span, reverse, ..request("odd") }).await.unwrap();
                 (txn, page)

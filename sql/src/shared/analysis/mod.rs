@@ -1,4 +1,4 @@
-//! Statistics of tables: how they are made, stored and renewed (`docs/decisions/2026-12-27-statistics.md`).
+//! Statistics of tables: how they are made, stored and renewed (`docs/decisions/2026-12-26-statistics.md`).
 //!
 //! [`analyze`] reads a table and keeps a `sample`, from which `estimate` computes the statistics. `stored` writes them down, `cache` has
 //! those of all tables for the planner, and `automatic` analyses the tables that have changed.
