@@ -226,7 +226,8 @@ impl Binder<'_> {
             RelationKind::Table(_) => {
                 let mut scan = Scan::full(relation.clone(), alias.map(str::to_owned))?;
                 scan.computed = self.computed(table_of(relation), &Scope::of_relation(relation, None, None))?;
-                scan.statistics = self.catalog.statistics(relation.id);
+                // A table that was empty has not told anything yet.
+                scan.statistics = self.catalog.statistics(relation.id).filter(|statistics| statistics.rows >= 1.0);
                 scan.with_key = with_key;
                 scan.mark = with_key.then(|| self.new_mark());
                 let key = scan.mark.map(|mark| (scan.columns.len(), mark));

@@ -123,8 +123,8 @@ impl Aggregate {
             self.groups.add(Vec::new(), aggregates)?;
         }
         // Rows that the statement has changed are put back in any place (`earlier`).
-        self.is_sorted = matches!(&**input, Plan::Scan(scan)
-            if scan.is_ordered_by(groups) && !run.state.earlier.has_changed(scan.relation.id));
+        self.is_sorted = plan.is_sorted_aggregate()
+            && matches!(&**input, Plan::Scan(scan) if !run.state.earlier.has_changed(scan.relation.id));
         self.partial = Partial::new(input, groups, aggregates, run)?.map(|partial| (partial, Vec::new().into_iter()));
         if self.partial.is_some() {
             let stage = run.enter(NodeKey::from(&**input));

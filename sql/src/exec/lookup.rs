@@ -7,9 +7,7 @@ use bytes::Bytes;
 use txn::{LockMode, WaitPolicy};
 
 use super::{
-    Run,
-    memory::Reservation,
-    mismatch,
+    Run, mismatch,
     narrowing::Source,
     operator::{Batch, Held, Input, Operator, Output},
     pairs::{Key, Pairing, Probe, Table, key},
@@ -23,6 +21,9 @@ use crate::{
     plan::{self, Access, JoinKind, Plan, Scan},
     types::{Row, Value, row_bytes},
 };
+
+/// Keys whose rows are held at a time, where each may have many.
+const PREFIXES_MAX: usize = 16;
 
 /// How rows are read by key.
 #[derive(Clone, Copy)]
@@ -201,8 +202,6 @@ struct LookedUp {
     table: Table,
     /// The row that is being paired.
     probe: Option<Probe>,
-    /// Of the batch.
-    _memory: Reservation,
 }
 
 impl LookupJoin {
@@ -211,14 +210,18 @@ impl LookupJoin {
     }
 }
 
+fn is_by_full_key(join: &plan::LookupJoin) -> bool {
+    let layout = &join.layouts[join.index];
+    join.keys.len() == layout.columns().len() && layout.is_unique()
+}
+
 /// The rows for each distinct key.
 async fn partners(join: &plan::LookupJoin, keys: BTreeSet<Vec<Value>>, run: &mut Run<'_>) -> Result<Table> {
     let layout = &join.layouts[join.index];
-    let full = join.keys.len() == layout.columns().len() && plan::table_of(&join.relation).indexes[join.index].unique;
     let mut gathered = run.reservation();
     let mut found = if let Some(pinned) = run.pinned(join.mark) {
         pinned.into_iter().collect()
-    } else if full {
+    } else if is_by_full_key(join) {
         let wanted: Vec<Vec<Value>> = keys.iter().cloned().collect();
         fetch_unique(&join.layouts, join.index, &wanted, Read::Plain, run).await?
     } else {
@@ -248,16 +251,22 @@ async fn partners(join: &plan::LookupJoin, keys: BTreeSet<Vec<Value>>, run: &mut
 }
 
 impl LookedUp {
-    async fn new(join: &plan::LookupJoin, batch: Batch, run: &mut Run<'_>) -> Result<LookedUp> {
-        let mut rows = Vec::with_capacity(batch.rows.len());
-        for row in batch.rows {
-            run.step().await?;
+    /// Takes rows of one batch of the input, which goes on accounting for them. `None`: it has ended.
+    async fn new(join: &plan::LookupJoin, input: &mut Input, run: &mut Run<'_>) -> Result<Option<LookedUp>> {
+        let (mut rows, mut keys) = (Vec::new(), BTreeSet::new());
+        while (rows.is_empty() || input.has_rows_at_hand())
+            && (keys.len() < PREFIXES_MAX || is_by_full_key(join))
+            && let Some(row) = input.row(&join.input, run).await?
+        {
             let key = key(join.keys.iter(), &row, run.eval)?;
+            keys.extend(key.as_deref().map(Vec::from));
             rows.push((row, key));
         }
-        let keys = rows.iter().filter_map(|(_, key)| key.as_deref().map(Vec::from)).collect();
+        if rows.is_empty() {
+            return Ok(None);
+        }
         let table = partners(join, keys, run).await?;
-        Ok(LookedUp { rows: rows.into_iter(), table, probe: None, _memory: batch.memory })
+        Ok(Some(LookedUp { rows: rows.into_iter(), table, probe: None }))
     }
 
     /// Pairs the rows of the batch; false when the output was full before that was all.
@@ -291,8 +300,8 @@ impl Operator for LookupJoin {
             let looked_up = match &mut self.looked_up {
                 Some(looked_up) => looked_up,
                 None => {
-                    let Some(batch) = self.input.batch(&join.input, run).await? else { return Ok(None) };
-                    self.looked_up.insert(LookedUp::new(join, batch, run).await?)
+                    let Some(next) = LookedUp::new(join, &mut self.input, run).await? else { return Ok(None) };
+                    self.looked_up.insert(next)
                 }
             };
             if looked_up.fill(&mut output, pairing, run).await? {

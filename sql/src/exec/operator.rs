@@ -143,7 +143,12 @@ impl Input {
 
     /// Whether another row should be taken for this output: there is room, and what it holds does not wait for a new batch.
     pub fn may_fill(&self, output: &Output) -> bool {
-        !output.is_full() && (output.is_empty() || self.rows.len() > 0)
+        !output.is_full() && (output.is_empty() || self.has_rows_at_hand())
+    }
+
+    /// Whether the next row can be had without a new batch.
+    pub fn has_rows_at_hand(&self) -> bool {
+        self.rows.len() > 0
     }
 }
 

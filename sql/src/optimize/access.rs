@@ -134,8 +134,7 @@ pub(super) fn choose(mut scan: Scan, above: Vec<Expr>, reading: Reading) -> Scan
             .find_map(|condition| terms(&scan, index, condition))
             .map(|probe| search(&scan, index, probe)),
     });
-    let best = candidates.min_by(|a, b| a.cost.total_cmp(&b.cost));
-    let best = best.filter(|best| reading == Reading::First || !is_worse_than_whole(&scan, best));
+    let best = cheapest(&scan, candidates.collect(), reading);
     conditions.truncate(own);
     if let Some(best) = best {
         scan.index = best.index;
@@ -152,14 +151,27 @@ pub(super) fn choose(mut scan: Scan, above: Vec<Expr>, reading: Reading) -> Scan
     scan
 }
 
-/// Whether statistics show that an index leads to so many rows that reading the table costs less than fetching them. They cannot
-/// show that for a value that comes later: the plan must serve the rare ones too.
-fn is_worse_than_whole(scan: &Scan, candidate: &Candidate) -> bool {
-    let is_about_columns = !scan.layouts[candidate.index].is_computed();
-    let is_known = !candidate.access.any_expr(&|value| !matches!(value, Expr::Const { .. }));
-    let is_range = matches!(candidate.access, Access::Range { .. }) && cost::per_row(scan, candidate.index) > 1.0;
-    let is_analysed = scan.statistics.as_ref().is_some_and(|statistics| statistics.rows >= 1.0);
-    is_analysed && is_range && is_about_columns && is_known && candidate.cost > cost::whole(scan)
+/// Returns `None` where the whole table is best. A way that passes more rows wins only against an index of which statistics show what
+/// it leads to. They cannot show that for a value that comes later, since the plan must serve the rare ones too; and it does not matter
+/// where the first rows will do.
+fn cheapest(scan: &Scan, mut candidates: Vec<Candidate>, reading: Reading) -> Option<Candidate> {
+    let is_range = |candidate: &Candidate| matches!(candidate.access, Access::Range { .. });
+    let is_measured = |candidate: &Candidate| {
+        let is_known = !candidate.access.any_expr(&|value| !matches!(value, Expr::Const { .. }));
+        let is_about_columns = !scan.layouts[candidate.index].is_computed();
+        reading == Reading::All && scan.statistics.is_some() && is_range(candidate) && is_known && is_about_columns
+    };
+    let is_narrower = |a: &Candidate, b: &Candidate| {
+        a.used.len() > b.used.len() && !b.used.is_empty() && b.used.iter().all(|at| a.used.contains(at))
+    };
+    let is_outdone = |own: &Candidate| {
+        is_range(own) && candidates.iter().any(|other| is_narrower(other, own) && !is_measured(other))
+    };
+    let left = (0..candidates.len()).filter(|at| !is_outdone(&candidates[*at]));
+    let best = left.min_by(|a, b| candidates[*a].cost.total_cmp(&candidates[*b].cost))?;
+    let is_worse_than_whole =
+        |best: &Candidate| is_measured(best) && cost::per_row(scan, best.index) > 1.0 && best.cost > cost::whole(scan);
+    Some(candidates.swap_remove(best)).filter(|best| !is_worse_than_whole(best))
 }
 
 /// Whether an index has all rows that the conditions leave: a partial one only if they imply its predicate.
@@ -244,7 +256,7 @@ fn candidate(scan: &Scan, index: usize, facts: &[Option<(usize, Fact)>]) -> Opti
 /// A search uses up no condition. It is taken for a little worse than a range with as many rows.
 fn search(scan: &Scan, index: usize, probe: Probe) -> Candidate {
     let access = Access::Search(probe);
-    let cost = 2.0 * (0.5 + estimate::reached(scan, index, &access)) * cost::FETCH;
+    let cost = 2.0 * (0.5 + estimate::reached(scan, index, &access)) * cost::fetch(scan);
     Candidate { index, access, used: Vec::new(), cost }
 }
 

@@ -122,7 +122,8 @@ fn streams(plan: &Plan) -> bool {
     match plan {
         Plan::Scan(scan) => !scan.is_point(),
         Plan::LookupJoin(_) => true,
-        Plan::Sort { .. } | Plan::Aggregate { .. } | Plan::Window { .. } => false,
+        Plan::Aggregate { .. } => plan.is_sorted_aggregate(),
+        Plan::Sort { .. } | Plan::Window { .. } => false,
         other => {
             let mut found = false;
             other.for_each_child(&mut |child, _| found |= streams(child));

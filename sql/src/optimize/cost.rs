@@ -22,7 +22,13 @@ const WHOLE_MIN: f64 = 10_000.0;
 /// Returns the cost of each row that is reached through an index. An entry that lacks a column leads to the row.
 pub(super) fn per_row(scan: &Scan, index: usize) -> f64 {
     let is_covered = index == 0 || scan.columns.iter().all(|&slot| scan.layouts[index].provides(slot));
-    if is_covered { 1.0 } else { FETCH }
+    if is_covered { 1.0 } else { fetch(scan) }
+}
+
+/// Returns the cost of a row that an entry leads to. Where the rows are only guessed it counts for less: who has made an index most
+/// likely knows that it is selective.
+pub(super) fn fetch(scan: &Scan) -> f64 {
+    if scan.statistics.is_some() { FETCH } else { FETCH / 4.0 }
 }
 
 /// Returns the cost of reading all rows of the scan's table.

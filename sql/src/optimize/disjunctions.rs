@@ -1,11 +1,11 @@
 //! What all alternatives of an OR have in common is a condition of its own: `(a AND b) OR (a AND c)` becomes `a AND (b OR c)`. Then it
 //! can be the key of a join or lead into an index.
 
-use super::bottom_up;
+use super::{access::column, bottom_up};
 use crate::{
     error::Result,
     expr::{
-        Expr,
+        Expr, function,
         predicates::{combine, conjunction, split},
     },
     plan::Plan,
@@ -35,12 +35,14 @@ fn factored(condition: Expr) -> Vec<Expr> {
     let Some(first) = alternatives.first().map(parts).filter(|first| first.len() <= PARTS_MAX) else {
         return vec![condition];
     };
-    let is_common = |part: &&Expr| alternatives[1..].iter().all(|other| has(parts(other), part));
+    let is_common =
+        |part: &&Expr| cannot_fail(part) && alternatives[1..].iter().all(|other| parts(other).contains(part));
     let mut common: Vec<Expr> = first.iter().filter(is_common).cloned().collect();
     if common.is_empty() || condition.is_volatile() {
         return vec![condition];
     }
-    let rest = |alternative| combine(parts(alternative).iter().filter(|part| !has(&common, part)).cloned().collect());
+    let rest =
+        |alternative| combine(parts(alternative).iter().filter(|part| !common.contains(part)).cloned().collect());
     // An alternative that has nothing besides holds wherever the common parts do.
     let rests: Option<Vec<Expr>> = alternatives.iter().map(rest).collect();
     common.extend(rests.map(Expr::Or));
@@ -55,7 +57,14 @@ pub(super) fn parts(condition: &Expr) -> &[Expr] {
     }
 }
 
-/// Equal constants may still be told apart, as 1.0 and 1.00 are by their text. Their encodings differ then.
-fn has(parts: &[Expr], wanted: &Expr) -> bool {
-    parts.iter().any(|part| part == wanted && postcard::to_stdvec(part).ok() == postcard::to_stdvec(wanted).ok())
+/// Whether a condition only compares columns and given values. Then it may be asked ahead of those that it was written behind.
+pub(super) fn cannot_fail(condition: &Expr) -> bool {
+    !condition.any(&mut |part| match part {
+        Expr::Const { .. } | Expr::Column { .. } | Expr::Outer { .. } | Expr::Parameter { .. } => false,
+        Expr::And(_) | Expr::Or(_) | Expr::Not(_) | Expr::IsNull(_) | Expr::IsBool { .. } | Expr::InList { .. } => {
+            false
+        }
+        Expr::Call { function, .. } => !matches!(function::get(*function).name, "=" | "<>" | "<" | "<=" | ">" | ">="),
+        other => column(other).is_none(),
+    })
 }

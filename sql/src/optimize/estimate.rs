@@ -71,6 +71,8 @@ pub(super) fn of(plan: &Plan) -> Estimate {
         Plan::Limit { input, limit: Some(Expr::Const { value: Value::Int8(count), .. }), .. } => {
             of(input).with_rows(|rows| rows.min(*count as f64))
         }
+        // The barrier of a view: estimates of the reader's conditions would tell of the rows that it hides.
+        Plan::Limit { input, limit: None, .. } => of(input).mapped(&[]),
         Plan::Limit { input, .. } => of(input).with_rows(|rows| rows.min(100.0)),
         Plan::Aggregate { input, groups, .. } if groups.is_empty() => of(input).mapped(&[]).with_rows(|_| 1.0),
         Plan::Aggregate { input, groups, .. } => of(input).mapped(groups).grouped(groups.len()),
@@ -103,9 +105,9 @@ fn unless_searched(scan: &Scan) -> Option<Expr> {
     scan.filter.clone().filter(|_| scan.statistics.is_none() || !matches!(scan.access, Access::Search(_)))
 }
 
-/// All rows and columns of a table. One that was empty has not told anything yet.
+/// All rows and columns of a table.
 fn table(relation: &Relation, statistics: Option<&Arc<TableStatistics>>) -> Estimate {
-    let Some(statistics) = statistics.filter(|statistics| statistics.rows >= 1.0) else {
+    let Some(statistics) = statistics else {
         return Estimate { rows: TABLE_ROWS, ..Estimate::default() };
     };
     let columns = relation.columns().iter().map(|column| Distribution::of(statistics, column)).collect();
@@ -114,7 +116,7 @@ fn table(relation: &Relation, statistics: Option<&Arc<TableStatistics>>) -> Esti
 
 /// Returns the rows of the scan's table.
 pub(super) fn table_rows(scan: &Scan) -> f64 {
-    scan.statistics.as_ref().map(|statistics| statistics.rows).filter(|rows| *rows >= 1.0).unwrap_or(TABLE_ROWS)
+    scan.statistics.as_ref().map_or(TABLE_ROWS, |statistics| statistics.rows)
 }
 
 /// Returns the rows that an access to an index of the scan's table leads to.

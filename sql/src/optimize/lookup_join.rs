@@ -135,7 +135,8 @@ impl Lookups {
         let keyed = |(outer, inner): &(&Expr, &Expr)| column(inner).filter(|(_, ty)| comparable(*ty, outer.ty()));
         let keyed: Vec<usize> = keys.iter().map(|pair| keyed(pair).map_or(usize::MAX, |(at, _)| at)).collect();
         let choice = self.best(&keyed)?;
-        let saving = cost::scan(scanned) - estimate::rows(outer).max(1.0) * choice.cost;
+        // Much of what an index is expected to lead to is a guess. No guess makes it worse than the whole table.
+        let saving = cost::scan(scanned).min(cost::whole(scanned)) - estimate::rows(outer).max(1.0) * choice.cost;
         (saving >= 0.0 && !scanned.is_point()).then_some(Found { table: self, choice, saving })
     }
 }

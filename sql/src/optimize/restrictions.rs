@@ -4,7 +4,7 @@
 use std::ops::Range;
 
 use super::{
-    disjunctions::parts,
+    disjunctions::{cannot_fail, parts},
     push_filters::{self, filtered, renumbered},
     rewrite_children,
 };
@@ -38,7 +38,7 @@ fn restriction(condition: &Expr, slots: &Range<usize>) -> Option<Expr> {
     let Expr::Or(alternatives) = condition else { return None };
     let is_own = |part: &&Expr| {
         let columns = part.columns();
-        !columns.is_empty() && columns.iter().all(|slot| slots.contains(slot)) && !part.is_volatile()
+        !columns.is_empty() && columns.iter().all(|slot| slots.contains(slot)) && cannot_fail(part)
     };
     let own = |alternative| combine(parts(alternative).iter().filter(is_own).cloned().collect());
     let own: Vec<Expr> = alternatives.iter().map(own).collect::<Option<_>>()?;

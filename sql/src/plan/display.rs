@@ -17,10 +17,7 @@ use super::{
     figures::{Figures, NodeKey},
     table_of,
 };
-use crate::{
-    catalog::Relation,
-    expr::{Expr, function},
-};
+use crate::{catalog::Relation, expr::function};
 
 /// The lines of a statement's plan.
 pub fn explain(statement: &Statement) -> Vec<String> {
@@ -153,7 +150,8 @@ impl Output {
             Plan::LookupJoin(join) => self.lookup_join(join, depth, role),
             Plan::Apply { input, subplan, kind } => self.apply(input, subplan, kind, depth, role),
             Plan::Aggregate { input, groups, aggregates } => {
-                self.node(depth, role, aggregate_name(input, groups));
+                let grouped = if plan.is_sorted_aggregate() { "Group Aggregate" } else { "Hash Aggregate" };
+                self.node(depth, role, if groups.is_empty() { "Aggregate" } else { grouped });
                 if !groups.is_empty() {
                     self.notes("Group Key", self.over(input, |scope| scope.each(groups)));
                 }
@@ -461,14 +459,6 @@ fn named(relation: &Relation, alias: Option<&str>) -> String {
     match alias {
         Some(alias) if alias != relation.name => format!("{} {alias}", relation.name),
         _ => relation.name.clone(),
-    }
-}
-
-fn aggregate_name(input: &Plan, groups: &[Expr]) -> &'static str {
-    match input {
-        _ if groups.is_empty() => "Aggregate",
-        Plan::Scan(scan) if scan.is_ordered_by(groups) => "Group Aggregate",
-        _ => "Hash Aggregate",
     }
 }
 

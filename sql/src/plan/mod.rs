@@ -468,6 +468,12 @@ impl Plan {
         found
     }
 
+    /// Returns true for an aggregation whose rows come in the order of its groups. It gives rows while it still reads.
+    pub fn is_sorted_aggregate(&self) -> bool {
+        let Plan::Aggregate { input, groups, .. } = self else { return false };
+        matches!(&**input, Plan::Scan(scan) if scan.is_ordered_by(groups))
+    }
+
     /// The number of output columns.
     pub fn width(&self) -> usize {
         self.types().len()

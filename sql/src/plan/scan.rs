@@ -44,6 +44,7 @@ pub struct Scan {
     pub computed: Arc<[Expr]>,
     /// Set by the last rule of the optimizer, where a scan that runs again and again may hash its rows.
     pub hash_keys: Option<Arc<HashKeys>>,
+    /// Of at least one row.
     pub statistics: Option<Arc<TableStatistics>>,
 }
 
@@ -123,7 +124,7 @@ impl Scan {
     }
 
     /// Whether its rows come in the ascending order of these output columns, NULLs last.
-    pub fn is_ordered_by(&self, columns: &[Expr]) -> bool {
+    pub(super) fn is_ordered_by(&self, columns: &[Expr]) -> bool {
         let Access::Range { prefix, .. } = &self.access else { return false };
         let parts = &self.layouts[self.index].columns()[prefix.len()..];
         let leads = |(column, part): (&Expr, &KeyColumn)| {

@@ -174,7 +174,8 @@ fn touches(plan: &Plan, table: TableId) -> bool {
 /// Whether a plan reads nothing after it has given its first row.
 fn reads_ahead(plan: &Plan) -> bool {
     match plan {
-        Plan::Values { .. } | Plan::CteScan { .. } | Plan::Sort { .. } | Plan::Aggregate { .. } => true,
+        Plan::Values { .. } | Plan::CteScan { .. } | Plan::Sort { .. } => true,
+        Plan::Aggregate { .. } => !plan.is_sorted_aggregate(),
         Plan::Project { input, .. }
         | Plan::Filter { input, .. }
         | Plan::Limit { input, .. }
