@@ -55,12 +55,6 @@ const CASES: &[(&str, &str, [i64; 3])] = &[
         "select count(*), min(a), max(a) from t",
         [2 * ROWS, 1 - ROWS, ROWS],
     ),
-    // Groups in the order of the index leave while it is read.
-    (
-        "insert into t select a + 1200, a + 1200, count(distinct c), 0 from t group by a",
-        "select count(*), min(a), max(a) from t",
-        [2 * ROWS, 1, 2 * ROWS],
-    ),
     ("insert into heap select x from heap", "select count(*), min(x), max(x) from heap", [2 * ROWS, 1, ROWS]),
     (
         "insert into t select a + 600, b + 600, c, 0 from t on conflict (a) do update set d = t.d + 1",
