@@ -256,7 +256,7 @@ fn candidate(scan: &Scan, index: usize, facts: &[Option<(usize, Fact)>]) -> Opti
 /// A search uses up no condition. It is taken for a little worse than a range with as many rows.
 fn search(scan: &Scan, index: usize, probe: Probe) -> Candidate {
     let access = Access::Search(probe);
-    let cost = 2.0 * (0.5 + estimate::reached(scan, index, &access)) * cost::fetch(scan);
+    let cost = 2.0 * (0.5 + estimate::reached(scan, index, &access)) * cost::fetch(scan, index);
     Candidate { index, access, used: Vec::new(), cost }
 }
 

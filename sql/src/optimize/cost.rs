@@ -1,4 +1,5 @@
-//! What the steps of a plan cost. The unit is one row that a range leader looks at, about a quarter of a microsecond.
+//! What the steps of a plan cost. The unit is one row that a range leader looks at, about half a microsecond.
+//! The figures for fetches and requests are from TPC-H in one process, with tables that do not fit into the block cache.
 
 use crate::plan::{Access, Scan};
 
@@ -7,9 +8,13 @@ use super::estimate;
 /// A row that travels to the gateway and is decoded there.
 pub(super) const SHIP: f64 = 2.0;
 /// A row that is read by its key, together with others.
-pub(super) const FETCH: f64 = 20.0;
+pub(super) const FETCH: f64 = 50.0;
+/// The same where its neighbours are read as well.
+const FETCH_NEAR: f64 = 10.0;
+/// The same where the rows are only guessed: who has made an index most likely knows that it is selective.
+const FETCH_GUESSED: f64 = 5.0;
 /// A round trip for a scan of its own.
-pub(super) const REQUEST: f64 = 300.0;
+pub(super) const REQUEST: f64 = 400.0;
 /// A row that goes into a hash table, looks into one, or is made of two.
 const BUILD: f64 = 4.0;
 const PROBE: f64 = 1.0;
@@ -17,18 +22,20 @@ const PAIR: f64 = 1.5;
 
 /// A whole table is never read for less. A small one may have grown since it was analysed, and at SERIALIZABLE whoever has read all
 /// of it conflicts with every writer.
-const WHOLE_MIN: f64 = 10_000.0;
+const WHOLE_MIN: f64 = 500.0 * FETCH;
 
 /// Returns the cost of each row that is reached through an index. An entry that lacks a column leads to the row.
 pub(super) fn per_row(scan: &Scan, index: usize) -> f64 {
     let is_covered = index == 0 || scan.columns.iter().all(|&slot| scan.layouts[index].provides(slot));
-    if is_covered { 1.0 } else { fetch(scan) }
+    if is_covered { 1.0 } else { fetch(scan, index) }
 }
 
-/// Returns the cost of a row that an entry leads to. Where the rows are only guessed it counts for less: who has made an index most
-/// likely knows that it is selective.
-pub(super) fn fetch(scan: &Scan) -> f64 {
-    if scan.statistics.is_some() { FETCH } else { FETCH / 4.0 }
+/// Returns the cost of a row that an entry of an index leads to. The more the index follows the order of the table, the less it is.
+pub(super) fn fetch(scan: &Scan, index: usize) -> f64 {
+    let Some(statistics) = &scan.statistics else { return FETCH_GUESSED };
+    let first = scan.layouts[index].columns().first().and_then(|first| scan.relation.columns().get(first.slot));
+    let correlation = first.and_then(|column| statistics.columns.get(&column.id)?.correlation).unwrap_or(0.0);
+    FETCH - correlation * correlation * (FETCH - FETCH_NEAR)
 }
 
 /// Returns the cost of reading all rows of the scan's table.

@@ -123,7 +123,8 @@ impl Lookups {
             if index == 0 { cost::FETCH } else { 2.0 * cost::FETCH }
         } else {
             let slots = layout.columns().iter().take(parts.len()).map(|column| column.slot);
-            cost::REQUEST + estimate::rows_per_key(scan, slots) * if index == 0 { cost::SHIP } else { cost::FETCH }
+            let per_row = if index == 0 { cost::SHIP } else { cost::fetch(scan, index) };
+            cost::REQUEST + estimate::rows_per_key(scan, slots) * per_row
         };
         Some(Choice { index, parts, cost })
     }
