@@ -36,3 +36,6 @@ ROLLBACK;
 SELECT a + b, a - b, a * b, -a, a < b FROM (VALUES (9223372036854775807::numeric, 1::numeric), (-9223372036854775808, 0.5), (922337203685477580.7, 0.01),
     (3037000500, 3037000500), (1e-19, 1)) v (a, b);
 SELECT count(DISTINCT a) FROM (VALUES (1::numeric), (1.0), (1.000000000000000000000000), (10), (0), (0.00000000000000000000)) v (a);
+
+-- A date beyond all timestamps is not infinite.
+SELECT date '5000000-01-01' = timestamp 'infinity', date '5000000-01-01' < timestamp 'infinity';

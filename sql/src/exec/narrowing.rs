@@ -4,6 +4,7 @@
 use super::operator::Input;
 use crate::{
     expr::Expr,
+    optimize::access::column,
     plan::{self, JoinKind, Plan, Scan},
     pushdown::{KeyFilter, KeyFilterBuilder},
     types::Value,
@@ -75,7 +76,7 @@ fn streaming_slot(join: &plan::Join, position: usize) -> Option<usize> {
     slot_of(if join.holds_left { right } else { left })
 }
 
-/// Returns the slot of an expression that is nothing but a column.
+/// Returns the slot of an expression that has the values of a column, as `varchar` does when it is compared as `text`.
 pub(super) fn slot_of(expr: &Expr) -> Option<usize> {
-    if let Expr::Column { slot, .. } = expr { Some(*slot) } else { None }
+    column(expr).map(|(slot, _)| slot)
 }

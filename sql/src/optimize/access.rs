@@ -384,7 +384,7 @@ fn prefix_bounds(condition: &Expr, scan: &Scan) -> Option<[(usize, Fact); 2]> {
 }
 
 /// A column, perhaps relabelled as another type of the same order.
-pub(super) fn column(expr: &Expr) -> Option<(usize, DataType)> {
+pub(crate) fn column(expr: &Expr) -> Option<(usize, DataType)> {
     match expr {
         Expr::Column { slot, ty } => Some((*slot, *ty)),
         Expr::Cast { expr, to, typmod: -1, .. } => {

@@ -1,7 +1,7 @@
 //! Rewrites plans: rules in order, each a file. Plans are reused with other parameters, so no rule looks at a parameter's
 //! value.
 
-mod access;
+pub(crate) mod access;
 mod build_side;
 mod calls;
 mod cost;

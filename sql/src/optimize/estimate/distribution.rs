@@ -11,6 +11,9 @@ use crate::{
     types::{DataType, Value, datetime::date_to_timestamp_saturating},
 };
 
+/// The share of a value that is missing where the statistics list all. It may have come since, as the new jobs of a queue do.
+const UNSEEN_SHARE: f64 = 0.005;
+
 /// A column that has statistics.
 #[derive(Clone)]
 pub(in crate::optimize) struct Distribution {
@@ -68,10 +71,11 @@ impl Distribution {
         match value {
             None => (1.0 - self.null_share()) / self.distinct(),
             Some(Value::Null) => 0.0,
-            Some(value) => common.iter().find(|(known, _)| known == value).map_or_else(
-                || self.uncommon_share() / (self.distinct() - common.len() as f64).max(1.0),
-                |(_, share)| *share,
-            ),
+            Some(value) => match common.iter().find(|(known, _)| known == value) {
+                Some((_, share)) => *share,
+                None if common.len() as f64 >= self.distinct() => UNSEEN_SHARE.min(1.0 / self.distinct()),
+                None => self.uncommon_share() / (self.distinct() - common.len() as f64).max(1.0),
+            },
         }
     }
 

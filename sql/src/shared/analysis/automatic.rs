@@ -42,6 +42,9 @@ const PROBES_MAX: usize = 100;
 /// A round begins with no other table after so long.
 const ROUND_TIME_MAX: Duration = Duration::from_secs(10);
 
+/// A table that stays locked for so long is left for a later round.
+const LOCK_PATIENCE: Duration = Duration::from_millis(500);
+
 /// What has happened to a table since its last analysis, as far as gateways have reported it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct AnalysisBacklog {
@@ -143,6 +146,7 @@ impl Rounds {
             self.probed.insert(*id, table.primary().id);
             let enough = threshold(table, None).saturating_add(1);
             let mut txn = database.client.begin();
+            txn.set_lock_timeout(Some(LOCK_PATIENCE));
             let page = scan_in_passing(&mut txn, index_span(*id, table.primary().id), enough).await?;
             txn.rollback().await;
             if page.rows.len() as u64 >= enough || page.resume.is_some() {
@@ -196,6 +200,7 @@ impl Rounds {
 
 async fn analyze_and_save(database: &Database, id: TableId, previous: Option<Arc<Analysis>>) -> Result<()> {
     let mut txn = database.client.begin_with(Isolation::RepeatableRead);
+    txn.set_lock_timeout(Some(LOCK_PATIENCE));
     let catalog = database.catalog.snapshot(&mut txn).await?;
     let Some(relation) = catalog.relations_everywhere().find(|relation| relation.id == id).cloned() else {
         txn.rollback().await;
