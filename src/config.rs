@@ -31,6 +31,9 @@ pub struct File {
     pub data: Option<PathBuf>,
     #[serde(deserialize_with = "listen_address_in_file")]
     pub sql_addr: Option<SocketAddr>,
+    /// Of a node that serves SQL itself. Not `sql_addr`: nodes and gateways may share a file.
+    #[serde(deserialize_with = "listen_address_in_file")]
+    pub node_sql_addr: Option<SocketAddr>,
     #[serde(deserialize_with = "listen_address_in_file")]
     pub metrics_addr: Option<SocketAddr>,
     pub otlp: crate::traces::Collector,
@@ -144,10 +147,11 @@ pub struct GatewaySettings {
     #[arg(skip)]
     #[serde(skip)]
     pub planted_fault: Option<PlantedFault>,
-    /// Directory of the cluster's key and the gateway's certificate, made on first use; the same content on all gateways
+    /// Directory of the cluster's authority and this process's certificates, made on first use where the authority's key is. Where
+    /// SQL is served it also has the cluster's key, the same everywhere
     #[arg(long, env = "LOCUS_SECRETS", value_name = "DIR")]
     pub secrets: Option<PathBuf>,
-    /// Trust every client on this machine to be who it says it is, and encrypt nothing: for benchmarks
+    /// Trust whoever connects to be who it says it is, and encrypt nothing: for benchmarks. SQL is served on loopback only
     #[arg(long, env = "LOCUS_INSECURE", num_args = 0..=1, default_missing_value = "true", value_name = "BOOL")]
     pub insecure: Option<bool>,
 }

@@ -49,7 +49,7 @@ struct StartArgs {
     /// Number of nodes [default: 3, or as many as the data has]
     #[arg(long)]
     nodes: Option<u64>,
-    /// Number of gateways [default: 1, or as many as before]
+    /// Number of gateways; 0: each node serves SQL itself [default: 1, or as many as before]
     #[arg(long)]
     gateways: Option<u64>,
     #[command(flatten)]

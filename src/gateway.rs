@@ -1,9 +1,9 @@
 //! `locus gateway`: the logic tier.
 
-use std::{collections::BTreeMap, net::SocketAddr, sync::Arc, time::Duration};
+use std::{io::Write, net::SocketAddr, sync::Arc, time::Duration};
 
 use anyhow::{Context, Result, bail};
-use base::{NodeId, Runtime, trace::Tracer};
+use base::{Runtime, trace::Tracer};
 use clap::Args;
 use gateway::{Gateway, HashingThreads};
 use sql::{Database, security::Security};
@@ -18,7 +18,7 @@ use crate::{
     cert::{self, Joining},
     config::{DEFAULT_CLUSTER, DEFAULT_SQL_ADDR, File, GatewaySettings, NodeList},
     metrics::{MetricsArgs, Sources},
-    process::StopSignal,
+    process::{StopSignal, announce},
     secrets::{self, Holder, Secrets},
     traces::{Collector, Sampling},
 };
@@ -77,14 +77,15 @@ pub async fn run(arguments: GatewayArgs, file: &File, stop: StopSignal) -> Resul
     let locality = arguments.locality.or_else(|| file.node.locality.clone()).unwrap_or_default();
     let client =
         Arc::new(TcpClient::located(locality, file.versions, &cluster, &nodes, &transport, &Handle::current()));
-    let listener = listen(sql_addr).await?;
+    let prepared = Prepared::listen(sql_addr, settings).await?;
     let exporter = arguments.metrics.serve(file).await?;
-    let process = ("gateway", listener.local_addr()?.to_string());
+    let process = ("gateway", prepared.address.to_string());
     let traces = arguments.collector.export(Some(&arguments.sampling), file, process, &exporter.sources)?;
-    let serving = serve(client.clone(), nodes, listener, &settings, &exporter.sources, traces.tracer.clone(), stop);
-    let served = client.unless_outdated(serving).await?;
+    let routing = RouterOptions::new(nodes);
+    let serving = serve(prepared, client.clone(), routing, &exporter.sources, traces.tracer.clone(), stop);
+    client.unless_outdated(serving).await?;
     traces.finish().await;
-    served
+    Ok(())
 }
 
 /// The address for PostgreSQL clients: flag (or variable), file, default.
@@ -92,43 +93,56 @@ pub fn sql_addr(flag: Option<SocketAddr>, file: &File) -> SocketAddr {
     flag.or(file.sql_addr).unwrap_or_else(|| DEFAULT_SQL_ADDR.parse().expect("a valid address"))
 }
 
-/// First of all, so that a port in use is told at once. Clients that come early wait.
-pub async fn listen(address: SocketAddr) -> Result<TcpListener> {
-    TcpListener::bind(address).await.with_context(|| format!("cannot listen on {address}"))
+/// A gateway that listens, and whose settings have been found good. Clients that come early wait.
+pub struct Prepared {
+    listener: TcpListener,
+    pub address: SocketAddr,
+    settings: GatewaySettings,
+    options: sql::session::Options,
+    front: ::gateway::Options,
+}
+
+impl Prepared {
+    /// First of all, so that a port in use or a wrong setting is told at once.
+    pub async fn listen(address: SocketAddr, settings: GatewaySettings) -> Result<Prepared> {
+        let listener = TcpListener::bind(address).await.with_context(|| format!("cannot listen on {address}"))?;
+        let address = listener.local_addr()?;
+        let mut options = sql::session::Options { gateway: address.to_string(), ..settings.database()? };
+        let mut front = settings.gateway();
+        prepare_security(&settings, address, &mut options.security, &mut front)?;
+        Ok(Prepared { listener, address, settings, options, front })
+    }
 }
 
 /// Runs a gateway over the nodes until it is told to stop.
 pub async fn serve(
+    Prepared { listener, address, settings, options, front }: Prepared,
     client: Arc<dyn NodeClient>,
-    nodes: BTreeMap<NodeId, String>,
-    listener: TcpListener,
-    settings: &GatewaySettings,
+    routing: RouterOptions,
     metrics: &Sources,
     tracer: Option<Arc<Tracer>>,
     mut stop: StopSignal,
-) -> Result<()> {
-    let address = listener.local_addr()?;
+) {
     let runtime: Arc<dyn Runtime> = Arc::new(TokioRuntime::new(Handle::current()));
-    let router = Router::new(client, runtime.clone(), RouterOptions::new(nodes));
+    let router = Router::new(client, runtime.clone(), routing);
     let transactions = TxnClient::new(Arc::new(router), runtime.clone(), settings.transactions());
-    let mut options = sql::session::Options { gateway: address.to_string(), tracer, ..settings.database()? };
-    let mut front = settings.gateway();
-    prepare_security(settings, address, &mut options.security, &mut front)?;
-    let database = Database::new(transactions.clone(), options);
+    let database = Database::new(transactions.clone(), sql::session::Options { tracer, ..options });
     let counted = database.clone();
     metrics.add(move || counted.metrics());
     tokio::select! {
         () = bootstrap(&database) => {}
-        () = stop.raised() => return Ok(()),
+        () = stop.raised() => return,
     }
     database.start_background();
     tracing::info!(%address, "gateway serves");
     if let Some(directory) = settings.secrets.as_ref().filter(|_| !settings.is_insecure()) {
         let directory = directory.display();
-        println!("The first sign-in: locus sql --secrets {directory} --url postgresql://locus@{address}/locus");
+        announce(&format!(
+            "The first sign-in: locus sql --secrets {directory} --url postgresql://locus@{address}/locus"
+        ));
     }
     // Programs wait for this line and read no further.
-    println!("SQL: postgresql://locus@{address}/locus");
+    announce(&format!("SQL: postgresql://locus@{address}/locus"));
     runtime.spawn(Box::pin(keep_history(database.clone())));
     Arc::new(Gateway::new(database.clone(), runtime, front)).serve(listener, stop.receiver()).await;
     if !matches!(tokio::time::timeout(RELEASE_PATIENCE, database.save_history()).await, Ok(Ok(()))) {
@@ -140,7 +154,6 @@ pub async fn serve(
         runtime.sleep(Duration::from_millis(5)).await;
     }
     tracing::info!("gateway stopped");
-    Ok(())
 }
 
 /// Runs until the process ends.
@@ -167,7 +180,7 @@ fn prepare_security(
             bail!("--insecure trusts whoever connects: it listens on loopback only, not on {address}");
         }
         tracing::warn!("{INSECURE}");
-        eprintln!("{INSECURE}");
+        let _may_be_closed = writeln!(std::io::stderr(), "{INSECURE}");
     }
     match &settings.secrets {
         Some(directory) => {

@@ -1,7 +1,6 @@
-//! `locus node`: the data tier.
+//! `locus node`: the data tier, and with `--sql-addr` the logic tier beside it.
 
 use std::{
-    io::Write,
     net::SocketAddr,
     path::{Path, PathBuf},
     sync::Arc,
@@ -13,17 +12,18 @@ use base::NodeId;
 use clap::Args;
 use storage::{
     EvaluateFactory,
-    shell::{Join, Node, NodeOptions},
+    router::RouterOptions,
+    shell::{Join, Node, NodeOptions, PeerClient, Transport},
 };
 
 use crate::{
     cert::Joining,
-    config::{DEFAULT_CLUSTER, File, NodeList, NodeSettings, default_data},
-    members,
-    metrics::MetricsArgs,
+    config::{DEFAULT_CLUSTER, File, GatewaySettings, NodeList, NodeSettings, default_data},
+    gateway, members,
+    metrics::{MetricsArgs, Sources},
     process::{self, StopSignal},
     secrets::{self, Holder},
-    traces::Collector,
+    traces::{Collector, Sampling},
 };
 
 /// How long a node that is told to stop tries to hand over its leaderships.
@@ -55,12 +55,9 @@ pub struct NodeArgs {
     /// Name of the cluster; nodes and gateways of others are refused
     #[arg(long, env = "LOCUS_CLUSTER", value_name = "NAME")]
     cluster: Option<String>,
-    /// Directory of the cluster's authority and this node's certificate, made on first use where the authority's key is
-    #[arg(long, env = "LOCUS_SECRETS", value_name = "DIR")]
-    secrets: Option<PathBuf>,
-    /// Speak to whoever connects, and encrypt nothing: for benchmarks
-    #[arg(long, env = "LOCUS_INSECURE", num_args = 0..=1, default_missing_value = "true", value_name = "BOOL")]
-    insecure: Option<bool>,
+    /// Serve SQL here as well, as a gateway does: leaders move to the node whose SQL keeps them busy, and are called as functions
+    #[arg(long, env = "LOCUS_NODE_SQL_ADDR", value_name = "ADDR", value_parser = crate::config::listen_address)]
+    sql_addr: Option<SocketAddr>,
     #[command(flatten)]
     joining: Joining,
     #[command(flatten)]
@@ -68,7 +65,11 @@ pub struct NodeArgs {
     #[command(flatten)]
     collector: Collector,
     #[command(flatten)]
+    sampling: Sampling,
+    #[command(flatten)]
     settings: NodeSettings,
+    #[command(flatten)]
+    gateway: GatewaySettings,
 }
 
 impl NodeArgs {
@@ -76,65 +77,83 @@ impl NodeArgs {
     pub fn is_tool(&self) -> bool {
         self.tool.is_some()
     }
+
+    /// The options that say who the node is, and where it and the others are.
+    fn place(&self, file: &File) -> Result<NodeOptions> {
+        let (id, listen) = self.id.map(NodeId).zip(self.listen).context("--id and --listen are required")?;
+        let contact = self.join.clone().or_else(|| file.join.clone());
+        let peers = match &self.peers {
+            Some(peers) => peers.0.clone(),
+            None => file.nodes()?,
+        };
+        if contact.is_none() && !peers.is_empty() && !peers.contains_key(&id) {
+            bail!("node {} is not among the nodes of the cluster ({}); a new one must --join", id.0, NodeList(peers));
+        }
+        let is_reachable = !listen.ip().is_unspecified() && listen.port() != 0;
+        let advertised = peers.get(&id).or(self.advertise.as_ref()).or(file.advertise.as_ref()).cloned();
+        let has_port = |address: &str| address.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
+        if let Some(address) = advertised.as_deref().filter(|address| !has_port(address)) {
+            bail!("the address of this node for the others must be HOST:PORT, not {address:?}");
+        }
+        let address = advertised.or_else(|| is_reachable.then(|| listen.to_string()));
+        let mut options = NodeOptions::new(id, listen, peers);
+        options.store.versions = file.versions;
+        options.store.addresses.extend(address.clone().map(|address| (id, address)));
+        if let Some(contact) = contact {
+            let address = address
+                .with_context(|| format!("others cannot reach {listen}: where can they? (--advertise HOST:PORT)"))?;
+            options.join = Some(Join { contact, address });
+        }
+        Ok(options)
+    }
 }
 
-pub async fn run(arguments: NodeArgs, file: &File, mut stop: StopSignal) -> Result<()> {
-    if let Some(tool) = arguments.tool {
+pub async fn run(mut arguments: NodeArgs, file: &File, mut stop: StopSignal) -> Result<()> {
+    if let Some(tool) = arguments.tool.take() {
         return members::run(tool, file, stop).await;
     }
-    let (id, listen) = arguments.id.map(NodeId).zip(arguments.listen).context("--id and --listen are required")?;
-    let contact = arguments.join.or_else(|| file.join.clone());
-    let peers = match arguments.peers {
-        Some(peers) => peers.0,
-        None => file.nodes()?,
-    };
-    if contact.is_none() && !peers.is_empty() && !peers.contains_key(&id) {
-        bail!("node {} is not among the nodes of the cluster ({}); a new one must --join", id.0, NodeList(peers));
-    }
+    let mut options = arguments.place(file)?;
+    let id = options.id;
     let data = arguments.data.or_else(|| file.data.clone()).unwrap_or_else(|| default_data(&format!("node-{}", id.0)));
     let cluster = arguments.cluster.or_else(|| file.cluster.clone());
     let settings = arguments.settings.over(&file.node);
-    let secrets = arguments.secrets.or_else(|| file.secrets.clone());
-    let insecure = arguments.insecure.or(file.insecure).unwrap_or(false);
+    let secrets = arguments.gateway.secrets.clone().or_else(|| file.secrets.clone());
+    let insecure = arguments.gateway.insecure.or(file.insecure).unwrap_or(false);
+    let joining = arguments.joining.over(file)?;
     if insecure {
         tracing::warn!("INSECURE: this node believes whoever connects, and encrypts nothing");
-    }
-    let joining = arguments.joining.over(file)?;
-    if !insecure {
+    } else {
         joining.bring(secrets.as_deref(), Holder::Node(id), None).await?;
     }
-    let is_reachable = !listen.ip().is_unspecified() && listen.port() != 0;
-    let advertised = peers.get(&id).cloned().or(arguments.advertise).or_else(|| file.advertise.clone());
-    let has_port = |address: &str| address.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
-    if let Some(address) = advertised.as_deref().filter(|address| !has_port(address)) {
-        anyhow::bail!("the address of this node for the others must be HOST:PORT, not {address:?}");
-    }
-    let address = advertised.or_else(|| is_reachable.then(|| listen.to_string()));
-    let mut options = NodeOptions::new(id, listen, peers);
-    options.store.versions = file.versions;
-    options.store.addresses.extend(address.clone().map(|address| (id, address)));
-    if let Some(contact) = contact {
-        let address = address
-            .with_context(|| format!("others cannot reach {listen}: where can they? (--advertise HOST:PORT)"))?;
-        options.join = Some(Join { contact, address });
-    }
     options.transport = secrets::transport(secrets.as_deref(), insecure, Holder::Node(id))?;
+    let sql = match arguments.sql_addr.or(file.node_sql_addr) {
+        Some(address) => {
+            let mut settings = arguments.gateway.over(&file.gateway_settings());
+            Some(Sql::prepare(address, settings, joining).await?)
+        }
+        None => None,
+    };
     let exporter = arguments.metrics.serve(file).await?;
-    let traces = arguments.collector.export(None, file, ("node", id.0.to_string()), &exporter.sources)?;
+    let sampling = sql.is_some().then_some(&arguments.sampling);
+    let traces = arguments.collector.export(sampling, file, ("node", id.0.to_string()), &exporter.sources)?;
     options.tracer = traces.tracer.clone();
     let factory = prepare(&mut options, &data, cluster, &settings, settings.leaders());
     let node = tokio::select! {
-        started = Node::start_repairing(options, factory) => started.with_context(|| cannot_start(id, &data))?,
+        started = Node::start_repairing(options.clone(), factory) => started.with_context(|| cannot_start(id, &data))?,
         () = stop.raised() => return Ok(()),
     };
     exporter.sources.add_node(node.client());
-    // Whoever has read the line of the first start may be gone at a restart.
-    let _ = writeln!(std::io::stdout(), "node {} listens on {}", id.0, node.local_addr());
-    let ended = tokio::select! {
-        () = stop.raised() => Ok(()),
-        () = node.wants_restart() => process::restart(),
-        () = node.decommissioned() => Err(anyhow::Error::msg(storage::members::decommissioned(id))),
-        objection = node.outdated() => Err(anyhow::Error::msg(objection)),
+    process::announce(&format!("node {} listens on {}", id.0, node.local_addr()));
+    let (end_sessions, sessions_end) = StopSignal::of_part();
+    let until_ended = async {
+        let ended = await_end(&node, stop).await;
+        end_sessions.send_replace(true);
+        ended
+    };
+    // Sessions end before the node does: they release their locks through it.
+    let ended = match sql {
+        Some(sql) => tokio::join!(until_ended, sql.serve(&node, &options, &exporter.sources, sessions_end)).0,
+        None => until_ended.await,
     };
     if ended.is_ok() && !node.hand_over(HAND_OVER_PATIENCE).await {
         tracing::warn!("not all leaderships were handed over: those ranges will have an election");
@@ -142,6 +161,43 @@ pub async fn run(arguments: NodeArgs, file: &File, mut stop: StopSignal) -> Resu
     let stopped = shut_down(node).await;
     traces.finish().await;
     stopped.and(ended)
+}
+
+/// Waits until the node is told to stop, or must.
+async fn await_end(node: &Node, mut stop: StopSignal) -> Result<()> {
+    tokio::select! {
+        () = stop.raised() => Ok(()),
+        () = node.wants_restart() => process::restart(),
+        () = node.decommissioned() => Err(anyhow::Error::msg(storage::members::decommissioned(node.id()))),
+        objection = node.outdated() => Err(anyhow::Error::msg(objection)),
+    }
+}
+
+/// The gateway within a node, before it serves.
+struct Sql {
+    gateway: gateway::Prepared,
+    /// To the other nodes it is a gateway like any other, with the certificate of one.
+    transport: Transport,
+}
+
+impl Sql {
+    async fn prepare(address: SocketAddr, settings: GatewaySettings, joining: Joining) -> Result<Sql> {
+        let (secrets, insecure) = (settings.secrets.as_deref(), settings.is_insecure());
+        if !insecure {
+            let brought = joining.without_token().bring(secrets, Holder::Gateway, Some(address)).await;
+            brought
+                .context("--sql-addr needs the certificates of a gateway as well: let one join in this directory")?;
+        }
+        let transport = secrets::transport(secrets, insecure, Holder::Gateway)?;
+        Ok(Sql { gateway: gateway::Prepared::listen(address, settings).await?, transport })
+    }
+
+    async fn serve(self, node: &Node, options: &NodeOptions, metrics: &Sources, stop: StopSignal) {
+        let address = secrets::reachable(node.local_addr()).to_string();
+        let client = Arc::new(PeerClient::new(node, options, address.clone(), &self.transport));
+        let routing = RouterOptions::within(node.id(), address);
+        gateway::serve(self.gateway, client, routing, metrics, options.tracer.clone(), stop).await;
+    }
 }
 
 /// Starts a node with SQL's evaluators.

@@ -1,6 +1,6 @@
 //! Processes: when this one shall stop, and what becomes of others.
 
-use std::{fs, time::Duration};
+use std::{fs, io::Write, time::Duration};
 
 use anyhow::{Context, Result};
 use rustix::process::{Pid, Resource, Rlimit, Signal, getrlimit, kill_process, setrlimit};
@@ -53,6 +53,11 @@ pub fn restart() -> ! {
     std::process::abort()
 }
 
+/// Prints a line for whoever has started this process. Who has read that of the first start may be gone at a restart.
+pub fn announce(line: &str) {
+    let _may_be_closed = writeln!(std::io::stdout(), "{line}");
+}
+
 /// Becomes true when this process shall stop: by SIGINT, by SIGTERM, or by the end of standard input if that was asked for.
 #[derive(Clone)]
 pub struct StopSignal(watch::Receiver<bool>);
@@ -75,6 +80,12 @@ impl StopSignal {
             std::future::pending::<()>().await;
         });
         Ok(StopSignal(receiver))
+    }
+
+    /// A signal for one part of this process, and what raises it.
+    pub fn of_part() -> (watch::Sender<bool>, StopSignal) {
+        let (sender, receiver) = watch::channel(false);
+        (sender, StopSignal(receiver))
     }
 
     pub fn receiver(&self) -> watch::Receiver<bool> {

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, net::SocketAddr, path::PathBuf, sync::Arc};
 use anyhow::Result;
 use base::NodeId;
 use clap::Args;
-use storage::shell::NodeOptions;
+use storage::{router::RouterOptions, shell::NodeOptions};
 use tokio::{net::TcpListener, task::JoinHandle};
 
 use crate::{
@@ -65,26 +65,26 @@ pub async fn run(arguments: StartArgs, file: &File, stop: StopSignal) -> Result<
     let exporter = arguments.metrics.serve(file).await?;
     let node = node::start(options, data, cluster, &node_settings, leaders)?;
     exporter.sources.add_node(node.client());
-    let nodes = BTreeMap::from([(id, node.local_addr().to_string())]);
-    let listener = gateway::listen(gateway::sql_addr(arguments.sql_addr, file)).await?;
+    let routing = RouterOptions::within(id, node.local_addr().to_string());
+    let prepared = gateway::Prepared::listen(gateway::sql_addr(arguments.sql_addr, file), settings.clone()).await?;
     let page = web::listener(arguments.web_addr.or(file.web_addr)).await?;
     let mut page_settings = arguments.web.over(&file.web);
     if !settings.is_insecure() {
         let own = settings.secrets.as_deref().map(secrets::trusted);
         page_settings.gateway_authority = page_settings.gateway_authority.or(own);
     }
-    let gateway = secrets::reachable(listener.local_addr()?);
+    let gateway = secrets::reachable(prepared.address);
     let (metrics, process) = (&exporter.sources, ("start", gateway.to_string()));
     let traces = arguments.collector.export(Some(&arguments.sampling), file, process, metrics)?;
     let server = web::Server::new(gateway.to_string(), &page_settings, metrics, traces.tracer.clone())?;
     let page = serve_page(server.announce(&page)?, page, stop.clone());
-    let (client, tracer) = (Arc::new(node.client()), traces.tracer.clone());
-    let served = gateway::serve(client, nodes, listener, &settings, metrics, tracer, stop).await;
-    // It was told to stop as well, or the gateway could not serve and the page is of no use.
+    let (client, tracer) = (Arc::new(node.sql_client()), traces.tracer.clone());
+    gateway::serve(prepared, client, routing, metrics, tracer, stop).await;
+    // It was told to stop as well.
     page.abort();
     let ended = node::shut_down(node).await;
     traces.finish().await;
-    served.and(ended)
+    ended
 }
 
 #[allow(clippy::disallowed_methods)]

@@ -150,7 +150,7 @@ impl Connection {
         let (tag, body) = match incoming {
             Incoming::Message { tag, body } => (tag, body),
             Incoming::TooLarge { tag, length } => {
-                return self.refuse(tag, too_large(length)).await;
+                return Box::pin(self.refuse(tag, too_large(length))).await;
             }
         };
         if !self.skipping {
@@ -161,17 +161,26 @@ impl Connection {
             Ok(ClientMessage::Sync) => self.sync().await,
             Ok(_) if self.skipping => Ok(()),
             Ok(ClientMessage::Query(text)) => Box::pin(self.query(&text)).await,
+            // These two come with every statement, and wait for nothing.
+            Ok(ClientMessage::Bind(bind)) => {
+                let outcome = contained(async { self.bind(&bind) }).await;
+                self.settle(outcome).await
+            }
+            Ok(ClientMessage::Describe { target, name }) => {
+                let outcome = contained(async { self.describe(target, &name) }).await;
+                self.settle(outcome).await
+            }
             Ok(message) => {
                 self.forget_unrepeatable(&message);
-                let outcome = contained(self.extended(message)).await;
+                let outcome = contained(pin!(self.extended(message))).await;
                 self.settle(outcome).await
             }
             // Only what it is about is wrong: where the next one begins is known.
             Err(Invalid::Malformed(message)) => {
-                self.refuse(tag, SqlError::new(state::PROTOCOL_VIOLATION, message)).await
+                Box::pin(self.refuse(tag, SqlError::new(state::PROTOCOL_VIOLATION, message))).await
             }
             Err(Invalid::UnknownType(tag)) => Err(End::violation(format!("invalid frontend message type {tag}"))),
-            Err(Invalid::Encoding(error)) => self.refuse(tag, error).await,
+            Err(Invalid::Encoding(error)) => Box::pin(self.refuse(tag, error)).await,
         }
     }
 
@@ -179,8 +188,8 @@ impl Connection {
     /// pipeline so far can be repeated.
     async fn settle(&mut self, mut outcome: Outcome<()>) -> Result<(), End> {
         while let Err(fault) = outcome {
-            if !self.taken_back(&fault).await {
-                return self.skip_after(fault).await;
+            if !Box::pin(self.taken_back(&fault)).await {
+                return Box::pin(self.skip_after(fault)).await;
             }
             outcome = contained(Box::pin(self.replay())).await;
         }
@@ -213,7 +222,7 @@ impl Connection {
             ClientMessage::Parse { name, query, types } => Box::pin(self.parse(name, &query, &types)).await,
             ClientMessage::Bind(bind) => self.bind(&bind),
             ClientMessage::Describe { target, name } => self.describe(target, &name),
-            ClientMessage::Execute { portal, max_rows } => Box::pin(self.execute(&portal, max_rows)).await,
+            ClientMessage::Execute { portal, max_rows } => self.execute(&portal, max_rows).await,
             ClientMessage::Close { target, name } => self.close(target, &name),
             ClientMessage::Flush => Ok(self.guard.send(&mut self.wire).await?),
             // Left over from a COPY that failed; the protocol says to ignore them.
@@ -231,7 +240,7 @@ impl Connection {
     /// The end of a pipeline.
     async fn sync(&mut self) -> Result<(), End> {
         if !std::mem::take(&mut self.skipping) {
-            let outcome = contained(self.end_pipeline()).await;
+            let outcome = contained(pin!(self.end_pipeline())).await;
             self.settle(outcome).await?;
             self.skipping = false;
         }
@@ -249,7 +258,7 @@ impl Connection {
             Fault::Error(error) => error,
             Fault::End(end) => return Err(end),
         };
-        self.guard.drive(&mut self.wire, pin!(self.session.fail())).await;
+        self.guard.drive(&mut self.wire, Box::pin(self.session.fail()).as_mut()).await;
         if error.state() == SqlState::QUERY_CANCELED && self.guard.canceller.is_terminated() {
             // Nobody has asked for the end of the statement alone; a pool would keep the connection.
             return Err(End::Fatal(terminated()));

@@ -167,8 +167,7 @@ impl Connection {
         let columns = described.unwrap_or_default();
         let mut copying_out = false;
         loop {
-            let call = self.session.execute(portal, max_rows, ending);
-            let step = self.guard.drive(&mut self.wire, pin!(call)).await?;
+            let step = self.guard.drive(&mut self.wire, pin!(self.session.execute(portal, max_rows, ending))).await?;
             self.put_notices()?;
             if describe && described.is_some() && !matches!(step, Step::Empty) {
                 describe = false;
@@ -232,7 +231,7 @@ impl Connection {
     /// runs out of time meanwhile.
     async fn send_if_large(&mut self) -> Outcome<()> {
         if self.wire.is_output_large() {
-            self.session.within_statement(self.guard.send(&mut self.wire)).await??;
+            Box::pin(self.session.within_statement(self.guard.send(&mut self.wire))).await??;
         }
         Ok(())
     }
@@ -249,7 +248,7 @@ impl Connection {
 /// The tag of an execution that brought nothing: `SELECT 0` for `SELECT 7`.
 fn without_count(tag: &str) -> String {
     match tag.rsplit_once(' ') {
-        Some((words, count)) if count.parse::<u64>().is_ok() => format!("{words} 0"),
+        Some((words, count)) if count.parse::<u64>().is_ok() => [words, " 0"].concat(),
         _ => tag.to_owned(),
     }
 }

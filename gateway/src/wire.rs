@@ -322,9 +322,10 @@ impl Wire {
 
     fn poll_flush(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         while !self.output.is_empty() {
-            match pin!(self.io.write_buf(&mut self.output)).poll(context) {
+            // Not `write_buf`, which is `writev`: that passes the file system's layer on its way to the socket.
+            match pin!(self.io.write(&self.output)).poll(context) {
                 Poll::Ready(Ok(0)) => return Poll::Ready(Err(io::ErrorKind::WriteZero.into())),
-                Poll::Ready(Ok(_)) => {}
+                Poll::Ready(Ok(count)) => self.output.advance(count),
                 Poll::Ready(Err(error)) => return Poll::Ready(Err(error)),
                 Poll::Pending => return self.poll_listen(context),
             }

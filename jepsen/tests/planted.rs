@@ -54,6 +54,11 @@ fn acknowledging_before_quorum_is_found() {
 }
 
 #[test]
+fn a_short_path_with_an_old_timestamp_is_found() {
+    Bug::new(Planted::StalePointReads, "register", &[]).must_be_found();
+}
+
+#[test]
 fn committing_below_what_readers_were_told_is_found() {
     Bug::new(Planted::DecideBelowReads, "kv-append", &[Fault::TransferLeader]).must_be_found();
 }

@@ -35,6 +35,7 @@ mod named;
 mod notices;
 mod operation;
 mod past;
+mod point;
 mod portal;
 mod prepare;
 mod program;
@@ -257,8 +258,11 @@ impl Session {
             self.notices.begin_statement();
         }
         self.statement_start.get_or_insert(now);
-        let outcome =
-            run::execute_portal(self, portal, max_rows, ending).await.map_err(|error| conflict::explain(self, error));
+        let outcome = match point::read(self, portal, max_rows, ending).await.transpose() {
+            Some(outcome) => outcome,
+            None => run::execute_portal(self, portal, max_rows, ending).await,
+        };
+        let outcome = outcome.map_err(|error| conflict::explain(self, error));
         listing::count_call(self, portal, first, now, &outcome);
         if matches!(outcome, Err(_) | Ok(Step::Complete(..) | Step::Suspended(_) | Step::Empty)) {
             self.statement_start = None;
@@ -271,7 +275,7 @@ impl Session {
             portal.run = Run::Done;
             self.refuse(error);
             // Whatever the statement did to the transaction has been undone with it, unless the error came before.
-            self.undo().await;
+            Box::pin(self.undo()).await;
         }
         if let Ok(Step::Rows(rows) | Step::Suspended(rows) | Step::Complete(rows, _)) = &outcome {
             portal.position += rows.len();
@@ -324,7 +328,7 @@ impl Session {
         match &mut self.state {
             State::Implicit(_) => {
                 let start = self.database.client.runtime.now();
-                let committed = self.commit_implicit().await.map_err(|error| conflict::explain(self, error));
+                let committed = Box::pin(self.commit_implicit()).await.map_err(|error| conflict::explain(self, error));
                 self.finish_request().await;
                 self.stopwatch.end_call(&self.database, start, committed.is_ok());
                 committed
@@ -375,15 +379,15 @@ impl Session {
 
     /// How long the client may leave the session as it is, and what ends the connection then.
     pub fn idle_limit(&self) -> Option<(Duration, SqlError)> {
-        let (setting, state, what) = match self.status() {
-            TransactionStatus::Idle => ("idle_session_timeout", SqlState::IDLE_SESSION_TIMEOUT, "idle-session"),
+        let settings = self.variables.settings.frequent();
+        let (limit, state, what) = match self.status() {
+            TransactionStatus::Idle => (settings.idle_session_timeout?, SqlState::IDLE_SESSION_TIMEOUT, "idle-session"),
             TransactionStatus::Open | TransactionStatus::Failed => (
-                "idle_in_transaction_session_timeout",
+                settings.idle_in_transaction_session_timeout?,
                 SqlState::IDLE_IN_TRANSACTION_SESSION_TIMEOUT,
                 "idle-in-transaction",
             ),
         };
-        let limit = self.variables.timeout_of(setting)?;
         Some((limit, SqlError::new(state, format!("terminating connection due to {what} timeout"))))
     }
 
@@ -414,11 +418,11 @@ impl Session {
 
     /// The encoding of the texts that the client sends and gets.
     pub fn client_encoding(&self) -> Encoding {
-        Encoding::named(self.variables.settings.get("client_encoding")).unwrap_or_default()
+        self.variables.settings.frequent().client_encoding
     }
 
     /// The settings and the catalog that values are printed with.
-    pub fn format_options(&self) -> FormatOptions {
+    pub fn format_options(&self) -> Arc<FormatOptions> {
         self.variables.format_options()
     }
 

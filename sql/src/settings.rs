@@ -4,11 +4,13 @@
 mod changes;
 mod definitions;
 mod identity;
+mod values;
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use base::trace::Traceparent;
 use identity::Identities;
+use values::Values;
 
 use crate::{
     error::{Result, SqlError, SqlState},
@@ -20,6 +22,7 @@ use crate::{
 pub(crate) use changes::{PendingSetting, SettingChanges};
 pub use definitions::{DEFINITIONS, Definition, Kind, SERVER_VERSION, SERVER_VERSION_NUM};
 pub use identity::{Identity, Shown};
+pub use values::Frequent;
 
 /// Fails with 54000 if settings of these sizes, in bytes, are more than a session may have.
 pub(crate) fn check_size(sizes: impl Iterator<Item = usize>) -> Result<()> {
@@ -73,8 +76,7 @@ pub fn definition(name: &str) -> Option<&'static Definition> {
     DEFINITIONS.binary_search_by(order).ok().map(|found| &DEFINITIONS[found])
 }
 
-/// Values that differ from the defaults, by lower-case name.
-pub type Overrides = Arc<BTreeMap<String, String>>;
+type Overrides = Arc<Values>;
 
 /// The values of one session.
 #[derive(Clone, Debug)]
@@ -131,7 +133,8 @@ pub struct SettingsMark {
 
 impl Settings {
     pub fn new(user: &str) -> Settings {
-        let startup = Arc::new(BTreeMap::from([("session_authorization".to_owned(), user.to_owned())]));
+        let mut startup = Overrides::default();
+        Arc::make_mut(&mut startup).insert("session_authorization".to_owned(), user.to_owned());
         Settings {
             session: Arc::clone(&startup),
             current: Arc::clone(&startup),
@@ -232,10 +235,16 @@ impl Settings {
 
     /// The value of a setting known to exist.
     pub fn get(&self, name: &'static str) -> &str {
-        let plain = !name.bytes().any(|byte| byte.is_ascii_uppercase());
-        let raw = if plain { self.current.get(name) } else { self.current.get(&name.to_ascii_lowercase()) };
-        let raw = raw.map(String::as_str);
-        raw.or_else(|| definition(name).map(|definition| definition.default)).unwrap_or("")
+        self.current.value(name)
+    }
+
+    pub fn frequent(&self) -> &Frequent {
+        self.current.frequent()
+    }
+
+    /// A setting in milliseconds; `None` for 0.
+    pub fn timeout(&self, name: &'static str) -> Option<Duration> {
+        self.current.timeout(name)
     }
 
     pub fn is_on(&self, name: &'static str) -> bool {

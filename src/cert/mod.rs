@@ -219,6 +219,11 @@ impl Joining {
         Ok(Joining { authority: self.authority.or_else(|| file.authority.clone()), token })
     }
 
+    /// For a second holder in the same process: a token admits one.
+    pub fn without_token(self) -> Joining {
+        Joining { token: None, ..self }
+    }
+
     /// Fetches what is missing in the directory, and keeps it fresh while this process lives. Does nothing where no authority
     /// is named.
     pub async fn bring(

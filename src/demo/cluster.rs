@@ -3,7 +3,7 @@
 use std::{
     collections::BTreeMap,
     env, fs,
-    net::{Ipv4Addr, SocketAddr, TcpListener},
+    net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener},
     path::{Path, PathBuf},
     process::Stdio,
     time::Duration,
@@ -33,6 +33,8 @@ const QUESTION_TIMEOUT: Duration = Duration::from_secs(5);
 /// The tiers, lowest first: they start in this order and stop in the reverse.
 const ROLES: [&str; 3] = ["node", "gateway", "web"];
 
+const ANY_PORT: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 0);
+
 /// What the cluster consists of, as kept in `demo.json`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Plan {
@@ -57,6 +59,9 @@ pub struct Process {
     pub role: String,
     pub id: u64,
     pub addr: SocketAddr,
+    /// Of a node that serves SQL itself.
+    #[serde(default)]
+    pub sql_addr: Option<SocketAddr>,
     pub data: Option<PathBuf>,
     pub log: PathBuf,
     /// The command that starts it, the same each time.
@@ -73,10 +78,15 @@ impl Process {
         format!("{} {}", self.role, self.id)
     }
 
-    /// Of a gateway, for the role that owns the system.
+    /// Where it serves SQL, if it does.
+    fn serves_sql(&self) -> Option<SocketAddr> {
+        if self.role == "gateway" { Some(self.addr) } else { self.sql_addr }
+    }
+
+    /// Of a process that serves SQL, for the role that owns the system.
     fn url(&self, password: Option<&str>) -> String {
         let password = password.map_or(String::new(), |password| format!(":{password}"));
-        format!("postgresql://locus{password}@{}/locus", self.addr)
+        format!("postgresql://locus{password}@{}/locus", self.sql_addr.unwrap_or(self.addr))
     }
 }
 
@@ -121,9 +131,12 @@ impl Plan {
         if existing > 0 && nodes != existing {
             bail!("this data belongs to a cluster of {existing} nodes; it cannot be made one of {nodes} yet");
         }
-        let gateways = gateways.unwrap_or(self.count("gateway").max(1));
-        if nodes == 0 || gateways == 0 {
-            bail!("a cluster needs at least one node and one gateway");
+        let gateways = gateways.unwrap_or(if existing > 0 { self.count("gateway") } else { 1 });
+        if nodes == 0 {
+            bail!("a cluster needs at least one node");
+        }
+        if (gateways == 0) != (self.count("gateway") == 0) && self.processes.iter().any(Process::is_alive) {
+            bail!("SQL cannot move between nodes and gateways while they run; stop the cluster first");
         }
         if nodes.is_multiple_of(2) {
             bail!(
@@ -142,7 +155,8 @@ impl Plan {
                     kept.push(Process {
                         role: role.to_owned(),
                         id,
-                        addr: SocketAddr::from((Ipv4Addr::LOCALHOST, 0)),
+                        addr: ANY_PORT,
+                        sql_addr: None,
                         data: (role == "node").then(|| directory.join(format!("node-{id}"))),
                         log: directory.join("logs").join(format!("{role}-{id}.log")),
                         command: Vec::new(),
@@ -150,6 +164,9 @@ impl Plan {
                     });
                 }
             }
+        }
+        for node in kept.iter_mut().filter(|process| process.role == "node") {
+            node.sql_addr = (gateways == 0).then(|| node.sql_addr.unwrap_or(ANY_PORT));
         }
         kept.sort_by_key(|process| (ROLES.iter().position(|role| *role == process.role), process.id));
         self.processes = kept;
@@ -180,21 +197,24 @@ impl Plan {
                 "web" => (web_addr, Some(DEFAULT_WEB_ADDR)),
                 _ => (None, None),
             };
-            let wanted = wanted_addr(process, chosen, usual)?;
-            let bound =
-                if wanted.port() == 0 { listen_on_lasting_port(wanted.ip()) } else { TcpListener::bind(wanted) };
-            let listener = match bound {
-                Ok(listener) => listener,
-                Err(error) if process.role == "node" && node_runs => {
-                    return Err(error).with_context(|| format!("the port of {} ({wanted}) is taken", process.name()));
-                }
-                Err(error) if chosen.is_some_and(|addr| addr.port() != 0) => {
-                    return Err(error).with_context(|| format!("cannot listen on {wanted}"));
-                }
-                Err(_) => listen_on_lasting_port(wanted.ip()).context("no free port")?,
+            let mut hold = |wanted: SocketAddr, is_fixed: bool| {
+                let listener = listen(wanted, is_fixed)?;
+                let addr = listener.local_addr()?;
+                held.push(listener);
+                anyhow::Ok(addr)
             };
-            process.addr = listener.local_addr()?;
-            held.push(listener);
+            let is_chosen = |chosen: Option<SocketAddr>| chosen.is_some_and(|addr| addr.port() != 0);
+            let wanted = wanted_addr(process.id, process.addr, chosen, usual)?;
+            process.addr = match process.role == "node" && node_runs {
+                true => {
+                    hold(wanted, true).with_context(|| format!("the port of {} ({wanted}) is taken", process.name()))?
+                }
+                false => hold(wanted, is_chosen(chosen))?,
+            };
+            if let Some(before) = process.sql_addr {
+                let wanted = wanted_addr(process.id, before, sql_addr, Some(DEFAULT_SQL_ADDR))?;
+                process.sql_addr = Some(hold(wanted, is_chosen(sql_addr))?);
+            }
         }
         self.set_commands(directory)
     }
@@ -210,17 +230,23 @@ impl Plan {
         let nodes = NodeList(nodes).to_string();
         let secrets = Plan::secrets(directory).display().to_string();
         let temp = directory.join("temp").display().to_string();
-        let gateway = self.first("gateway").map(|gateway| secrets::reachable(gateway.addr).to_string());
+        let gateway =
+            self.processes.iter().find_map(Process::serves_sql).map(|addr| secrets::reachable(addr).to_string());
         let gateway = gateway.unwrap_or_default();
         let authority = secrets::trusted(&Plan::secrets(directory)).display().to_string();
         for process in &mut self.processes {
             let addr = process.addr.to_string();
+            let sql_addr = process.sql_addr.map(|addr| addr.to_string());
             let id = process.id.to_string();
             let data = process.data.as_ref().map(|data| data.display().to_string()).unwrap_or_default();
             let cluster = self.cluster.as_str();
             let own = match process.role.as_str() {
                 "node" => {
-                    vec!["node", "--id", &id, "--listen", &addr, "--peers", &nodes, "--data", &data]
+                    let sql = sql_addr.iter().flat_map(|addr| ["--sql-addr", addr]);
+                    ["node", "--id", &id, "--listen", &addr, "--peers", &nodes, "--data", &data]
+                        .into_iter()
+                        .chain(sql)
+                        .collect()
                 }
                 "gateway" => vec!["gateway", "--sql-addr", &addr, "--nodes", &nodes, "--temp-dir", &temp],
                 _ if self.insecure => vec!["web", "--listen", &addr, "--gateway", &gateway],
@@ -240,8 +266,9 @@ impl Plan {
         self.gateways().map(|gateway| gateway.url(password)).collect()
     }
 
+    /// The processes that serve SQL.
     fn gateways(&self) -> impl Iterator<Item = &Process> {
-        self.processes.iter().filter(|process| process.role == "gateway")
+        self.processes.iter().filter(|process| process.serves_sql().is_some())
     }
 
     /// Where the page is.
@@ -304,15 +331,24 @@ impl Plan {
 }
 
 /// Where a process shall listen: as it was told, as before, or as usual; the further ones of a role on the ports after it.
-fn wanted_addr(process: &Process, chosen: Option<SocketAddr>, usual: Option<&str>) -> Result<SocketAddr> {
+fn wanted_addr(id: u64, before: SocketAddr, chosen: Option<SocketAddr>, usual: Option<&str>) -> Result<SocketAddr> {
     let base = match (chosen, usual) {
         (Some(addr), _) if addr.port() == 0 => return Ok(addr),
         (Some(addr), _) => addr,
-        (None, Some(usual)) if process.addr.port() == 0 => usual.parse()?,
-        _ => return Ok(process.addr),
+        (None, Some(usual)) if before.port() == 0 => usual.parse()?,
+        _ => return Ok(before),
     };
-    let offset = u16::try_from(process.id - 1).ok().and_then(|offset| base.port().checked_add(offset));
+    let offset = u16::try_from(id - 1).ok().and_then(|offset| base.port().checked_add(offset));
     Ok(SocketAddr::new(base.ip(), offset.context("no port left for so many")?))
+}
+
+/// Listens on `wanted`; on any free port where that has none, or is taken and not `is_fixed`.
+fn listen(wanted: SocketAddr, is_fixed: bool) -> Result<TcpListener> {
+    match (wanted.port() != 0).then(|| TcpListener::bind(wanted)) {
+        Some(Ok(listener)) => Ok(listener),
+        Some(Err(error)) if is_fixed => Err(error).with_context(|| format!("cannot listen on {wanted}")),
+        _ => listen_on_lasting_port(wanted.ip()).context("no free port"),
+    }
 }
 
 /// The processes that this one has started.
@@ -435,7 +471,10 @@ impl Cluster {
             let what = format!("{name} did not start\n{}", self.log_tail(&name));
             let nodes = || self.plan.processes.iter().filter(|process| process.role == "node");
             let is_node = nodes().any(|process| process.name() == name);
-            if !is_node || nodes().filter(|node| node.is_alive()).count() <= nodes().count() / 2 {
+            if !is_node
+                || self.plan.count("gateway") == 0
+                || nodes().filter(|node| node.is_alive()).count() <= nodes().count() / 2
+            {
                 bail!(what);
             }
             self.failed.push(what);

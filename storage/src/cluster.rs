@@ -1,7 +1,7 @@
 //! The cluster as the layer above sees it: timestamps, routes, and commands sent to the leader of a range. Implemented by
 //! [`crate::router`] over any transport (function calls in one process, TCP, the simulated network).
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use base::{BoxFuture, Monotonic, NodeId, RangeId, Span, Timestamp};
 use bytes::Bytes;
@@ -44,7 +44,7 @@ pub enum FenceOp {
 /// A cached belief about a range. Wrong beliefs cost a retry, never a wrong answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Route {
-    pub descriptor: Descriptor,
+    pub descriptor: Arc<Descriptor>,
     pub leader: Option<NodeId>,
 }
 

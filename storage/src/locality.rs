@@ -4,10 +4,13 @@
 
 use std::{fmt, str::FromStr};
 
+use base::NodeId;
 use serde::{Deserialize, Serialize};
 
 pub const TIERS_MAX: usize = 8;
 const BYTES_MAX: usize = 255;
+/// Begins the only tier of [`Locality::within`].
+const WITHIN: &str = "locus.node=";
 
 /// Nodes without one, the default, count as standing in one place.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -17,6 +20,16 @@ pub struct Locality(String);
 impl Locality {
     /// The locality without tiers, in which every node lies.
     pub const ANYWHERE: Locality = Locality(String::new());
+
+    /// The origin of requests that come from the SQL in a node's own process.
+    pub fn within(node: NodeId) -> Locality {
+        Locality(format!("{WITHIN}{}", node.0))
+    }
+
+    /// The node of [`Locality::within`]; `None` for any other locality.
+    pub fn node(&self) -> Option<NodeId> {
+        self.0.strip_prefix(WITHIN)?.parse().ok().map(NodeId)
+    }
 
     /// The tiers, each as `NAME=VALUE`.
     pub fn tiers(&self) -> impl Iterator<Item = &str> {

@@ -86,6 +86,44 @@ async fn three_nodes_survive_kills() {
     assert!(acknowledged.is_subset(&found), "lost: {:?}", acknowledged.difference(&found).collect::<Vec<_>>());
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn nodes_that_serve_sql_draw_the_leaders_and_survive_kills() {
+    let mut demo = Demo::start(&["--gateways", "0", "--empty"]);
+    let roles: Vec<&str> = demo.processes().iter().filter_map(|process| process["role"].as_str()).collect();
+    assert_eq!(roles, ["node", "node", "node", "web"]);
+    let urls: Vec<String> = serde_json::from_value(demo.report["sql_urls"].clone()).unwrap();
+    let client = connect(&urls[0]).await;
+    client.batch_execute("CREATE TABLE ledger (n int8 PRIMARY KEY)").await.unwrap();
+    let (stop, stopped) = tokio::sync::watch::channel(false);
+    let mut writers = JoinSet::new();
+    writers.spawn(writer(urls[0].clone(), 0, stopped.clone()));
+    let leaders = "SELECT string_agg(DISTINCT leader::text, ',') FROM locus.ranges";
+    eventually("node 1 leads all", async || (one(&client, leaders).await == "1").then_some(())).await;
+
+    for (lane, url) in (1..).zip(&urls) {
+        writers.spawn(writer(url.clone(), lane, stopped.clone()));
+    }
+    for (node, how) in [(1, "KILL"), (2, "TERM"), (3, "KILL")] {
+        let witness = connect(&urls[node as usize % 3]).await;
+        let count = async || one(&witness, "SELECT count(*) FROM ledger").await.parse::<i64>().unwrap();
+        let pid = demo.pid("node", node);
+        signal(pid, how);
+        let before = count().await;
+        eventually("writes go on without a node", async || (count().await >= before + 20).then_some(())).await;
+        let runs = || fs::read(format!("/proc/{pid}/cmdline")).is_ok_and(|words| !words.is_empty());
+        eventually("the node has ended", async || (!runs()).then_some(())).await;
+        demo.up(&[]);
+    }
+    stop.send(true).unwrap();
+    let acknowledged: BTreeSet<i64> = writers.join_all().await.into_iter().flatten().collect();
+    for url in &urls {
+        let found = stored(url).await;
+        assert!(acknowledged.is_subset(&found), "lost: {:?}", acknowledged.difference(&found).collect::<Vec<_>>());
+    }
+    let refusal = demo.try_up(&["--gateways", "1"]);
+    assert!(String::from_utf8_lossy(&refusal.stderr).contains("stop the cluster first"));
+}
+
 #[tokio::test]
 async fn sample_data_and_the_process_list() {
     let mut demo = Demo::start(&["--nodes", "1", "--gateways", "2"]);

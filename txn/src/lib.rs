@@ -25,8 +25,8 @@ pub mod server;
 pub mod testing;
 
 pub use client::{
-    CommitInfo, Faults, History, Isolation, Lane, LockedRow, Options, RangeWork, Savepoint, ScanPage, ScanRequest,
-    Settled, Stream, Txn, TxnClient, TxnStats, View, WaitView,
+    CommitInfo, Faults, Glance, History, Isolation, Lane, LockedRow, Options, PointReader, RangeWork, Savepoint,
+    ScanPage, ScanRequest, Settled, Stream, Txn, TxnClient, TxnStats, View, WaitView,
 };
 pub use command::{
     Change, Command, Expected, HistoryScan, LockMode, Pushdown, RowSink, SpanMode, Verdict, WaitEdge, WaitPolicy,

@@ -138,6 +138,10 @@ pub(super) async fn run(session: &mut Session, sql: &str) -> Result<Answer, SqlE
     let mut answer = Answer::default();
     for statement in session.parse(sql)? {
         let prepared = session.prepare(&statement, &[]).await?;
+        if prepared.is_point_read() && session.backend_pid() % 2 == 0 {
+            // As a driver that prepares beforehand: outside a block the read takes the short path.
+            session.sync().await?;
+        }
         let mut portal = session.bind(&prepared, Vec::new())?;
         loop {
             match session.execute(&mut portal, 0, Ending::Commit).await? {

@@ -59,12 +59,14 @@ pub enum Planted {
     StaleConfiguration,
     /// Storage: followers answer reads of the past from whatever they have applied.
     StaleFollower,
+    /// Transactions: the short path of reads takes a timestamp that its gateway has at hand.
+    StalePointReads,
     /// Storage: nodes believe that their disks hold all that they ever promised.
     TrustOwnMemory,
 }
 
 impl Planted {
-    pub const ALL: [Planted; 29] = [
+    pub const ALL: [Planted; 30] = [
         Planted::AckBeforeFsync,
         Planted::AckBeforeQuorum,
         Planted::ApplyTwice,
@@ -93,6 +95,7 @@ impl Planted {
         Planted::SkipRefresh,
         Planted::StaleConfiguration,
         Planted::StaleFollower,
+        Planted::StalePointReads,
         Planted::TrustOwnMemory,
     ];
 
@@ -127,6 +130,7 @@ impl Planted {
             Planted::SkipRefresh => "skip-refresh",
             Planted::StaleConfiguration => "stale-configuration",
             Planted::StaleFollower => "stale-follower",
+            Planted::StalePointReads => "stale-point-reads",
             Planted::TrustOwnMemory => "trust-own-memory",
         }
     }
@@ -176,6 +180,7 @@ impl Planted {
             resolve_orphan_as_committed: is(Planted::ResolveOrphanAsCommitted),
             clear_unsettled: is(Planted::ClearUnsettled),
             look_past_unasked: is(Planted::LookPastUnasked),
+            stale_point_reads: is(Planted::StalePointReads),
             overtake_releases: is(Planted::OvertakeReleases),
         }
     }

@@ -32,6 +32,7 @@ pub(crate) mod pace;
 mod pairs;
 mod partition;
 mod parts;
+mod point;
 mod project_set;
 mod recheck;
 mod recursive;
@@ -86,6 +87,7 @@ pub use self::{
 pub(crate) use self::{
     indexed::IndexedRows,
     memory::Reservation,
+    point::PointRead,
     sorter::{Sorted, Sorter},
     spill::{FileBudget, Item},
     spool::Spool,
@@ -290,7 +292,8 @@ impl Cursor {
                 Ok(Some(batch.rows))
             }
             (Body::Change(running), Statement::Change(change)) => {
-                let batch = running.next(change, &mut run).await?;
+                // Boxed, as all that is large here: the future of a query stays small.
+                let batch = Box::pin(running.next(change, &mut run)).await?;
                 self.affected = running.affected();
                 Ok(batch.map(|batch| {
                     self.handed_out = Some(batch.memory);
@@ -298,7 +301,7 @@ impl Cursor {
                 }))
             }
             (Body::Explain(running), Statement::Explain { options, statement }) => {
-                running.next(statement, *options, &mut run).await
+                Box::pin(running.next(statement, *options, &mut run)).await
             }
             _ => Err(mismatch()),
         }
@@ -320,23 +323,33 @@ impl Body {
     /// must not depend on the client's asking for that.
     async fn query_batch(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Batch>> {
         if let Body::Query(operator) = self {
-            let mut next = operator.batch(plan, run).await?;
+            let first = operator.batch(plan, run).await?;
             if run.state.postponed.is_empty() {
-                return Ok(next);
+                return Ok(first);
             }
-            let mut rows = Spool::new(run.reservation());
-            while let Some(batch) = next {
-                for row in batch.rows {
-                    rows.push(row).await?;
-                }
-                next = operator.batch(plan, run).await?;
-            }
-            Box::pin(change::conclude_postponed(run)).await?;
-            *self = Body::Complete(rows.finish().await?);
+            *self = Body::Complete(Box::pin(complete(first, operator, plan, run)).await?);
         }
         let Body::Complete(rows) = self else { return Err(mismatch()) };
-        rows.batch(run).await
+        Box::pin(rows.batch(run)).await
     }
+}
+
+/// Runs a query that has changed something to its end, from the batch `next` on.
+async fn complete(
+    mut next: Option<Batch>,
+    operator: &mut Input,
+    plan: &Plan,
+    run: &mut Run<'_>,
+) -> Result<spool::Spooled<Row>> {
+    let mut rows = Spool::new(run.reservation());
+    while let Some(batch) = next {
+        for row in batch.rows {
+            rows.push(row).await?;
+        }
+        next = operator.batch(plan, run).await?;
+    }
+    change::conclude_postponed(run).await?;
+    rows.finish().await
 }
 
 impl Run<'_> {

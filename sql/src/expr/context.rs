@@ -43,7 +43,7 @@ pub struct EvalContext {
 impl EvalContext {
     pub fn new(session: Arc<SessionView>) -> EvalContext {
         EvalContext {
-            parameters: Arc::from([]),
+            parameters: Arc::default(),
             transaction_micros: 0,
             statement_micros: 0,
             session,

@@ -42,14 +42,14 @@ impl Session {
 
     /// What `statement_timeout` leaves for the statement that runs; for one that is run again, what is left for all of them.
     pub(super) fn statement_timeout(&self) -> Option<Duration> {
-        let now = self.database.client.runtime.now();
+        let now = || self.database.client.runtime.now();
         if let State::Open(transaction) = &self.state
             && let Some(until) = transaction.behind
         {
-            return Some(until.since(now));
+            return Some(until.since(now()));
         }
-        let timeout = self.variables.timeout_of("statement_timeout")?;
-        let used = self.statement_start.map_or(Duration::ZERO, |start| now.since(start));
+        let timeout = self.variables.settings.frequent().statement_timeout?;
+        let used = self.statement_start.map_or(Duration::ZERO, |start| now().since(start));
         Some(timeout.saturating_sub(used))
     }
 
@@ -60,10 +60,11 @@ impl Session {
     /// The catalog for the next statement; begins the implicit transaction where none is open.
     pub(super) async fn snapshot(&mut self) -> Result<Arc<Snapshot>> {
         self.ensure_transaction();
-        let (database, home) = (Arc::clone(&self.database), Arc::clone(&self.activity.database));
-        match self.transaction() {
-            Some(transaction) => transaction.snapshot(&database, &home).await,
-            None => Err(failed_block()),
+        match &mut self.state {
+            State::Implicit(transaction) | State::Open(transaction) => {
+                transaction.snapshot(&self.database, &self.activity.database).await
+            }
+            State::Idle | State::Failed(_) => Err(failed_block()),
         }
     }
 
@@ -79,14 +80,13 @@ impl Session {
         let (deferral, signals) = (transaction.deferral.clone(), transaction.signals.clone());
         deferral.account(&self.database.memory);
         let listing = named_objects(self);
-        let functions = self.variables.functions(catalog.clone());
         Ok(Environment {
             eval: EvalContext {
                 transaction_micros,
                 statement_micros: now,
                 runtime: Some(Arc::clone(&self.database.client.runtime)),
                 seeded: Some(Arc::clone(&self.variables.seeded)),
-                catalog: Some(Arc::new(functions)),
+                catalog: self.variables.format_options().catalog.clone(),
                 trigger_depth: self.programs.trigger_depth,
                 cursors,
                 channels: self.channels.lister(),
@@ -121,12 +121,11 @@ impl Session {
 
     /// How much the session's next statement may keep in memory for each sort and hash table, and where it goes on.
     pub(crate) fn workspace(&self) -> exec::Workspace {
-        let kilobytes =
-            |name: &'static str| u64::try_from(self.variables.settings.number(name)).ok().map(|count| count * 1024);
+        let settings = self.variables.settings.frequent();
         exec::Workspace {
-            memory_bytes: kilobytes("work_mem").map_or(0, |bytes| bytes as usize),
+            memory_bytes: settings.work_mem_bytes,
             scratch: Arc::clone(&self.database.options.scratch),
-            disk: self.resources.disk.with_limit(kilobytes("temp_file_limit")),
+            disk: self.resources.disk.with_limit(settings.temp_file_limit_bytes),
         }
     }
 }

@@ -71,7 +71,7 @@ fn open_block(session: &mut Session, mut transaction: Box<Transaction>) {
     transaction.transcript = if transaction.handed_out {
         Transcript::impossible("what was answered before BEGIN")
     } else {
-        Transcript::new(&session.database.memory, !session.variables.settings.is_on("locus.retry_transactions"))
+        Transcript::new(&session.database.memory, !session.variables.settings.frequent().retries_transactions)
     };
     session.state = State::Open(transaction);
 }

@@ -59,7 +59,7 @@ impl Session {
 
     /// A statement that reads or writes the database begins, or is `preparing`: at READ COMMITTED at a time of its own.
     pub(super) fn begin_statement(&mut self, preparing: bool) -> Result<()> {
-        let lock_timeout = self.variables.timeout_of("lock_timeout");
+        let lock_timeout = self.variables.settings.frequent().lock_timeout;
         let in_block = matches!(self.state, State::Open(_));
         let transaction = self.transaction().ok_or_else(failed_block)?;
         transaction.begin_statement(preparing);

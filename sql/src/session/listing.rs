@@ -44,7 +44,7 @@ pub(crate) fn count_call(
     session.stopwatch.add_retries(retries);
     session.database.statistics.record(Call {
         caller: Caller { role: session.activity.role, database: session.activity.database.oid },
-        text: &portal.prepared.statement.text,
+        fingerprint: portal.prepared.fingerprint(),
         first,
         took: runtime.now().since(started),
         rows: match outcome {
@@ -86,8 +86,8 @@ pub(super) fn report_idle(session: &Session) {
     if matches!(session.state, State::Idle | State::Failed(Failed { transaction: None, .. })) {
         session.resources.locks.end_transaction();
     }
-    let name = session.variables.settings.get("application_name");
-    if activity.application_name != name {
-        activity.application_name = name.to_owned();
+    let name = &session.variables.settings.frequent().application_name;
+    if activity.application_name != *name {
+        activity.application_name.clone_from(name);
     }
 }

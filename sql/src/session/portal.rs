@@ -22,6 +22,7 @@ use crate::{
     exec::{self, Reservation},
     parse::{Body, Parsed},
     plan::{self, OutputColumn},
+    shared::statistics::fingerprint,
     types::{DataType, Row, SessionView, Value},
 };
 
@@ -59,11 +60,22 @@ pub struct Prepared {
     pub(crate) statement: Statement,
     /// The plan of the last execution, if the statement has one.
     pub(super) planned: Mutex<Option<Arc<Planned>>>,
+    pub(super) fingerprint: OnceLock<String>,
 }
 
 impl Prepared {
     pub fn statement(&self) -> &Statement {
         &self.statement
+    }
+
+    /// Returns true if its last plan reads one row by a unique key, as the short path can.
+    pub fn is_point_read(&self) -> bool {
+        self.planned.lock().as_ref().is_some_and(|planned| planned.point.is_some())
+    }
+
+    /// What the statistics of statements know it by.
+    pub(super) fn fingerprint(&self) -> &str {
+        self.fingerprint.get_or_init(|| fingerprint(&self.statement.text))
     }
 
     /// The plan of the last execution.
@@ -76,6 +88,8 @@ impl Prepared {
 #[derive(Clone)]
 pub(super) struct Planned {
     pub statement: Arc<plan::Statement>,
+    /// The same for the short path, if it is a read of one row.
+    pub point: Option<Arc<exec::PointRead>>,
     /// OIDs of the descriptors it rests on.
     pub relations: Vec<u32>,
     /// What the names in the statement stand for.
@@ -89,6 +103,11 @@ pub(super) struct Planned {
 }
 
 impl Planned {
+    /// Returns true if it is known to be true for just this catalog and these settings.
+    pub fn is_for(&self, snapshot: &Arc<Snapshot>, view: &Arc<SessionView>) -> bool {
+        Arc::ptr_eq(&self.snapshot, snapshot) && Arc::ptr_eq(&self.view, view)
+    }
+
     /// The same plan for another catalog, if nothing that it rests on is different there.
     pub fn in_catalog(&self, catalog: &SessionCatalog, view: &Arc<SessionView>) -> Option<Planned> {
         let means_the_same = |mention: &Mention| {

@@ -17,6 +17,7 @@ use crate::{
     bind::{self, BindOptions},
     catalog::{Snapshot, store::FIRST_USER_OID},
     error::{Result, SqlError, SqlState},
+    exec::PointRead,
     names::other_database,
     optimize,
     parse::{Body, Level, Parsed},
@@ -123,12 +124,8 @@ async fn prepare_plan(
         }
     }
     let (planned, parameters, columns) = bind_plan(session, statement, syntax, types).await?;
-    let prepared = Arc::new(Prepared {
-        parameters,
-        columns,
-        statement: statement.clone(),
-        planned: Mutex::new(Some(Arc::new(planned))),
-    });
+    let planned = Mutex::new(Some(Arc::new(planned)));
+    let prepared = Arc::new(Prepared { parameters, columns, planned, ..Prepared::bare(statement) });
     session.statements.cache(&prepared, types);
     Ok(prepared)
 }
@@ -138,7 +135,7 @@ pub(super) async fn current_plan(session: &mut Session, prepared: &Prepared) -> 
     let kept = prepared.planned.lock().clone();
     let snapshot = session.snapshot().await?;
     let (view, catalog) = session.variables.view(&snapshot)?;
-    let is_current = |kept: &Arc<Planned>| Arc::ptr_eq(&kept.snapshot, &snapshot) && Arc::ptr_eq(&kept.view, &view);
+    let is_current = |kept: &Arc<Planned>| kept.is_for(&snapshot, &view);
     let still_good = kept.as_ref().filter(|kept| !is_current(kept)).and_then(|kept| kept.in_catalog(&catalog, &view));
     let planned = match (kept, still_good) {
         (_, Some(planned)) => {
@@ -152,7 +149,7 @@ pub(super) async fn current_plan(session: &mut Session, prepared: &Prepared) -> 
                 return Err(SqlError::internal("a plan for a statement without one"));
             };
             let (planned, parameters, columns) =
-                bind_plan(session, &prepared.statement, syntax, &prepared.parameters).await?;
+                Box::pin(bind_plan(session, &prepared.statement, syntax, &prepared.parameters)).await?;
             if !prepared.matches(&parameters, columns.as_deref()) {
                 let message = "cached plan must not change result type";
                 // Drivers (asyncpg, the one for JDBC) prepare the statement again when they see this name.
@@ -212,6 +209,7 @@ impl Planned {
         let (snapshot, calls) = (Arc::clone(snapshot), !bound.routines.is_empty());
         Ok((
             Planned {
+                point: PointRead::of(&statement).map(Arc::new),
                 statement,
                 relations,
                 mentions: bound.mentions,
@@ -228,7 +226,8 @@ impl Planned {
 
 impl Prepared {
     pub(super) fn bare(statement: &Statement) -> Prepared {
-        Prepared { parameters: Vec::new(), columns: None, statement: statement.clone(), planned: Mutex::new(None) }
+        let (parameters, columns, planned, fingerprint) = Default::default();
+        Prepared { parameters, columns, statement: statement.clone(), planned, fingerprint }
     }
 
     fn without_rows(statement: &Statement) -> Arc<Prepared> {

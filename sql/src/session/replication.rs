@@ -179,8 +179,8 @@ async fn start(session: &mut Session, slot: &str, from: Lsn, options: &Options) 
         return Err(SqlError::new(SqlState::INVALID_PARAMETER_VALUE, message));
     }
     let (database, home) = (Arc::clone(&session.database), session.activity.database.oid);
-    let (limits, patience) = (session.limits(), session.variables.timeout_of("wal_sender_timeout"));
-    let surroundings = (session.canceller(), session.workspace(), session.format_options());
+    let (limits, patience) = (session.limits(), session.variables.settings.timeout("wal_sender_timeout"));
+    let surroundings = (session.canceller(), session.workspace(), Arc::unwrap_or_clone(session.format_options()));
     let lease = slots.acquire(slot).await?;
     let start = from.max(lease.confirmed());
     match limits.guard(pin!(Feed::open(&database, (home, start), wishes, surroundings))).await {

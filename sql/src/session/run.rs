@@ -50,6 +50,8 @@ pub(super) enum Advance {
     Step(Step),
 }
 
+/// The general path of every statement. Futures are copied when they are made, so each kind of statement is boxed by itself, and pays
+/// for no other.
 pub(super) async fn execute_portal(
     session: &mut Session,
     portal: &mut Portal,
@@ -60,7 +62,7 @@ pub(super) async fn execute_portal(
         Run::Ready => {}
         Run::Rows(running) => {
             let left = running.portion.left(max_rows);
-            return run_transactional(session, portal, left, ending).await;
+            return Box::pin(run_transactional(session, portal, left, ending)).await;
         }
         Run::Computed(rest) => {
             let advance = Box::pin(rest.advance(session, max_rows)).await?;
@@ -84,7 +86,7 @@ pub(super) async fn execute_portal(
     match (utility::classify(&parsed.body), &parsed.body) {
         (Class::Control, body) => {
             portal.run = Run::Done;
-            let tag = control(session, body).await?;
+            let tag = Box::pin(control(session, body)).await?;
             Ok(Step::Complete(Vec::new(), tag))
         }
         _ if matches!(session.state, State::Failed(_)) => Err(failed_block()),
@@ -125,7 +127,7 @@ pub(super) async fn execute_portal(
             if let Some(place) = Place::of(body) {
                 Box::pin(turn_into_cursor(session, &place.name())).await?;
             }
-            run_transactional(session, portal, max_rows, ending).await
+            Box::pin(run_transactional(session, portal, max_rows, ending)).await
         }
     }
 }
@@ -170,7 +172,7 @@ async fn conclude(session: &mut Session, prepared: &Prepared, advance: Advance, 
         Advance::Finished(rows, tag) => {
             if ending == Ending::Commit && matches!(session.state, State::Implicit(_)) {
                 check_translatable(session, prepared, &rows)?;
-                session.commit_implicit().await?;
+                Box::pin(session.commit_implicit()).await?;
             }
             Step::Complete(rows, tag)
         }
@@ -270,15 +272,14 @@ pub(super) async fn start_pinned(
     pins: Option<Pins>,
 ) -> Result<()> {
     let limits = session.limits();
-    let running = async {
+    let running = pin!(async {
         let planned = current_plan(session, prepared).await?;
         if planned.statement.tells_times() {
             session.ask(|| Request::Once("EXPLAIN ANALYZE"));
         }
-        begin_running(session, planned, parameters, &prepared.parameters, pins).await
-    };
-    let running = limits.guard(pin!(running)).await?;
-    portal.run = Run::Rows(Box::new(running));
+        begin_running(session, planned, parameters, &prepared.parameters, pins).await.map(Box::new)
+    });
+    portal.run = Run::Rows(limits.guard(running).await?);
     Ok(())
 }
 
@@ -342,10 +343,7 @@ pub(super) async fn advance_plan(session: &mut Session, portal: &mut Portal, max
     // At READ COMMITTED a cursor goes on reading at the time of its own statement.
     let current = transaction.txn.resume_statement(running.stamp);
     let gathered = match running.view.is_some() {
-        false => {
-            let gather = gather(running, &mut transaction.txn, None, &limits.canceller, limit);
-            limits.guard(pin!(gather)).await
-        }
+        false => limits.guard(pin!(gather(running, &mut transaction.txn, None, &limits.canceller, limit))).await,
         true => {
             let mut lent = Lent::new(session, &running.planned.relations, running.view.clone())?;
             lent.foresight = running.planned.foresight.get().cloned();
@@ -446,6 +444,10 @@ async fn gather(
     // The rows of the last step have left.
     running.memory.clear();
     let waits = txn.stats().lock_waits;
+    let mut context = running.environment.context(txn, canceller.flag());
+    if let Some(routines) = &mut routines {
+        context.routines = Some(&mut **routines);
+    }
     loop {
         let room = limit.min(STEP_ROWS) - rows.len();
         let take = running.pending.len().min(room);
@@ -454,14 +456,10 @@ async fn gather(
         if rows.len() >= limit || rows.len() >= STEP_ROWS || bytes >= STEP_BYTES {
             return Ok((rows, false));
         }
-        let mut context = running.environment.context(txn, canceller.flag());
-        if let Some(routines) = &mut routines {
-            context.routines = Some(&mut **routines);
-        }
         let batch = running.cursor.next_batch(&mut context).await;
         let is_answered = batch.as_ref().map_or_else(|error| error.state().0.starts_with("23"), Option::is_none);
-        if is_answered && txn.stats().lock_waits != waits {
-            Box::pin(check_definitions(txn, running.stamp)).await?;
+        if is_answered && context.txn.stats().lock_waits != waits {
+            Box::pin(check_definitions(context.txn, running.stamp)).await?;
         }
         match batch? {
             Some(batch) => {

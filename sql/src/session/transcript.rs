@@ -285,7 +285,7 @@ impl Digester {
 
 impl RowsDigest<'_> {
     /// `names` are what objects of the catalog are shown by.
-    pub(super) fn add(&mut self, rows: &[Row], names: &dyn Fn() -> FormatOptions) -> Result<()> {
+    pub(super) fn add(&mut self, rows: &[Row], names: &dyn Fn() -> Arc<FormatOptions>) -> Result<()> {
         let named: Vec<usize> = (0..self.columns.len()).filter(|at| shows_names(self.columns[*at].ty)).collect();
         let format = (!named.is_empty()).then(names);
         for row in rows {

@@ -1,6 +1,6 @@
 //! The settings and the identity of a session, and the forms of them that are kept until they or the catalog change.
 
-use std::{sync::Arc, time::Duration};
+use std::sync::Arc;
 
 use auth::privilege::{self, Privileges, RoleId};
 use parking_lot::Mutex;
@@ -11,7 +11,6 @@ use crate::{
     catalog::{RoleSet, SessionCatalog, Snapshot, snapshot::TEMPORARY, system::is_system_schema},
     error::{Result, SqlError, SqlState},
     expr::Seeded,
-    parse::Level,
     settings::{Characteristics, Identity, Settings},
     settings::{PendingSetting, SettingChanges},
     shared::{Database, activity::Activity},
@@ -32,8 +31,8 @@ pub(super) struct Variables {
     /// The name of the role that the session began as, and that RESET ROLE returns to.
     first_role: Option<String>,
     view: Option<View>,
-    /// The result of `format_options`, and the generation of the settings that it was made from.
-    formats: Mutex<Option<(u64, FormatOptions)>>,
+    /// The result of `format_options` for this `view`, and the generation of the settings that it was made from.
+    formats: Mutex<Option<(u64, Arc<FormatOptions>)>>,
 }
 
 /// The session as expressions see it, and what it was derived from.
@@ -42,6 +41,12 @@ struct View {
     snapshot: Arc<Snapshot>,
     view: Arc<SessionView>,
     search_path: Arc<[String]>,
+}
+
+impl View {
+    fn is_for(&self, snapshot: &Arc<Snapshot>, settings: &Settings) -> bool {
+        self.generation == settings.generation() && Arc::ptr_eq(&self.snapshot, snapshot)
+    }
 }
 
 impl Variables {
@@ -69,10 +74,11 @@ impl Variables {
     pub(super) fn set_temporary_schema(&mut self, schema: Option<String>) {
         self.temporary_schema = schema;
         self.view = None;
+        *self.formats.get_mut() = None;
     }
 
     /// The functions that look into `catalog` or change settings.
-    pub(super) fn functions(&self, catalog: SessionCatalog) -> SessionFunctions {
+    fn functions(&self, catalog: SessionCatalog) -> SessionFunctions {
         let quotes_all = self.settings.is_on("quote_all_identifiers");
         SessionFunctions::new(Arc::clone(&self.database), catalog, Arc::clone(&self.changes), quotes_all)
     }
@@ -99,9 +105,7 @@ impl Variables {
 
     /// The session as expressions see it, together with the catalog as names are looked up in it.
     pub(super) fn view(&mut self, snapshot: &Arc<Snapshot>) -> Result<(Arc<SessionView>, SessionCatalog)> {
-        let is_fresh =
-            |view: &&View| view.generation == self.settings.generation() && Arc::ptr_eq(&view.snapshot, snapshot);
-        let view = match self.view.as_ref().filter(is_fresh) {
+        let view = match self.view.as_ref().filter(|view| view.is_for(snapshot, &self.settings)) {
             Some(view) => view,
             None => self.renew_view(snapshot)?,
         };
@@ -109,8 +113,14 @@ impl Variables {
         Ok((Arc::clone(&view.view), catalog))
     }
 
+    /// The first part of [`Variables::view`], if that has nothing to renew.
+    pub(super) fn current_view(&self, snapshot: &Arc<Snapshot>) -> Option<&Arc<SessionView>> {
+        self.view.as_ref().filter(|view| view.is_for(snapshot, &self.settings)).map(|view| &view.view)
+    }
+
     fn renew_view(&mut self, snapshot: &Arc<Snapshot>) -> Result<&View> {
         self.recognise(&snapshot.roles)?;
+        *self.formats.get_mut() = None;
         let (generation, search_path, snapshot) =
             (self.settings.generation(), self.search_path(snapshot), Arc::clone(snapshot));
         // Most changes of the catalog make no difference to it. Plans go by whether it is the same one.
@@ -151,31 +161,25 @@ impl Variables {
 
     /// The session's settings as output functions need them, with the catalog of the last statement for the names that
     /// `regclass` and its kin are shown by.
-    pub(super) fn format_options(&self) -> FormatOptions {
+    pub(super) fn format_options(&self) -> Arc<FormatOptions> {
         let generation = self.settings.generation();
         let mut formats = self.formats.lock();
-        let mut options = match &*formats {
-            Some((made_at, options)) if *made_at == generation => options.clone(),
-            _ => {
-                let options = FormatOptions::from_session(&self.bare_view());
-                *formats = Some((generation, options.clone()));
-                options
+        let before = formats.take().filter(|(made_at, _)| *made_at == generation).map(|(_, options)| options);
+        let options = before.unwrap_or_else(|| {
+            // After a change of the catalog alone the view is still true, and much cheaper than a new one.
+            let fresh = self.view.as_ref().filter(|view| view.generation == generation);
+            let session = fresh.map_or_else(|| Arc::new(self.bare_view()), |view| Arc::clone(&view.view));
+            let mut options = FormatOptions::from_session(&session);
+            if let Some(view) = &self.view {
+                let (snapshot, search_path) = (Arc::clone(&view.snapshot), Arc::clone(&view.search_path));
+                let catalog = SessionCatalog { snapshot, search_path };
+                options.types = Some(Arc::new(catalog.clone()));
+                options.catalog = Some(Arc::new(self.functions(catalog)));
+                options.session = Some(Arc::clone(&view.view));
             }
-        };
-        if let Some(view) = &self.view {
-            let (snapshot, search_path) = (Arc::clone(&view.snapshot), Arc::clone(&view.search_path));
-            let catalog = SessionCatalog { snapshot, search_path };
-            options.types = Some(Arc::new(catalog.clone()));
-            options.catalog = Some(Arc::new(self.functions(catalog)));
-            options.session = Some(Arc::clone(&view.view));
-        }
-        options
-    }
-
-    /// A setting in milliseconds; 0 means that there is none.
-    pub(super) fn timeout_of(&self, name: &'static str) -> Option<Duration> {
-        let millis = self.settings.number(name).unsigned_abs();
-        (millis > 0).then(|| Duration::from_millis(millis))
+            Arc::new(options)
+        });
+        Arc::clone(&formats.insert((generation, options)).1)
     }
 
     /// What `set_config` has asked for since the last call.
@@ -251,11 +255,7 @@ impl Variables {
 
     /// What a transaction that begins now is like.
     pub(super) fn default_characteristics(&self) -> Characteristics {
-        Characteristics {
-            level: Level::parse(self.settings.get("default_transaction_isolation")).unwrap_or(Level::Serializable),
-            read_only: self.settings.is_on("default_transaction_read_only"),
-            deferrable: self.settings.is_on("default_transaction_deferrable"),
-        }
+        self.settings.frequent().default_characteristics
     }
 }
 

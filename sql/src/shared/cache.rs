@@ -142,9 +142,10 @@ impl CatalogCache {
         self.current.lock().as_ref().map(|cached| Arc::clone(&cached.snapshot))
     }
 
-    fn cached(&self, stamp: Stamp) -> Option<Arc<Snapshot>> {
+    /// The catalog of a transaction with this stamp, if it is known without reading anything.
+    pub fn cached(&self, stamp: Stamp) -> Option<Arc<Snapshot>> {
         let mut current = self.current.lock();
-        let cached = current.as_mut().filter(|cached| cached.stamp.fence == stamp.fence)?;
+        let cached = current.as_mut().filter(|cached| !may_differ(cached.stamp, stamp))?;
         cached.stamp.timestamp = cached.stamp.timestamp.max(stamp.timestamp);
         Some(Arc::clone(&cached.snapshot))
     }

@@ -297,6 +297,7 @@ impl Database {
         let gauges = [("sessions", self.activities().len() as u64), ("memory_used_bytes", self.memory_used() as u64)];
         let counters = [
             ("statements", totals.calls),
+            ("point_reads", self.statistics.point_reads()),
             ("statement_errors", totals.errors),
             ("statement_retries", totals.retries),
             ("conflicts_avoided", conflicts_avoided),

@@ -4,7 +4,10 @@
 
 use std::{
     collections::{BTreeMap, HashMap},
-    sync::Arc,
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
     time::Duration,
 };
 
@@ -23,6 +26,7 @@ const FINGERPRINT_BYTES_MAX: usize = 4 << 10;
 #[derive(Default)]
 pub struct Statistics {
     state: Mutex<State>,
+    point_reads: AtomicU64,
 }
 
 /// Who has run a statement, and in which database.
@@ -73,7 +77,8 @@ pub struct StatementStatistics {
 /// One call.
 pub struct Call<'a> {
     pub caller: Caller,
-    pub text: &'a str,
+    /// The [`fingerprint`] of its text.
+    pub fingerprint: &'a str,
     /// False for the continuation of a call: more rows of a portal.
     pub first: bool,
     pub took: Duration,
@@ -87,11 +92,10 @@ pub struct Call<'a> {
 
 impl Statistics {
     pub fn record(&self, call: Call<'_>) {
-        let fingerprint = fingerprint(call.text);
+        let fingerprint = call.fingerprint;
         let mut state = self.state.lock();
         state.totals.add(&call);
-        if let Some(known) = state.by_caller.get_mut(&call.caller).and_then(|texts| texts.get_mut(fingerprint.as_str()))
-        {
+        if let Some(known) = state.by_caller.get_mut(&call.caller).and_then(|texts| texts.get_mut(fingerprint)) {
             return known.add(call);
         }
         if state.by_caller.values().map(HashMap::len).sum::<usize>() >= FINGERPRINTS_MAX {
@@ -101,6 +105,15 @@ impl Statistics {
         let mut first = StatementStatistics { first_call: call.at, micros_min: u64::MAX, ..Default::default() };
         first.add(call);
         state.by_caller.entry(caller).or_default().insert(fingerprint.into(), first);
+    }
+
+    /// Counts a call that has taken the short path (`session::point`).
+    pub fn count_point_read(&self) {
+        self.point_reads.fetch_add(1, Ordering::Relaxed);
+    }
+
+    pub fn point_reads(&self) -> u64 {
+        self.point_reads.load(Ordering::Relaxed)
     }
 
     /// By role and fingerprint, the one that took most time first.

@@ -36,11 +36,11 @@ fn secrets_are_not_shown() {
     assert_eq!(shown("SET locus.otp = '123456'"), "SET locus.otp = $1");
 }
 
-fn call(text: &str, millis: u64) -> Call<'_> {
+fn call(text: &str, millis: u64) -> Call<'static> {
     let took = Duration::from_millis(millis);
     Call {
         caller: Caller { role: 10, database: 1 },
-        text,
+        fingerprint: fingerprint(text).leak(),
         first: true,
         took,
         rows: 2,

@@ -22,7 +22,7 @@ struct Door {
     databases: [Arc<Database>; 2],
 }
 
-async fn execute(session: &mut Session, text: &str) -> Result<(), SqlError> {
+pub async fn execute(session: &mut Session, text: &str) -> Result<(), SqlError> {
     for statement in session.parse(text)? {
         let prepared = session.prepare(&statement, &[]).await?;
         let mut portal = session.bind(&prepared, Vec::new())?;

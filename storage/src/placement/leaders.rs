@@ -6,13 +6,16 @@
 //! 3. One that relieves the leader's node, by load or by count (`weight`).
 //! 4. The one whose turn it is by the range's id, if that costs nothing: it is the one that campaigns first after a start.
 //!
-//! The system range stays with the voter whose turn it is (`store::leaders`): a new leader of it has to survey the cluster anew.
+//! The system range is not moved from here, but by its own leader (`store::leaders`): a new one has to survey the cluster anew.
 
 use super::{
     Known, Order, RangeView,
     plan::{Case, Node, Plan},
 };
-use crate::range::{SYSTEM_RANGE, admin};
+use crate::{
+    locality::Locality,
+    range::{SYSTEM_RANGE, admin},
+};
 
 /// Differences of [`nearness`]. Between two places, `FAR` is 65 requests to 35.
 const FAR: u64 = 30;
@@ -45,18 +48,23 @@ fn suitable<'p, 'a>(plan: &'p Plan<'a>, case: &Case<'_>, leader: &Node<'_>) -> (
     let mut able: Vec<&Node<'a>> = voters.filter(|node| node.may_lead()).collect();
     let has_inside = able.iter().any(|node| !node.is_outside(case));
     able.retain(|node| !has_inside || !node.is_outside(case));
-    let nearest = able.iter().map(|node| nearness(case.range, node)).max().unwrap_or(0);
-    able.retain(|node| node.id != leader.id && nearness(case.range, node) + NEAR >= nearest);
-    (able, has_inside && leader.is_outside(case) || nearness(case.range, leader) + FAR <= nearest)
+    let nearness = |node: &Node<'_>| nearness(plan, case.range, node);
+    let nearest = able.iter().map(|node| nearness(node)).max().unwrap_or(0);
+    able.retain(|node| node.id != leader.id && nearness(node) + NEAR >= nearest);
+    (able, has_inside && leader.is_outside(case) || nearness(leader) + FAR <= nearest)
 }
 
-/// From 0 to 100: how many of their tiers the gateways share with the node, in the mean over all requests.
-fn nearness(range: &RangeView<'_>, node: &Node<'_>) -> u64 {
+/// From 0 to 100: how many of their tiers the gateways share with the node, in the mean over all requests. For SQL within a node,
+/// the process counts as much as all tiers.
+fn nearness(plan: &Plan<'_>, range: &RangeView<'_>, node: &Node<'_>) -> u64 {
     let total: u64 = range.origins.iter().map(|(_, requests)| requests).sum();
     if total < FOLLOWED_MIN {
         return 0;
     }
-    let near =
-        range.origins.iter().map(|(origin, requests)| requests * origin.percent_shared_with(&node.view.locality));
-    near.sum::<u64>() / total
+    let percent = |origin: &Locality| match origin.node() {
+        Some(home) if home == node.id => 100,
+        Some(home) => plan.node(home).view.locality.percent_shared_with(&node.view.locality) / 2,
+        None => origin.percent_shared_with(&node.view.locality),
+    };
+    range.origins.iter().map(|(origin, requests)| requests * percent(origin)).sum::<u64>() / total
 }

@@ -21,6 +21,8 @@ use crate::{locality::Locality, map::ClusterMap, policy::Policies, range::Descri
 pub const SAMPLE_EVERY: Duration = Duration::from_secs(5);
 /// A range without a sample for so long sleeps; and a survey of this age has heard from all leaders.
 const SILENCE: Duration = Duration::from_secs(20);
+/// A survey of this age has a sample from each leader that has been at work for a while.
+const FIRST_SAMPLES: Duration = Duration::from_secs(7);
 /// Ranges of one round.
 const WINDOW: usize = 8192;
 /// A round may end its searches before its ranges. Each sweep begins them so much further on, a prime.
@@ -94,8 +96,9 @@ impl Survey {
             RangeView { descriptor, leader: *leader, weight: entry.weight, origins: &entry.origins, intent }
         });
         let view = View { nodes, policies, shares: &self.shares, known: self.known, ranges: views.collect() };
+        let orders = placement(&view).into_iter().map(|(at, order)| (&ranges[at].0, order));
         let orders: Vec<(&Descriptor, Order)> =
-            placement(&view).into_iter().map(|(at, order)| (&ranges[at].0, order)).collect();
+            orders.filter(|(range, order)| !self.is_hasty(range, order, now)).collect();
 
         let moving = ranges.iter().filter(|(range, _)| range.learner.is_some());
         self.watched.extend(moving.map(|(range, _)| (range.span.start.clone(), intent_of(range))));
@@ -142,6 +145,13 @@ impl Survey {
     /// The number of ranges, as far as they have been seen.
     pub fn ranges(&self) -> usize {
         self.entries.len()
+    }
+
+    /// Returns true for a change of leader before a new survey can have heard where the range's work comes from.
+    fn is_hasty(&self, range: &Descriptor, order: &Order, now: Monotonic) -> bool {
+        matches!(order, Order::Lead(_))
+            && self.began_at.is_some_and(|(first_at, _)| now.since(first_at) < FIRST_SAMPLES)
+            && self.entries[&range.span.start].sampled_at == Monotonic::default()
     }
 
     /// Returns the next ranges of the sweep, and forgets those between them that the map has no more.

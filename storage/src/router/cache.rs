@@ -3,6 +3,7 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Bound::{Excluded, Included, Unbounded},
+    sync::Arc,
 };
 
 use base::{NodeId, RangeId};
@@ -12,7 +13,7 @@ use crate::{cluster::Route, map, range::Descriptor};
 
 /// Descriptors by their first key, never overlapping, and the presumed leaders of ranges.
 pub struct RangeCache {
-    ranges: BTreeMap<Bytes, Descriptor>,
+    ranges: BTreeMap<Bytes, Arc<Descriptor>>,
     leaders: BTreeMap<RangeId, NodeId>,
     /// Nodes that left a request unanswered which another then served, and have said nothing since.
     silent: BTreeSet<NodeId>,
@@ -37,7 +38,7 @@ impl RangeCache {
         descriptor.span.contains(key).then(|| self.route_to(descriptor.clone()))
     }
 
-    pub fn route_to(&self, descriptor: Descriptor) -> Route {
+    pub fn route_to(&self, descriptor: Arc<Descriptor>) -> Route {
         let leader = self.leader(descriptor.id);
         Route { descriptor, leader }
     }
@@ -79,13 +80,13 @@ impl RangeCache {
         for start in overlapping {
             self.ranges.remove(&start);
         }
-        self.ranges.insert(descriptor.span.start.clone(), descriptor);
+        self.ranges.insert(descriptor.span.start.clone(), Arc::new(descriptor));
         if self.ranges.len() > self.ranges_max {
             self.evict();
         }
     }
 
-    fn overlapping(&self, descriptor: &Descriptor) -> impl Iterator<Item = &Descriptor> {
+    fn overlapping(&self, descriptor: &Descriptor) -> impl Iterator<Item = &Arc<Descriptor>> {
         map::around(&self.ranges, &descriptor.span).filter(|known| known.span.overlaps(&descriptor.span))
     }
 
@@ -98,7 +99,7 @@ impl RangeCache {
         let victim = next.or_else(|| self.ranges.first_key_value()).map(|(start, _)| start.clone());
         if let Some(descriptor) = victim.and_then(|start| self.ranges.remove(&start)) {
             self.leaders.remove(&descriptor.id);
-            self.hand = descriptor.span.start;
+            self.hand = descriptor.span.start.clone();
         }
     }
 }

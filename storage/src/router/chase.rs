@@ -1,9 +1,15 @@
 //! One request on its way to whoever leads its range.
 
-use std::{future::poll_fn, task::Poll, time::Duration};
+use std::{
+    future::poll_fn,
+    ops::ControlFlow::{self, Break, Continue},
+    task::Poll,
+    time::Duration,
+};
 
 use base::{BoxFuture, Monotonic, NodeId, RangeId, Runtime};
 use futures::FutureExt;
+use smallvec::SmallVec;
 
 use super::{CallError, Inner};
 use crate::{
@@ -15,6 +21,8 @@ use crate::{
 /// After so many times `hedge_after` without a word about a leader among the replicas, the map is asked whether the range has
 /// moved. Two may pass while a request waits for a lock.
 const LOST_AFTER_HEDGES: u32 = 3;
+
+type Nodes = SmallVec<[NodeId; 5]>;
 
 /// Pauses between attempts: exponential, with jitter.
 #[derive(Default)]
@@ -42,13 +50,13 @@ pub struct Chase<'a> {
     range: RangeId,
     /// What the router believes of the range; `None`: it may lie on any node.
     descriptor: Option<&'a Descriptor>,
-    replicas: Vec<NodeId>,
+    replicas: Nodes,
     /// When the chase began, a replica last named another as the leader, or the map was last asked.
     guided_at: Monotonic,
     lookup: Option<BoxFuture<'a, Option<Vec<Descriptor>>>>,
     body: RequestBody,
     deadline: Monotonic,
-    in_flight: Vec<Flight<'a>>,
+    in_flight: SmallVec<[Flight<'a>; 1]>,
     /// The node that was asked last, until the chase has its answer.
     unanswered: Option<NodeId>,
     /// The replica that is tried when there is no hint: an index into `replicas`.
@@ -57,7 +65,8 @@ pub struct Chase<'a> {
     redirects: usize,
     backoff: Backoff,
     maybe_applied: bool,
-    reason: String,
+    /// Why the last attempt has failed, if one has.
+    reason: Option<String>,
 }
 
 struct Flight<'a> {
@@ -98,13 +107,13 @@ impl<'a> Chase<'a> {
             lookup: None,
             body,
             deadline,
-            in_flight: Vec::new(),
+            in_flight: SmallVec::new(),
             unanswered: None,
             turn: 0,
             redirects: 0,
             backoff: Backoff::default(),
             maybe_applied: false,
-            reason: "no answer".into(),
+            reason: None,
         }
     }
 
@@ -136,8 +145,8 @@ impl<'a> Chase<'a> {
             self.reorient();
             next = match self.wait(wait.min(left)).await {
                 Woken::Answer(node, answer) => match self.judge(node, answer) {
-                    Ok(next) => next,
-                    Err(verdict) => return *verdict,
+                    Continue(next) => next,
+                    Break(verdict) => return verdict,
                 },
                 Woken::Moved(current) => return Ok(ResponseBody::RangeChanged(current)),
                 Woken::Timer => match self.next_in_turn() {
@@ -214,39 +223,38 @@ impl<'a> Chase<'a> {
         &mut self,
         node: NodeId,
         answer: std::result::Result<ResponseBody, CallError>,
-    ) -> std::result::Result<Next, Box<Result<ResponseBody>>> {
-        let ended = |result| Err(Box::new(result));
+    ) -> ControlFlow<Result<ResponseBody>, Next> {
         if answer.is_ok() {
             self.router.cache.lock().set_silent(node, false);
         }
         match answer {
             Ok(ResponseBody::NotLeader { hint, maybe_applied }) => {
                 self.maybe_applied |= maybe_applied;
-                self.reason = format!("{node} does not lead {}", self.range);
+                self.reason = Some(format!("{node} does not lead {}", self.range));
                 self.router.cache.lock().set_leader(self.range, hint);
                 let hint = hint.filter(|hint| *hint != node && self.replicas.contains(hint));
                 if hint.is_some() && self.descriptor.is_some() {
                     self.guided_at = self.router.runtime.now();
                 }
-                Ok(self.follow(hint))
+                Continue(self.follow(hint))
             }
             Ok(ResponseBody::Timeout { maybe_applied }) => {
                 self.maybe_applied |= maybe_applied;
-                self.reason = format!("{node} could not finish in time");
-                Ok(self.follow(None))
+                self.reason = Some(format!("{node} could not finish in time"));
+                Continue(self.follow(None))
             }
-            Ok(ResponseBody::Overloaded(what)) if !self.is_ambiguous() => ended(Err(Error::Overloaded(what))),
+            Ok(ResponseBody::Overloaded(what)) if !self.is_ambiguous() => Break(Err(Error::Overloaded(what))),
             Ok(ResponseBody::Overloaded(what)) => {
-                self.reason = format!("{node} is overloaded: {what}");
-                Ok(self.follow(None))
+                self.reason = Some(format!("{node} is overloaded: {what}"));
+                Continue(self.follow(None))
             }
-            Ok(ResponseBody::Refused(what)) => ended(Err(Error::Refused(what))),
-            Ok(ResponseBody::TooLarge(what)) => ended(Err(Error::TooLarge(what))),
+            Ok(ResponseBody::Refused(what)) => Break(Err(Error::Refused(what))),
+            Ok(ResponseBody::TooLarge(what)) => Break(Err(Error::TooLarge(what))),
             Ok(ResponseBody::RangeChanged(current)) => {
                 if !current.iter().any(|range| range.id == self.range && range.is_voter(node)) {
                     self.distrust(node);
                 }
-                ended(Ok(ResponseBody::RangeChanged(current)))
+                Break(Ok(ResponseBody::RangeChanged(current)))
             }
             Ok(body) => {
                 let mut cache = self.router.cache.lock();
@@ -254,13 +262,13 @@ impl<'a> Chase<'a> {
                 for flight in self.in_flight.iter().filter(|flight| flight.node != node) {
                     cache.set_silent(flight.node, true);
                 }
-                ended(Ok(body))
+                Break(Ok(body))
             }
             Err(error) => {
                 self.maybe_applied |= matches!(error, CallError::Lost(_));
                 self.distrust(node);
-                self.reason = format!("{node}: {error}");
-                Ok(self.follow(None))
+                self.reason = Some(format!("{node}: {error}"));
+                Continue(self.follow(None))
             }
         }
     }
@@ -314,7 +322,10 @@ impl<'a> Chase<'a> {
     }
 
     fn give_up(&self) -> Error {
-        Error::Unavailable { reason: self.reason.clone(), maybe_applied: self.is_ambiguous() }
+        Error::Unavailable {
+            reason: self.reason.clone().unwrap_or_else(|| "no answer".into()),
+            maybe_applied: self.is_ambiguous(),
+        }
     }
 }
 
@@ -335,6 +346,6 @@ impl Drop for Chase<'_> {
     }
 }
 
-fn all_nodes(router: &Inner) -> Vec<NodeId> {
+fn all_nodes(router: &Inner) -> Nodes {
     router.known_nodes().keys().copied().collect()
 }

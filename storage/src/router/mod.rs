@@ -87,6 +87,8 @@ pub struct RouterOptions {
     pub cached_ranges_max: usize,
     /// The node that is asked first for what any replica may answer; `None`: each in turn.
     pub nearest: Option<NodeId>,
+    /// The node that runs in this process.
+    pub own: Option<NodeId>,
 }
 
 impl RouterOptions {
@@ -97,7 +99,13 @@ impl RouterOptions {
             resend_after: Duration::from_secs(2),
             cached_ranges_max: 100_000,
             nearest: None,
+            own: None,
         }
+    }
+
+    /// For SQL in the process of the node at `address`.
+    pub fn within(node: NodeId, address: String) -> RouterOptions {
+        RouterOptions { nearest: Some(node), own: Some(node), ..RouterOptions::new([(node, address)].into()) }
     }
 }
 
@@ -183,7 +191,7 @@ impl Inner {
             if let Some(descriptor) = found.into_iter().find(|descriptor| descriptor.span.contains(key)) {
                 // Even when the cache knows better about a part of it: the node it leads to will tell the rest.
                 let cache = self.cache.lock();
-                return Ok(cache.route(key).unwrap_or_else(|| cache.route_to(descriptor)));
+                return Ok(cache.route(key).unwrap_or_else(|| cache.route_to(Arc::new(descriptor))));
             }
             if self.runtime.now() >= deadline {
                 return Err(unavailable("the key lies in no range known to the cluster's map"));
@@ -285,7 +293,7 @@ impl Inner {
             let body = RequestBody::Unsplit { range: range.id, epoch: range.epoch, span: span.clone() };
             match self.ask(&range, body, deadline).await? {
                 ResponseBody::Done if range.span.covers(&span) => return Ok(None),
-                ResponseBody::Done => return Ok(Some(Span::new(range.span.end, span.end))),
+                ResponseBody::Done => return Ok(Some(Span::new(range.span.end.clone(), span.end))),
                 ResponseBody::RangeChanged(current) => self.heal(range.id, &current),
                 other => return Err(unexpected(&other)),
             }

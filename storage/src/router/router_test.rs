@@ -199,7 +199,7 @@ fn evaluated() -> Answer {
 }
 
 fn route() -> crate::Route {
-    crate::Route { descriptor: descriptor(2, 1, "", ""), leader: None }
+    crate::Route { descriptor: descriptor(2, 1, "", "").into(), leader: None }
 }
 
 fn stamp(at: u64) -> Answer {
@@ -247,7 +247,7 @@ fn a_hung_node_does_not_stop_anybody() {
 fn a_hung_node_is_waited_for_in_one_range_only() {
     let bench = bench(|_, node, _| (node != NodeId(1)).then(|| (1, evaluated())));
     for range in 2..6 {
-        let route = crate::Route { descriptor: descriptor(range, 1, "", ""), leader: None };
+        let route = crate::Route { descriptor: descriptor(range, 1, "", "").into(), leader: None };
         assert!(bench.world.block_on(bench.router.evaluate(&route, Bytes::new(), deadline(5000))).is_ok());
     }
     assert!(bench.world.now() < 500, "{} ms", bench.world.now());
@@ -284,7 +284,11 @@ fn a_slow_answer_is_not_given_up() {
 
 #[test]
 fn the_map_is_asked_when_no_replica_is_left() {
-    let moved = Descriptor { epoch: 99, replicas: vec![NodeId(4), NodeId(5), NodeId(6)], ..route().descriptor };
+    let moved = Descriptor {
+        epoch: 99,
+        replicas: vec![NodeId(4), NodeId(5), NodeId(6)],
+        ..Descriptor::clone(&route().descriptor)
+    };
     let found = ResponseBody::Descriptors(vec![(moved.clone(), None)]);
     let bench = bench(move |_, _, body| match body {
         RequestBody::Lookup { .. } => Some((1, Ok(found.clone()))),

@@ -12,6 +12,7 @@ use crate::{
     cluster::Stamp,
     error::{Error, Result},
     message::RequestBody,
+    range::SYSTEM_RANGE,
 };
 
 /// At most so many timestamps are asked for at once.
@@ -31,67 +32,59 @@ struct Waiter {
 }
 
 pub async fn stamp(router: &Arc<Inner>, deadline: Monotonic) -> Result<Stamp> {
+    let silence = || unavailable("the timestamp oracle does not answer");
     loop {
-        let (answer, result) = oneshot::channel();
-        let serve = {
-            let mut stamps = router.stamps.lock();
-            stamps.waiting.push(Waiter { deadline, answer });
-            !std::mem::replace(&mut stamps.served, true)
-        };
-        let received = if serve {
-            // The first caller sends at once, without the detour over a task.
-            let mut duty = Duty { router: router.clone(), ended: false };
-            let batch = router.take_batch();
-            router.serve_batch(batch, deadline).await;
-            duty.end();
-            result.await
-        } else {
-            match timeout_at(&*router.runtime, deadline, result).await {
-                Some(received) => received,
-                None => return Err(unavailable("the timestamp oracle does not answer")),
-            }
+        let received = match router.line_up(deadline) {
+            Place::Alone(_duty) => router.ask_stamp(RequestBody::Stamp { count: 1 }, deadline).await,
+            Place::Waiting(answer) => match timeout_at(&*router.runtime, deadline, answer).await {
+                Some(Ok(received)) => received,
+                Some(Err(oneshot::Canceled)) | None => Err(silence()),
+            },
         };
         match received {
-            Ok(stamp) => return stamp,
-            Err(oneshot::Canceled) if router.runtime.now() >= deadline => {
-                return Err(unavailable("the timestamp oracle does not answer"));
-            }
-            Err(oneshot::Canceled) => {}
+            Err(Error::Unavailable { .. }) if router.runtime.now() < deadline => {}
+            Err(Error::Unavailable { .. }) => return Err(silence()),
+            received => return received,
         }
     }
 }
 
-/// The duty of a caller to serve the waiters. It may be dropped at any await; then, and when others wait at its end, a task
-/// takes over.
-struct Duty {
-    router: Arc<Inner>,
-    ended: bool,
+enum Place<'r> {
+    /// The caller asks for itself, without the detour over a task.
+    Alone(Option<Duty<'r>>),
+    Waiting(oneshot::Receiver<Result<Stamp>>),
 }
 
-impl Duty {
-    fn end(&mut self) {
-        self.ended = true;
-        {
-            let mut stamps = self.router.stamps.lock();
-            if stamps.waiting.is_empty() {
-                stamps.served = false;
-                return;
-            }
-        }
-        let router = self.router.clone();
-        self.router.runtime.spawn(Box::pin(async move { router.serve_all().await }));
-    }
-}
+/// The duty of the first caller to see to those who come while it asks. When it ends, at whatever await, a task takes over if any wait.
+struct Duty<'r>(&'r Arc<Inner>);
 
-impl Drop for Duty {
+impl Drop for Duty<'_> {
     fn drop(&mut self) {
-        if !self.ended {
-            self.end();
+        let mut stamps = self.0.stamps.lock();
+        stamps.served = !stamps.waiting.is_empty();
+        if stamps.served {
+            drop(stamps);
+            let router = self.0.clone();
+            self.0.runtime.spawn(Box::pin(async move { router.serve_all().await }));
         }
     }
 }
 
 impl Inner {
+    fn line_up(self: &Arc<Inner>, deadline: Monotonic) -> Place<'_> {
+        // A function call costs less than waiting for one.
+        if self.options.own.is_some() && self.cache.lock().leader(SYSTEM_RANGE) == self.options.own {
+            return Place::Alone(None);
+        }
+        let mut stamps = self.stamps.lock();
+        if !std::mem::replace(&mut stamps.served, true) {
+            return Place::Alone(Some(Duty(self)));
+        }
+        let (answer, receiver) = oneshot::channel();
+        stamps.waiting.push(Waiter { deadline, answer });
+        Place::Waiting(receiver)
+    }
+
     fn take_batch(&self) -> Vec<Waiter> {
         let mut stamps = self.stamps.lock();
         let count = stamps.waiting.len().min(BATCH_MAX);

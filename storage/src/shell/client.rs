@@ -55,6 +55,7 @@ struct Known {
 }
 
 struct Node {
+    id: NodeId,
     client: Weak<Shared>,
     connection: Mutex<Option<Connection>>,
 }
@@ -101,6 +102,9 @@ impl Session for Node {
             }
             Frame::Members(members) => {
                 let Some(client) = self.client.upgrade() else { return };
+                if client.locality.node() == Some(self.id) {
+                    client.choose_cluster(&members);
+                }
                 client.learn(&members);
                 if let Some(connection) = &mut *self.connection.lock() {
                     connection.members = Some(Arc::new(members));
@@ -213,8 +217,8 @@ impl TcpClient {
 }
 
 impl Shared {
-    /// Binds this process to the first cluster whose system range has served it. The first node that answers might be one with a
-    /// wrong disk.
+    /// Binds this process to the first cluster whose system range has served it, or to that of its own node. The first
+    /// node that answers might be one with a wrong disk.
     fn choose_cluster(self: &Arc<Shared>, members: &Members) {
         let acquaintance = &self.caller.acquaintance;
         if acquaintance.cluster().is_none() && members.cluster_id.is_some() {
@@ -250,8 +254,8 @@ impl Shared {
     }
 
     fn connect(self: &Arc<Shared>, addresses: &BTreeMap<NodeId, String>) {
-        self.nodes
-            .keep(addresses, &self.caller, || Node { client: Arc::downgrade(self), connection: Mutex::default() });
+        let session = |id| Node { id, client: Arc::downgrade(self), connection: Mutex::default() };
+        self.nodes.keep(addresses, &self.caller, session);
     }
 }
 

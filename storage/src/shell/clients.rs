@@ -14,7 +14,7 @@ use futures::channel::oneshot;
 use parking_lot::Mutex;
 
 use super::{
-    driver::Driver,
+    driver::{Driver, Stepped},
     frame,
     link::{Link, PushError},
     spans::{self, Served},
@@ -108,12 +108,12 @@ impl Connection {
 #[derive(Default)]
 pub struct Pending {
     state: Mutex<PendingState>,
+    last_id: AtomicU64,
 }
 
 #[derive(Default)]
 struct PendingState {
     calls: HashMap<u64, oneshot::Sender<ResponseBody>>,
-    last_id: u64,
     closed: bool,
 }
 
@@ -132,18 +132,27 @@ pub enum NotBegun {
 
 impl Pending {
     pub fn begin(self: &Arc<Self>) -> Result<Call, NotBegun> {
+        if self.is_full() { Err(NotBegun::TooMany) } else { self.begin_as(self.next_id()).ok_or(NotBegun::Closed) }
+    }
+
+    /// Callers who ask at the same time may exceed the limit by one each.
+    fn is_full(&self) -> bool {
+        self.state.lock().calls.len() >= IN_FLIGHT_MAX
+    }
+
+    fn next_id(&self) -> u64 {
+        self.last_id.fetch_add(1, Ordering::Relaxed) + 1
+    }
+
+    /// `None` when it is closed.
+    fn begin_as(self: &Arc<Self>, id: u64) -> Option<Call> {
         let mut state = self.state.lock();
         if state.closed {
-            return Err(NotBegun::Closed);
+            return None;
         }
-        if state.calls.len() >= IN_FLIGHT_MAX {
-            return Err(NotBegun::TooMany);
-        }
-        state.last_id += 1;
-        let id = state.last_id;
         let (sender, answer) = oneshot::channel();
         state.calls.insert(id, sender);
-        Ok(Call { pending: self.clone(), id, answer })
+        Some(Call { pending: self.clone(), id, answer })
     }
 
     pub fn answer(&self, response: Response) {
@@ -193,21 +202,34 @@ impl NodeHandle {
         NodeHandle { node, driver: Arc::downgrade(driver), client, pending }
     }
 
+    pub fn node(&self) -> NodeId {
+        self.node
+    }
+
     /// Submits a request and returns its answer.
     pub fn request(&self, body: RequestBody, timeout: Duration) -> BoxFuture<'_, Result<ResponseBody, CallError>> {
-        let stopped = || Err(CallError::Unsent("the node has stopped".into()));
-        let Some(driver) = self.driver.upgrade() else { return Box::pin(std::future::ready(stopped())) };
-        let call = match self.pending.begin() {
-            Ok(call) => call,
-            Err(NotBegun::Closed) => return Box::pin(std::future::ready(stopped())),
-            Err(NotBegun::TooMany) => return Box::pin(std::future::ready(Ok(overloaded()))),
-        };
-        let request = Request { id: call.id, timeout_ms: timeout_ms(timeout), body };
-        if let Err(refusal) = driver.push_request(self.client, request) {
-            return Box::pin(std::future::ready(Ok(refusal)));
+        const STOPPED: &str = "the node has stopped";
+        let done = |result| -> BoxFuture<'_, Result<ResponseBody, CallError>> { Box::pin(std::future::ready(result)) };
+        let Some(driver) = self.driver.upgrade() else { return done(Err(CallError::Unsent(STOPPED.into()))) };
+        if self.pending.is_full() {
+            return done(Ok(overloaded()));
         }
-        driver.drive();
-        Box::pin(async move { call.wait().await.ok_or_else(|| CallError::Lost("the node has stopped".into())) })
+        let id = self.pending.next_id();
+        let request = Request { id, timeout_ms: timeout_ms(timeout), body };
+        let call = match driver.step_request(self.client, request, || self.pending.begin_as(id)) {
+            Stepped::Answered(body) => return done(Ok(body)),
+            Stepped::Later(Some(call)) => call,
+            Stepped::Later(None) => return done(Err(CallError::Lost(STOPPED.into()))),
+            Stepped::Busy(request) => {
+                let Some(call) = self.pending.begin_as(id) else { return done(Err(CallError::Unsent(STOPPED.into()))) };
+                if let Err(refusal) = driver.push_request(self.client, request) {
+                    return done(Ok(refusal));
+                }
+                driver.drive();
+                call
+            }
+        };
+        Box::pin(async move { call.wait().await.ok_or_else(|| CallError::Lost(STOPPED.into())) })
     }
 }
 

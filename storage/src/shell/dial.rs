@@ -98,12 +98,12 @@ impl<S: Session> Sessions<S> {
     }
 
     /// Connects to those of the nodes that are new, and hangs up on all others.
-    pub fn keep(&self, addresses: &BTreeMap<NodeId, String>, caller: &Caller, new: impl Fn() -> S) {
+    pub fn keep(&self, addresses: &BTreeMap<NodeId, String>, caller: &Caller, new: impl Fn(NodeId) -> S) {
         let mut sessions = self.0.write();
         for (node, address) in addresses {
             sessions.entry(*node).or_insert_with(|| {
                 let dialer = Dialer { address: address.clone(), node: *node, caller: caller.clone() };
-                let session = Arc::new(new());
+                let session = Arc::new(new(*node));
                 (session.clone(), caller.tokio.spawn(dialer.run(session)).abort_handle())
             });
         }

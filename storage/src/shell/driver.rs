@@ -34,7 +34,7 @@ use super::{
 };
 use crate::{
     members::Members,
-    message::{ClientId, Effects, Event, Level, Reply, Request, ResponseBody},
+    message::{ClientId, Effects, Event, Level, Reply, Request, Response, ResponseBody},
     store::Store,
 };
 
@@ -62,6 +62,14 @@ impl Machine for Store {
     fn step_all(&mut self, events: &mut dyn Iterator<Item = Event>, now: Monotonic, wall_ms: u64) -> Effects {
         Store::step_all(self, events, now, wall_ms)
     }
+}
+
+/// What came of [`Driver::step_request`].
+pub enum Stepped<T> {
+    Answered(ResponseBody),
+    Later(T),
+    /// The core has not seen the request.
+    Busy(Request),
 }
 
 #[derive(Default)]
@@ -185,6 +193,31 @@ impl Driver {
         }
     }
 
+    /// Steps the core with one request of this process, past the mailbox, if it is idle. Returns the answer if that step has one.
+    /// Otherwise it comes as all others do, but not before `await_later` has been called.
+    pub fn step_request<T>(&self, client: ClientId, request: Request, await_later: impl FnOnce() -> T) -> Stepped<T> {
+        let is_idle = self.mailbox.lock().is_empty() && !self.is_stopping();
+        let Some(mut core) = is_idle.then(|| self.machine.try_lock()).flatten() else { return Stepped::Busy(request) };
+        let Some(machine) = core.as_mut() else { return Stepped::Busy(request) };
+        let id = request.id;
+        let mut effects =
+            self.step(&mut **machine, &mut iter::once(Event::Request { client, request }), monotonic_now());
+        self.counters.requests.add(1);
+        self.counters.events.add(1);
+        let own = effects.replies.iter().position(|reply| (reply.client, reply.response.id) == (client, id));
+        let stepped = match own {
+            Some(at) => Stepped::Answered(self.finished(effects.replies.remove(at)).body),
+            None => Stepped::Later(await_later()),
+        };
+        let mut outbox = Vec::new();
+        self.carry_out(effects, &mut outbox);
+        drop(core);
+        send(outbox);
+        // Others may have found the core taken.
+        self.drive();
+        stepped
+    }
+
     /// Leaves the mailbox to the worker.
     pub fn wake_worker(&self) {
         *self.worker.wanted.lock() = true;
@@ -219,13 +252,19 @@ impl Driver {
             let is_time = mem::take(&mut first) || monotonic_now() < now + ROUND_TIME_MAX;
             if is_time { requests.pop_front() } else { None }
         });
-        let effects = {
-            let _guard = AbortOnPanic;
-            machine.step_all(&mut events.drain(..).chain(in_time), now, wall_millis())
-        };
-        self.counters.rounds.add(1);
+        let effects = self.step(machine, &mut events.drain(..).chain(in_time), now);
         self.counters.events.add((count - requests.len()) as u64);
         self.put_back(requests);
+        self.carry_out(effects, outbox);
+    }
+
+    fn step(&self, machine: &mut dyn Machine, events: &mut dyn Iterator<Item = Event>, now: Monotonic) -> Effects {
+        let _guard = AbortOnPanic;
+        self.counters.rounds.add(1);
+        machine.step_all(events, now, wall_millis())
+    }
+
+    fn carry_out(&self, effects: Effects, outbox: &mut Vec<Arc<Link>>) {
         for (level, what) in &effects.said {
             match level {
                 Level::Info => tracing::info!("{what}"),
@@ -305,7 +344,12 @@ impl Driver {
         }
     }
 
-    fn answer(&self, mut reply: Reply, outbox: &mut Vec<Arc<Link>>) {
+    fn answer(&self, reply: Reply, outbox: &mut Vec<Arc<Link>>) {
+        self.clients.answer(reply.client, self.finished(reply), outbox);
+    }
+
+    /// A reply as it may leave now.
+    fn finished(&self, mut reply: Reply) -> Response {
         if reply.valid_until.is_some_and(|until| monotonic_now() >= until) {
             reply.response.body = ResponseBody::NotLeader { hint: None, maybe_applied: false };
         }
@@ -315,7 +359,7 @@ impl Driver {
             status.address = self.address.lock().clone();
         }
         self.counters.replies.add(1);
-        self.clients.answer(reply.client, reply.response, outbox);
+        reply.response
     }
 
     /// The worker thread: ticks, and works off what was left to it, until the node stops.

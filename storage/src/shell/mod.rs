@@ -4,7 +4,7 @@
 //! // Within a tokio runtime:
 //! let node = Node::start(NodeOptions::new(NodeId(1), "127.0.0.1:7501".parse()?, peers), factory)?;
 //! // A gateway in the same process (single node):
-//! let client: Arc<dyn NodeClient> = Arc::new(node.client());
+//! let client: Arc<dyn NodeClient> = Arc::new(node.sql_client());
 //! // A gateway elsewhere:
 //! let client: Arc<dyn NodeClient> = Arc::new(TcpClient::new("locus", &addresses, &transport, &tokio));
 //! let router = Router::new(client, Arc::new(TokioRuntime::new(tokio)), RouterOptions::new(addresses));
@@ -38,6 +38,7 @@ mod identity;
 mod jobs;
 mod join;
 mod link;
+mod peer_client;
 mod peers;
 mod persist;
 mod port;
@@ -69,6 +70,7 @@ pub use client::TcpClient;
 pub use clients::NodeHandle;
 pub use identity::create_private;
 pub use join::Join;
+pub use peer_client::PeerClient;
 pub use port::listen_on_lasting_port;
 pub use runtime::{TokioRuntime, monotonic_now, random_u64, wall_micros, worked};
 pub use stream::Transport;
@@ -87,8 +89,9 @@ use crate::{
     error::{Error, Result},
     evaluate::EvaluateFactory,
     job::Priority,
+    locality::Locality,
     log::LogStore,
-    message::Event,
+    message::{Event, RequestBody},
     store::{Options, Store, has_joined},
     wal::{FileLog, FileLogOptions, MemoryLog},
 };
@@ -303,6 +306,14 @@ impl Node {
     /// A way to call this node from the same process.
     pub fn client(&self) -> NodeHandle {
         NodeHandle::new(self.id, &self.driver)
+    }
+
+    /// The same for the SQL of this process, whose work draws leaders here.
+    pub fn sql_client(&self) -> NodeHandle {
+        let client = self.client();
+        // Nobody waits for the answer.
+        drop(client.request(RequestBody::Origin(Locality::within(self.id)), std::time::Duration::ZERO));
+        client
     }
 
     /// Stops, and makes the engine's state durable so that the next start has nothing to replay. Blocks.

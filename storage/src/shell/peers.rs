@@ -53,7 +53,7 @@ impl Session for Peer {
 impl Peers {
     /// Keeps connections to exactly these nodes.
     pub fn keep(&self, me: NodeId, addresses: &BTreeMap<NodeId, String>, caller: &Caller) {
-        self.sessions.keep(addresses, caller, || Peer {
+        self.sessions.keep(addresses, caller, |_| Peer {
             me,
             link: Mutex::default(),
             dismissed: self.dismissed.clone(),

@@ -57,7 +57,7 @@ impl Store {
             self.oracle.report_map(&self.replicas, &mut self.host);
             self.asks.ask_to_close(&mut self.oracle, &mut self.replicas, &mut self.host);
             self.leaders.spread_leaders(
-                &ranges,
+                (&ranges, &self.demand),
                 &self.introductions,
                 &self.peers,
                 &mut self.replicas,
@@ -113,8 +113,10 @@ impl Store {
                 continue;
             };
             let (engine, evaluator) = (&*self.host.engine, replica.evaluator());
+            // Both halves would be led from here, and commits that touch both would do twice the work.
+            let is_at_home = self.demand.home(*range) == Some(self.host.options.node);
             let key = match hot {
-                Some(Hot::Spread(key)) => admin::stored_key(engine, &span, &key, evaluator)?,
+                Some(Hot::Spread(key)) if !is_at_home => admin::stored_key(engine, &span, &key, evaluator)?,
                 _ if admin::size_bytes(engine, &span)? <= self.host.options.split_bytes => None,
                 _ => admin::middle_key(engine, &span, evaluator)?,
             };
@@ -149,7 +151,7 @@ impl Store {
             && replica.is_at_rest()
             && descriptor.learner.is_none()
             && descriptor.replicas.iter().all(|node| self.introductions.votes(*node))
-            && !heirs(replica, &self.host).any(|heir| self.peers.may_lead(heir, &self.host))
+            && !heirs(replica, &self.demand, &self.host).any(|heir| self.peers.may_lead(heir, &self.host))
             && self.oracle.is_reported(replica, &self.replicas, &self.host)
     }
 }

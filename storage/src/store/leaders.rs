@@ -9,7 +9,9 @@ use base::{Monotonic, NodeId, RangeId};
 use crate::{
     error::Result,
     range::{SYSTEM_RANGE, admin, replica::Replica},
-    store::{host::Host, introductions::Introductions, output::Target, peers::Peers, replicas::Replicas},
+    store::{
+        demand::Demand, host::Host, introductions::Introductions, output::Target, peers::Peers, replicas::Replicas,
+    },
 };
 
 /// A leader stays at least so long, and its heir must have been alive as long.
@@ -53,7 +55,7 @@ impl Leaders {
     /// Hands ranges to their `heirs`, when those are alive and have everything.
     pub(super) fn spread_leaders(
         &mut self,
-        ranges: &[RangeId],
+        (ranges, demand): (&[RangeId], &Demand),
         introductions: &Introductions,
         peers: &Peers,
         replicas: &mut Replicas,
@@ -62,8 +64,9 @@ impl Leaders {
         for range in ranges {
             let is_ready =
                 |replica: &Replica, heir| is_heir(heir, introductions, peers, host) && replica.is_caught_up(heir);
-            let heir =
-                replicas.get(*range).and_then(|replica| heirs(replica, host).find(|heir| is_ready(replica, *heir)));
+            let heir = replicas
+                .get(*range)
+                .and_then(|replica| heirs(replica, demand, host).find(|heir| is_ready(replica, *heir)));
             if let Some(heir) = heir {
                 self.transfer_if_settled(*range, heir, replicas, host)?;
             }
@@ -163,12 +166,16 @@ fn transfer(range: RangeId, heir: NodeId, replicas: &mut Replicas, host: &mut Ho
 }
 
 /// The nodes to which a leader would rather hand its range, without an order, the best first: the preferred leader of the system
-/// range, and any active voter if this node is not active itself.
-pub(super) fn heirs(replica: &Replica, host: &Host) -> impl Iterator<Item = NodeId> {
+/// range, and any active voter if this node is not active itself. Where nodes serve SQL, the system range prefers its home, and
+/// stays where it is while it has none: timestamps are function calls there.
+pub(super) fn heirs(replica: &Replica, demand: &Demand, host: &Host) -> impl Iterator<Item = NodeId> {
     let (me, members) = (host.options.node, &host.members);
     let must_go = !members.is_active(me);
     let range = replica.descriptor().filter(|range| must_go || host.options.spread_leaders && range.id == SYSTEM_RANGE);
-    let preferred = range.and_then(|range| admin::preferred_leader(range, members));
+    let preferred = range.and_then(|range| match range.id == SYSTEM_RANGE && demand.serves_nodes() {
+        true => demand.lasting_home(range.id).filter(|home| range.replicas.contains(home)),
+        false => admin::preferred_leader(range, members),
+    });
     let voters = range.filter(|_| must_go).into_iter().flat_map(|range| range.replicas.iter().copied());
     preferred.into_iter().chain(voters).filter(move |heir| *heir != me && members.is_active(*heir))
 }

@@ -12,7 +12,7 @@ use crate::{
     oracle::Waiting,
     peer::{Answer, PeerMessage},
     placement::Move,
-    range::{Descriptor, admin, border::Border, merge, panics, propose, replica::Replica},
+    range::{Descriptor, SYSTEM_RANGE, admin, border::Border, merge, panics, propose, replica::Replica},
     store::{Store, asks::Purpose, output::Target},
 };
 
@@ -27,7 +27,7 @@ impl Store {
         match request.body {
             RequestBody::Evaluate { range, epoch, command } => {
                 if self.has_replica(range, target, &command) {
-                    self.demand.count(range, client);
+                    self.demand.count(range, client, 1);
                     self.replicas.with(range, &mut self.host, |replica, cx| {
                         replica.evaluate(target, deadline, epoch, command, cx)
                     })?;
@@ -41,6 +41,7 @@ impl Store {
                 }
             }
             RequestBody::Stamp { count } => {
+                self.demand.count(SYSTEM_RANGE, client, count.min(STAMPS_MAX));
                 self.oracle.want_stamp(
                     Waiting { target, count: count.min(STAMPS_MAX), deadline, maybe_applied: false },
                     &self.replicas,

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use base::{NodeId, Span, Timestamp};
 use storage::{
-    Descriptor, MemberChange, Policies, Policy,
+    Descriptor, Locality, MemberChange, Policies, Policy,
     message::{ClientId, RequestBody, ResponseBody},
 };
 
@@ -67,6 +67,39 @@ fn a_leader_goes_where_its_work_comes_from_and_stays() {
     assert_eq!(work(&mut world, 5, [0, 5]), [1], "a burst");
     assert_eq!(work(&mut world, 40, [2, 3]), [1], "a slight majority");
     assert_eq!(work(&mut world, 40, [1, 4]), [1, 2]);
+}
+
+#[test]
+fn leaders_and_the_oracle_go_to_the_node_whose_sql_keeps_them_busy() {
+    let mut world = cluster(&["us"; 3]);
+    for (sql, node) in (1..=3).flat_map(|sql| (1..=3).map(move |node| (sql, node))) {
+        world.request(node, ClientId(sql), 0, 0, RequestBody::Origin(Locality::within(NodeId(sql))));
+    }
+    // The leaders of the range and of the oracle, in their order. Each node's SQL sends so many reads in a tenth of a second.
+    let work = |world: &mut World, seconds: u64, requests: [usize; 3]| {
+        let (mut leaders, mut oracles) = (Vec::new(), Vec::new());
+        for _ in 0..seconds * 10 {
+            if let Some(((leader, range), (oracle, _))) = led(world, "k").zip(led(world, "")) {
+                let command = Toy::Get { key: "k".into() }.encode();
+                let body = RequestBody::Evaluate { range: range.id, epoch: range.epoch, command };
+                for sql in (1..).zip(requests).flat_map(|(sql, count)| std::iter::repeat_n(ClientId(sql), count)) {
+                    world.request(oracle, sql, 0, 1000, RequestBody::Stamp { count: 1 });
+                    world.request(leader, sql, 0, 1000, body.clone());
+                }
+                leaders.push(leader);
+                oracles.push(oracle);
+            }
+            world.run(Duration::from_millis(100));
+            world.replies.clear();
+        }
+        leaders.dedup();
+        oracles.dedup();
+        (leaders, oracles)
+    };
+    assert_eq!(work(&mut world, 60, [5, 0, 0]), (vec![3, 1], vec![2, 1]));
+    assert_eq!(work(&mut world, 4, [0, 5, 0]), (vec![1], vec![1]), "a burst");
+    assert_eq!(work(&mut world, 40, [3, 2, 2]), (vec![1], vec![1]), "work from everywhere");
+    assert_eq!(work(&mut world, 60, [0, 5, 1]), (vec![1, 2], vec![1, 2]));
 }
 
 /// The sizes reach placement from ranges that sleep.

@@ -77,7 +77,7 @@ impl Txn {
             self.open.released_all().await;
         }
         if matches!(wait, WaitPolicy::NoWait | WaitPolicy::SkipLocked) {
-            self.resolve_known(keys).await?;
+            Box::pin(self.resolve_known(keys)).await?;
         }
         self.client.watch(&self.open);
         self.open.queue(keys);
@@ -91,7 +91,7 @@ impl Txn {
         if let Some((key, newest)) = newest
             && newest.version_ts > self.read_ts().await?
         {
-            self.meet_newer(key, newest, at).await?;
+            Box::pin(self.meet_newer(key, newest, at)).await?;
         }
         Ok(keys.iter().zip(locked).map(|(key, locked)| self.locked_row(key, locked)).collect())
     }
@@ -168,9 +168,9 @@ impl Txn {
                 locked[**index].is_some() && Some(&keys[**index]) > first.first_key(keys) && self.is_new(&keys[**index])
             });
             let behind: Vec<usize> = granted_behind.copied().chain(waiting.flat_map(|other| other.items)).collect();
-            self.give_back(keys, &behind, &mut locked).await?;
+            Box::pin(self.give_back(keys, &behind, &mut locked)).await?;
             wanted = first.items;
-            self.wait_out(&mut patience, first.blockers).await?;
+            Box::pin(self.wait_out(&mut patience, first.blockers)).await?;
         }
     }
 

@@ -3,6 +3,7 @@
 //! | module | what |
 //! |---|---|
 //! | `read`, `overlay` | `get` and `scan`, own writes laid over the pages |
+//! | `point` | reads of one key that need no [`Txn`] |
 //! | `view` | own writes as they were at an earlier moment |
 //! | `times` | isolation levels and the timestamps that follow from them |
 //! | `lock`, `span_lock`, `savepoint` | locks; moving forward in time (`Txn::move_forward`); going back to a savepoint |
@@ -17,10 +18,7 @@
 
 use std::{
     collections::BTreeMap,
-    sync::{
-        Arc,
-        atomic::{AtomicU64, Ordering},
-    },
+    sync::{Arc, atomic::AtomicU64},
     time::Duration,
 };
 
@@ -60,6 +58,7 @@ mod maintenance;
 mod open;
 mod options;
 mod overlay;
+mod point;
 mod premise;
 mod read;
 mod read_set;
@@ -81,6 +80,7 @@ pub use self::{
     history::History,
     maintenance::Settled,
     options::{Faults, Options},
+    point::{Glance, PointReader},
     savepoint::Savepoint,
     stream::{Lane, Stream},
     times::Isolation,
@@ -241,11 +241,6 @@ impl TxnClient {
         // Whatever was cached describes the present: the catalog is to be read at the same timestamp.
         txn.times.move_to(Stamp { timestamp: read_ts, fence: 0, fence_open: true });
         txn
-    }
-
-    /// A timestamp that has been handed out.
-    fn newest_known(&self) -> Timestamp {
-        Timestamp(self.shared.newest.load(Ordering::Relaxed))
     }
 }
 
@@ -555,9 +550,7 @@ impl Txn {
     async fn fresh_stamp(&mut self) -> Result<Stamp> {
         self.stats.round_trips += 1;
         self.stats.stamps += 1;
-        let stamp = self.client.cluster.stamp(self.client.deadline()).await?;
-        self.client.shared.newest.fetch_max(stamp.timestamp.0, Ordering::Relaxed);
-        Ok(stamp)
+        self.client.fresh_stamp(self.client.deadline()).await
     }
 }
 

@@ -48,7 +48,7 @@ impl Txn {
         }
         self.constrained = true;
         if !self.times.firm_is_fresh {
-            self.move_forward(read_ts).await?;
+            Box::pin(self.move_forward(read_ts)).await?;
         }
         Ok(self.times.firm.timestamp)
     }

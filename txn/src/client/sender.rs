@@ -1,14 +1,14 @@
 //! Sends commands to the leaders of the ranges they touch: groups by range, one request per range and in parallel, and
 //! groups anew what a changed range did not take.
 
-use std::pin::pin;
+use std::{pin::pin, sync::atomic::Ordering};
 
 use base::{
-    Monotonic, Span,
+    Monotonic, Span, Timestamp,
     trace::{self, OpenSpan, SpanKind},
 };
 use futures::future::join_all;
-use storage::Route;
+use storage::{Route, Stamp};
 
 use crate::{
     client::{RangeWork, TxnClient, TxnStats},
@@ -32,6 +32,17 @@ impl TxnClient {
     /// The end of an operation that begins now.
     pub(crate) fn deadline(&self) -> Monotonic {
         self.runtime.now() + self.options.operation_timeout
+    }
+
+    pub(super) async fn fresh_stamp(&self, deadline: Monotonic) -> Result<Stamp> {
+        let stamp = self.cluster.stamp(deadline).await?;
+        self.shared.newest.fetch_max(stamp.timestamp.0, Ordering::Relaxed);
+        Ok(stamp)
+    }
+
+    /// A timestamp that has been handed out.
+    pub(super) fn newest_known(&self) -> Timestamp {
+        Timestamp(self.shared.newest.load(Ordering::Relaxed))
     }
 
     async fn locate(&self, key: &[u8], deadline: Monotonic) -> Result<Route> {
@@ -151,7 +162,7 @@ impl TxnClient {
             }
             let commands: Vec<Command> = wave.iter().map(|group| make(&group.work)).collect();
             let sends = wave.iter().zip(&commands).map(|(group, command)| self.send(&group.route, command, deadline));
-            let results = join_all(sends).await;
+            let results = Box::pin(join_all(sends)).await;
             for (group, result) in wave.into_iter().zip(results) {
                 take(group.work, result);
             }

@@ -4,8 +4,8 @@
 //! writer is then pushed needlessly) but never too low: that would lose the serial order. To forget is therefore to raise
 //! [`TimestampCache::low_water`].
 //!
-//! Points and spans are kept apart: point reads and locked keys dominate, and are one map insertion each. Spans lie in a
-//! step function over the key space, raised where a scan has been:
+//! Points and spans are kept apart: point reads and locked keys dominate, and are one map insertion each, under a hash of
+//! the key: two keys with one hash share a bound, which is high enough for both. Spans lie in a step function over the key space, raised where a scan has been:
 //!
 //! ```text
 //!   @30 ┤        ┌──────┐              scan [c, f) @30, then scan [a, k) @20
@@ -16,7 +16,12 @@
 //!
 //! Two generations: when the young one is full or old, the old one is dropped into the low-water mark.
 
-use std::{collections::BTreeMap, ops::Bound, time::Duration};
+use std::{
+    collections::{BTreeMap, HashMap},
+    hash::{BuildHasher, BuildHasherDefault, DefaultHasher},
+    ops::Bound,
+    time::Duration,
+};
 
 use base::{Monotonic, Span, Timestamp, TxnId};
 use bytes::Bytes;
@@ -58,7 +63,8 @@ pub struct TimestampCache {
 
 #[derive(Clone, Debug, Default)]
 struct Generation {
-    points: BTreeMap<Bytes, LastRead>,
+    /// By [`hash`]. Only ever looked up: the order of a HashMap does not show.
+    points: HashMap<u64, LastRead>,
     /// The step function: the value at a boundary holds up to the next one; zero before the first.
     steps: BTreeMap<Bytes, LastRead>,
     greatest: Timestamp,
@@ -117,7 +123,15 @@ impl TimestampCache {
 
     /// Hands over what is known of the keys at and above `at`.
     pub fn split(&mut self, at: &[u8]) -> TimestampCache {
-        TimestampCache { young: self.young.split(at), old: self.old.split(at), ..*self }
+        /// Hashes cannot be divided. So many are copied; more are forgotten on the right.
+        const COPIED_MAX: usize = 1024;
+        let mut right = TimestampCache { young: self.young.split(at), old: self.old.split(at), ..*self };
+        if self.young.points.len() + self.old.points.len() <= COPIED_MAX {
+            (right.young.points, right.old.points) = (self.young.points.clone(), self.old.points.clone());
+        } else {
+            right.raise_low_water(self.young.greatest.max(self.old.greatest));
+        }
+        right
     }
 
     pub fn low_water(&self) -> Timestamp {
@@ -141,12 +155,7 @@ impl Generation {
     }
 
     fn record_point(&mut self, key: &Bytes, read: LastRead) {
-        match self.points.get_mut(key) {
-            Some(known) => *known = known.max(read),
-            None => {
-                self.points.insert(key.clone(), read);
-            }
-        }
+        self.points.entry(hash(key)).and_modify(|known| *known = known.max(read)).or_insert(read);
     }
 
     fn record_span(&mut self, span: &Span, read: LastRead) {
@@ -186,17 +195,23 @@ impl Generation {
     }
 
     fn last_read(&self, key: &[u8]) -> LastRead {
-        let point = self.points.get(key).copied().unwrap_or_default();
+        let point = self.points.get(&hash(key)).copied().unwrap_or_default();
         point.max(self.level(key))
     }
 
+    /// The steps from `at` on, without any points.
     fn split(&mut self, at: &[u8]) -> Generation {
         let level = self.level(at);
         let at = Bytes::copy_from_slice(at);
         let mut steps = self.steps.split_off(&at);
         steps.entry(at.clone()).or_insert(level);
-        Generation { points: self.points.split_off(&at), steps, greatest: self.greatest }
+        Generation { points: HashMap::new(), steps, greatest: self.greatest }
     }
+}
+
+/// The same in every run.
+fn hash(key: &[u8]) -> u64 {
+    BuildHasherDefault::<DefaultHasher>::default().hash_one(key)
 }
 
 #[cfg(test)]

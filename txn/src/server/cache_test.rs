@@ -114,3 +114,14 @@ fn neighbours_of_the_same_level_are_one_step() {
     }
     assert_eq!(cache.young.steps.len(), 2);
 }
+
+#[test]
+fn many_points_are_not_copied_by_a_split_and_still_count() {
+    let mut cache = cache(10_000);
+    let key = |n: u16| Bytes::copy_from_slice(&n.to_be_bytes());
+    (0..2000).for_each(|n| cache.record_key(&key(n), Timestamp(10 + u64::from(n)), TxnId(1)));
+    let right = cache.split(&key(1000));
+    assert!(right.young.points.is_empty());
+    assert!(right.last_read(&key(1999)).forbids(TxnId(2), Timestamp(2009)));
+    assert_eq!(cache.last_read(&key(7)).ts, Timestamp(17));
+}

@@ -37,7 +37,7 @@ mod span_lock;
 pub mod wait;
 mod written;
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{cell::Cell, collections::BTreeMap, sync::Arc, time::Duration};
 
 use base::{Monotonic, Span, Timestamp, TxnId};
 use bytes::Bytes;
@@ -55,6 +55,9 @@ use crate::{
     command::{self, Command, Key, Pushdown},
     mvcc::{self, gc, meter::Limits, read::View},
 };
+
+/// A longer command is decoded twice rather than kept, perhaps for long.
+const KEPT_COMMAND_BYTES_MAX: usize = 4 << 10;
 
 /// Makes the evaluators of a node's replicas.
 pub fn evaluate_factory(pushdown: Arc<dyn Pushdown>, options: Options) -> EvaluateFactory {
@@ -159,6 +162,8 @@ pub struct Evaluator {
     /// See [`Evaluator::horizon`]; `None` until the stored one has been read.
     horizon: Option<Timestamp>,
     now: Monotonic,
+    /// The command whose accesses were asked for last. Most often it is evaluated next.
+    decoded: Cell<Option<(Bytes, Command)>>,
 }
 
 /// What to do when a proposal is applied.
@@ -190,6 +195,7 @@ impl Evaluator {
             newest_ts: Timestamp::ZERO,
             horizon: None,
             now: start,
+            decoded: Cell::default(),
             pushdown,
             options,
         }
@@ -292,7 +298,10 @@ impl Evaluator {
 
 impl Evaluate for Evaluator {
     fn access(&self, command: &Bytes) -> Result<Vec<Access>> {
-        Ok(access::of(&decode(command)?))
+        let decoded = decode(command)?;
+        let accesses = access::of(&decoded);
+        self.decoded.set((command.len() <= KEPT_COMMAND_BYTES_MAX).then(|| (command.clone(), decoded)));
+        Ok(accesses)
     }
 
     fn evaluate(
@@ -306,7 +315,10 @@ impl Evaluate for Evaluator {
         if self.horizon.is_none() {
             self.horizon = Some(gc::horizon(reader, &context.descriptor.span.start)?);
         }
-        let command = decode(command)?;
+        let command = match self.decoded.take() {
+            Some((encoded, decoded)) if encoded == command => decoded,
+            _ => decode(command)?,
+        };
         let reader = Prefetched::new(reader, &command)?;
         let outcome = self.dispatch(token, command, context, &reader);
         match &outcome {
@@ -387,6 +399,7 @@ impl Evaluate for Evaluator {
             newest_ts: self.newest_ts,
             horizon: self.horizon,
             now: self.now,
+            decoded: Cell::default(),
         })
     }
 

@@ -82,7 +82,7 @@ impl Gateway {
     }
 
     async fn exchange(&self, route: &Route, command: &Bytes) -> Answer {
-        let Descriptor { id, epoch, .. } = route.descriptor;
+        let Descriptor { id, epoch, .. } = *route.descriptor;
         if let Some(delay) = self.cell.repetition() {
             let (cell, command) = (self.cell.clone(), command.clone());
             // On the nodes' side: the copy arrives even when the gateway is gone.
@@ -115,7 +115,7 @@ impl Gateway {
 }
 
 fn route(descriptor: Descriptor) -> Route {
-    Route { descriptor, leader: Some(NodeId(1)) }
+    Route { descriptor: descriptor.into(), leader: Some(NodeId(1)) }
 }
 
 impl Cluster for Gateway {

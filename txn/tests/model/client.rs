@@ -298,7 +298,7 @@ impl Cluster for World {
     fn locate(&self, key: &[u8], _deadline: Monotonic) -> BoxFuture<'_, Result<Route>> {
         let split = self.progress.lock().knows_split;
         let descriptor = self.layout.holding(key, split).clone();
-        Box::pin(async move { Ok(Route { descriptor, leader: Some(NodeId(1)) }) })
+        Box::pin(async move { Ok(Route { descriptor: descriptor.into(), leader: Some(NodeId(1)) }) })
     }
 
     fn evaluate(&self, route: &Route, command: Bytes, _deadline: Monotonic) -> BoxFuture<'_, Result<Evaluated>> {

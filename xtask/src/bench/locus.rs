@@ -20,26 +20,37 @@ pub struct Cluster {
     pids: Vec<u32>,
     /// `locus start`, everything in one process; else a demo cluster of four.
     single: Option<Child>,
+    /// The nodes of the demo cluster serve SQL themselves.
+    has_peers: bool,
     restarted: Vec<Child>,
 }
 
 impl Cluster {
     pub fn start(directory: &Path, single: bool) -> Result<Cluster> {
         let program = build()?;
-        let data = directory.join("locus");
-        if single { Cluster::start_single(program, data) } else { Cluster::start_demo(program, data, directory) }
+        if single {
+            Cluster::start_single(program, directory.join("locus"))
+        } else {
+            Cluster::start_demo(program, directory, false)
+        }
     }
 
-    fn start_demo(program: PathBuf, data: PathBuf, directory: &Path) -> Result<Cluster> {
-        let report = directory.join("locus.json");
+    /// Three nodes that serve SQL themselves.
+    pub fn start_peers(directory: &Path) -> Result<Cluster> {
+        Cluster::start_demo(build()?, directory, true)
+    }
+
+    fn start_demo(program: PathBuf, directory: &Path, has_peers: bool) -> Result<Cluster> {
+        let (data, report) = (directory.join("locus"), directory.join("locus.json"));
         let mut command = Command::new(&program);
         command.args(["demo", "--insecure", "--background", "--empty", "--sql-addr", "127.0.0.1:0", "--data"]);
-        output(command.arg(&data).arg("--json").arg(&report))?;
+        command.arg(&data).args(["--gateways", if has_peers { "0" } else { "1" }]);
+        output(command.arg("--json").arg(&report))?;
         let report: Value = serde_json::from_str(&fs::read_to_string(&report)?)?;
         let url = report["sql_urls"][0].as_str().context("no URL in the report of `locus demo`")?.to_owned();
         let processes = report["processes"].as_array().context("no processes in the report of `locus demo`")?;
         let pids = processes.iter().filter_map(|process| process["pid"].as_u64()).map(|pid| pid as u32).collect();
-        Ok(Cluster { program, data, url, pids, single: None, restarted: Vec::new() })
+        Ok(Cluster { program, data, url, pids, single: None, has_peers, restarted: Vec::new() })
     }
 
     fn start_single(program: PathBuf, data: PathBuf) -> Result<Cluster> {
@@ -49,8 +60,15 @@ impl Cluster {
         // Its greeting would get into our JSON.
         let child = command.stdout(std::io::stderr()).spawn().context("cannot start `locus start`")?;
         let url = format!("postgresql://locus@{address}/locus");
-        let cluster =
-            Cluster { program, data, url, pids: vec![child.id()], single: Some(child), restarted: Vec::new() };
+        let cluster = Cluster {
+            program,
+            data,
+            url,
+            pids: vec![child.id()],
+            single: Some(child),
+            has_peers: false,
+            restarted: Vec::new(),
+        };
         super::failover::pause_until_success(&cluster.url, "SELECT 1")?;
         Ok(cluster)
     }
@@ -89,7 +107,17 @@ impl Cluster {
 
 impl System for Cluster {
     fn name(&self) -> &'static str {
-        if self.single.is_some() { "Locus, one process" } else { "Locus, three nodes" }
+        match self.single {
+            Some(_) => "Locus, one process",
+            None if self.has_peers => "Locus, three peers",
+            None => "Locus, three nodes",
+        }
+    }
+
+    /// Of all leaders the oracle's is the last to follow the work.
+    fn has_settled(&self) -> bool {
+        let oracle = || super::postgres::psql(&self.url, "SELECT leader FROM locus.ranges WHERE range_id = 1");
+        !self.has_peers || oracle().is_ok_and(|leader| leader.trim() == "1")
     }
 
     fn url(&self) -> String {

@@ -45,6 +45,8 @@ pub struct Arguments {
 enum Benchmark {
     /// pgbench's built-in tpcb-like, beside PostgreSQL
     Tpcb(short::Arguments),
+    /// pgbench's built-in simple-update, beside PostgreSQL
+    SimpleUpdate(short::Arguments),
     /// pgbench's built-in select-only, beside PostgreSQL
     Select(short::Arguments),
     /// One row updated by its key, autocommit, beside PostgreSQL
@@ -67,12 +69,21 @@ struct Common {
     /// Locus as one process (`locus start`) rather than three nodes and a gateway
     #[arg(long, global = true, env = "LOCUS_BENCH_SINGLE")]
     single: bool,
+    /// Locus as three nodes that serve SQL themselves (`locus demo --gateways 0`); the clients use the first
+    #[arg(long, global = true, env = "LOCUS_BENCH_PEERS", conflicts_with = "single")]
+    peers: bool,
     /// Rounds for each system
     #[arg(long, global = true, env = "LOCUS_BENCH_ROUNDS", default_value_t = 3, value_parser = value_parser!(u32).range(1..))]
     rounds: u32,
     /// Print the results as JSON, for programs
     #[arg(long, global = true, env = "LOCUS_BENCH_JSON")]
     json: bool,
+}
+
+impl Common {
+    fn start_locus(&self, directory: &Path) -> Result<locus::Cluster> {
+        if self.peers { locus::Cluster::start_peers(directory) } else { locus::Cluster::start(directory, self.single) }
+    }
 }
 
 /// A system under test: how to reach it and what it has used so far.
@@ -83,12 +94,17 @@ pub trait System {
     fn cpu_seconds(&self) -> f64;
     /// fsyncs since the start, where the system counts them.
     fn fsyncs(&self) -> Option<u64>;
+    /// Returns false while it is still adapting to the load.
+    fn has_settled(&self) -> bool {
+        true
+    }
 }
 
 pub fn run(Arguments { benchmark, common }: &Arguments) -> Result<()> {
     let directory = Scratch::new("bench")?;
     match benchmark {
         Benchmark::Tpcb(arguments) => short::run(short::Workload::Tpcb, arguments, common, &directory),
+        Benchmark::SimpleUpdate(arguments) => short::run(short::Workload::SimpleUpdate, arguments, common, &directory),
         Benchmark::Select(arguments) => short::run(short::Workload::Select, arguments, common, &directory),
         Benchmark::Kv(arguments) => short::run(short::Workload::Kv, arguments, common, &directory),
         Benchmark::Tpch(arguments) => tpch::run(arguments, common, &directory),

@@ -9,6 +9,9 @@ use serde_json::{Value, json};
 
 use super::{Common, System, median};
 
+/// Rounds that are not counted, while a system adapts to the load.
+const WARM_UPS_MAX: usize = 8;
+
 /// The load of one round.
 #[derive(clap::Args)]
 pub struct Traffic {
@@ -34,6 +37,11 @@ impl Comparison {
         mut measure: impl FnMut(usize) -> Result<Measurement>,
     ) -> Result<Comparison> {
         let mut comparison = Comparison { names: systems.map(System::name), rounds: [Vec::new(), Vec::new()] };
+        for side in 0..2 {
+            for _ in (0..WARM_UPS_MAX).take_while(|_| !systems[side].has_settled()) {
+                eprintln!("warm-up: {:<28} {}", comparison.names[side], measure(side)?);
+            }
+        }
         for round in 1..=common.rounds {
             for side in 0..2 {
                 let measurement = measure(side)?;

@@ -1,4 +1,4 @@
-//! `cargo xtask bench tpcb`, `select` and `kv`: short transactions on the tables of pgbench.
+//! `cargo xtask bench tpcb`, `simple-update`, `select` and `kv`: short transactions on the tables of pgbench.
 
 use std::path::Path;
 
@@ -27,16 +27,18 @@ pub struct Arguments {
 
 pub enum Workload {
     Tpcb,
+    SimpleUpdate,
     Select,
     Kv,
 }
 
 pub fn run(workload: Workload, arguments: &Arguments, common: &Common, directory: &Path) -> Result<()> {
     let postgres = postgres::Cluster::start(directory, arguments.against == Against::Sync)?;
-    let locus = locus::Cluster::start(directory, common.single)?;
+    let locus = common.start_locus(directory)?;
     let systems: [&dyn System; 2] = [&locus, &postgres];
     let scripts = [match workload {
         Workload::Tpcb => "--builtin=tpcb-like".to_owned(),
+        Workload::SimpleUpdate => "--builtin=simple-update".to_owned(),
         Workload::Select => "--builtin=select-only".to_owned(),
         Workload::Kv => pgbench::script(directory, "kv", &kv_script(arguments.scale * 100_000))?,
     }];

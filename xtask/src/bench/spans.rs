@@ -48,7 +48,7 @@ struct Case {
 }
 
 pub fn run(arguments: &Arguments, common: &Common, directory: &Path) -> Result<()> {
-    let locus = locus::Cluster::start(directory, common.single)?;
+    let locus = common.start_locus(directory)?;
     let url = locus.url();
     let spreads = [1, 3, 10];
     let mut commits = spreads.iter().map(|ranges| Case::commit(&url, *ranges)).collect::<Result<Vec<_>>>()?;

@@ -35,7 +35,7 @@ pub fn run(arguments: &Arguments, common: &Common, directory: &Path) -> Result<(
     installed(PROGRAM, "sysbench")?;
     let galera = galera::Cluster::start(directory)?;
     galera.execute("CREATE DATABASE sbtest")?;
-    let locus = locus::Cluster::start(directory, common.single)?;
+    let locus = common.start_locus(directory)?;
     let systems: [&dyn System; 2] = [&locus, &galera];
     for system in systems {
         eprintln!("loading {}: {} tables of {} rows", system.name(), arguments.tables, arguments.table_rows);

@@ -36,7 +36,7 @@ pub struct Arguments {
 
 pub fn run(arguments: &Arguments, common: &Common, directory: &Path) -> Result<()> {
     let etcd = etcd::Cluster::start(directory)?;
-    let locus = locus::Cluster::start(directory, common.single)?;
+    let locus = common.start_locus(directory)?;
     let systems: [&dyn System; 2] = [&locus, &etcd];
     let url = locus.url();
     psql(&url, Sql::TABLE)?;

@@ -49,7 +49,7 @@ struct Verdict {
 
 pub fn run(arguments: &Arguments, common: &Common, directory: &Path) -> Result<()> {
     let postgres = postgres::Cluster::start(directory, arguments.against == Against::Sync)?;
-    let locus = locus::Cluster::start(directory, common.single)?;
+    let locus = common.start_locus(directory)?;
     let systems: [&dyn System; 2] = [&locus, &postgres];
     let generator = generate::Generator::new(arguments.warehouses, arguments.shrink);
     let mut options = generator.sizes().map(|(name, size)| format!("--define={name}={size}")).to_vec();

@@ -36,7 +36,7 @@ const NAMES: [&str; 2] = ["Locus", "PostgreSQL"];
 pub fn run(arguments: &Arguments, common: &Common, directory: &Path) -> Result<()> {
     ensure!(arguments.scale > 0.0 && arguments.scale <= 300.0, "--scale must be above 0 and at most 300");
     let postgres = postgres::Cluster::start(directory, false)?;
-    let locus = locus::Cluster::start(directory, common.single)?;
+    let locus = common.start_locus(directory)?;
     let systems: [&dyn System; 2] = [&locus, &postgres];
     let generator = generate::Generator::new(arguments.scale);
     for system in systems {
