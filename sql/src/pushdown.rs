@@ -6,10 +6,7 @@
 
 mod key_filter;
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::{collections::BTreeSet, sync::Arc};
 
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -24,7 +21,7 @@ use crate::{
         EvalContext, Expr,
         aggregate::{AggregateCall, State},
     },
-    types::{Row, SessionView, Value},
+    types::{Row, SessionView},
 };
 
 /// What a range leader does with the rows of a scan. Expressions see storage rows (see `encode`); they must be frozen and
@@ -328,37 +325,6 @@ impl RowSink for Sink {
             (None, _) => return Ok(None),
         };
         postcard::to_stdvec(&pushed).map(|bytes| Some(bytes.into())).map_err(|error| error.to_string())
-    }
-}
-
-/// Merges the partial groups of several pages and ranges; groups come out in the order of their keys.
-#[derive(Debug, Default)]
-pub struct Merge {
-    groups: BTreeMap<Row, Vec<State>>,
-}
-
-impl Merge {
-    pub fn add(&mut self, groups: Vec<Group>) -> Result<()> {
-        for (key, states) in groups {
-            match self.groups.get_mut(&key) {
-                None => {
-                    self.groups.insert(key, states);
-                }
-                Some(merged) => {
-                    for (into, state) in merged.iter_mut().zip(states) {
-                        into.merge(state)?;
-                    }
-                }
-            }
-        }
-        Ok(())
-    }
-
-    pub fn finish(self) -> Result<Vec<(Row, Vec<Value>)>> {
-        self.groups
-            .into_iter()
-            .map(|(key, states)| Ok((key, states.into_iter().map(State::finish).collect::<Result<Vec<Value>>>()?)))
-            .collect()
     }
 }
 

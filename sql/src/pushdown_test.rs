@@ -5,7 +5,7 @@ use super::*;
 use crate::{
     catalog::descriptor::{Column, ColumnId, Index, IndexColumn, IndexKind, Table},
     expr::{aggregate, function},
-    types::DataType,
+    types::{DataType, Value},
 };
 
 /// (a int primary key, b int, c text)
@@ -108,17 +108,18 @@ fn partial_aggregates_merge() {
     ];
     let output = Output::Aggregate { group_by: vec![slot(1)], aggregates };
     let program = Program::new(layout(), Some(compare("<", slot(0), 6)), output, &context());
-    let mut merge = Merge::default();
-    for _ in 0..2 {
+    let page = || {
         let (verdicts, pushed) = run(program.clone());
         assert!(verdicts.iter().all(|verdict| *verdict == Verdict::Drop));
-        merge.add(decode_pushed(&pushed.unwrap()).unwrap()).unwrap();
-    }
-    let shown: Vec<String> = merge
-        .finish()
-        .unwrap()
-        .into_iter()
-        .map(|(key, values)| {
+        decode_pushed(&pushed.unwrap()).unwrap()
+    };
+    let merged = |(mut state, other): (State, State)| {
+        state.merge(other).unwrap();
+        state.finish().unwrap()
+    };
+    let shown: Vec<String> = std::iter::zip(page(), page())
+        .map(|((key, states), (_, others))| {
+            let values: Vec<Value> = states.into_iter().zip(others).map(merged).collect();
             let text = |value: &Value| crate::types::to_text(value, DataType::UNKNOWN, &Default::default());
             format!("{} {}", text(&key[0]), values.iter().map(text).collect::<Vec<_>>().join(" "))
         })

@@ -109,11 +109,10 @@ impl Operator for RangeScan {
 
 /// `None`: nothing can match.
 fn start(scan: &Scan, mut key_filters: KeyFilters, run: &mut Run<'_>) -> Result<Option<Running>> {
-    let Access::Range { prefix, lower, upper } = &scan.access else { return Err(mismatch()) };
     let layout = &scan.layouts[scan.index];
-    let Some(span) = span(layout, prefix, lower.as_ref(), upper.as_ref(), run.eval)? else { return Ok(None) };
+    let Some((span, mut filter)) = extent(scan, run.eval)? else { return Ok(None) };
     let left = row_count(scan.limit.as_ref(), "LIMIT", run.eval)?;
-    if left == Some(0) || span.is_empty() {
+    if left == Some(0) {
         return Ok(None);
     }
     let mut wanted = vec![false; layout.width()];
@@ -125,10 +124,6 @@ fn start(scan: &Scan, mut key_filters: KeyFilters, run: &mut Run<'_>) -> Result<
     // Entries that lead to the row need their key columns; its key needs them too.
     let needs_key = incomplete || (scan.with_key && scan.index != 0);
     let own_writes = run.txn.has_writes_in(&span);
-    let mut filter = scan.filter.clone().map(|filter| filter.freeze(run.eval));
-    if filter.as_ref().is_some_and(Expr::is_never_true) {
-        return Ok(None);
-    }
     let mut program = None;
     let pushable = filter.as_ref().is_none_or(Expr::is_pushable) && covered(&filter_slots);
     if pushable {
@@ -156,6 +151,15 @@ fn start(scan: &Scan, mut key_filters: KeyFilters, run: &mut Run<'_>) -> Result<
     let request = Some(ScanRequest { span, reverse: scan.reverse, limit_rows: 0, pushdown: program });
     let page = PageRows { entries: Vec::new().into_iter(), memory: run.reservation() };
     Ok(Some(Running { request, page, left, filter, needed, row: layout.empty_row(), incomplete }))
+}
+
+/// Returns the span of a scan and its frozen filter; `None` where these show that no row can match.
+fn extent(scan: &Scan, eval: &EvalContext) -> Result<Option<(Span, Option<Expr>)>> {
+    let Access::Range { prefix, lower, upper } = &scan.access else { return Err(mismatch()) };
+    let span = span(&scan.layouts[scan.index], prefix, lower.as_ref(), upper.as_ref(), eval)?;
+    let filter = scan.filter.clone().map(|filter| filter.freeze(eval));
+    let is_impossible = filter.as_ref().is_some_and(Expr::is_never_true);
+    Ok(span.filter(|span| !span.is_empty() && !is_impossible).map(|span| (span, filter)))
 }
 
 impl Running {
@@ -353,9 +357,9 @@ impl Partial {
         run: &mut Run<'_>,
     ) -> Result<Option<Partial>> {
         let Plan::Scan(scan) = input else { return Ok(None) };
-        let Access::Range { prefix, lower, upper } = &scan.access else { return Ok(None) };
         let layout = &scan.layouts[scan.index];
-        if scan.limit.is_some()
+        if !matches!(scan.access, Access::Range { .. })
+            || scan.limit.is_some()
             || scan.with_key
             || !scan.is_covered()
             || scan.hash_keys.as_ref().is_some_and(|keys| run.state.hashes.is_due(keys))
@@ -363,7 +367,7 @@ impl Partial {
             return Ok(None);
         }
         let memory = run.reservation();
-        let Some(span) = span(layout, prefix, lower.as_ref(), upper.as_ref(), run.eval)? else {
+        let Some((span, filter)) = extent(scan, run.eval)? else {
             return Ok(Some(Partial { request: None, memory }));
         };
         if run.txn.has_writes_in(&span) || run.state.earlier.has_changed(scan.relation.id) {
@@ -382,8 +386,8 @@ impl Partial {
             ..call.clone()
         });
         let output = Output::Aggregate { group_by: groups.iter().map(&stored).collect(), aggregates: calls.collect() };
-        let program = Program::new(layout.clone(), scan.filter.clone(), output, run.eval);
-        if !program.is_pushable() || program.filter.as_ref().is_some_and(Expr::is_never_true) {
+        let program = Program::new(layout.clone(), filter, output, run.eval);
+        if !program.is_pushable() {
             return Ok(None);
         }
         let request = ScanRequest { span, reverse: false, limit_rows: 0, pushdown: Some(program.encode()?) };

@@ -12,6 +12,14 @@ pub(crate) fn split(expr: Expr) -> Vec<Expr> {
     }
 }
 
+/// As [`split`], by reference, for a conjunction that folding has flattened.
+pub(crate) fn parts(condition: &Expr) -> &[Expr] {
+    match condition {
+        Expr::And(parts) => parts,
+        other => std::slice::from_ref(other),
+    }
+}
+
 /// Their conjunction; `None` of nothing.
 pub(crate) fn combine(parts: Vec<Expr>) -> Option<Expr> {
     (!parts.is_empty()).then(|| conjunction(parts.into_iter()))

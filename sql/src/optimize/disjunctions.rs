@@ -6,7 +6,7 @@ use crate::{
     error::Result,
     expr::{
         Expr, function,
-        predicates::{combine, conjunction, split},
+        predicates::{combine, conjunction, parts, split},
     },
     plan::Plan,
 };
@@ -47,14 +47,6 @@ fn factored(condition: Expr) -> Vec<Expr> {
     let rests: Option<Vec<Expr>> = alternatives.iter().map(rest).collect();
     common.extend(rests.map(Expr::Or));
     common
-}
-
-/// Returns the parts of a conjunction, which folding has flattened.
-pub(super) fn parts(condition: &Expr) -> &[Expr] {
-    match condition {
-        Expr::And(parts) => parts,
-        other => std::slice::from_ref(other),
-    }
 }
 
 /// Whether a condition only compares columns and given values. Then it may be asked ahead of those that it was written behind.

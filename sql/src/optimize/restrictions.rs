@@ -4,13 +4,16 @@
 use std::ops::Range;
 
 use super::{
-    disjunctions::{cannot_fail, parts},
+    disjunctions::cannot_fail,
     push_filters::{self, filtered, renumbered},
     rewrite_children,
 };
 use crate::{
     error::Result,
-    expr::{Expr, predicates::combine},
+    expr::{
+        Expr,
+        predicates::{combine, parts},
+    },
     interrupt,
     plan::{JoinKind, Plan},
 };
