@@ -3,6 +3,7 @@
 //! and never drops one whose key was put in.
 //!
 //! Gateways and nodes of different releases must agree on [`fingerprint`] and [`place`]: another function needs another trailer of the program.
+//! A type may be added: a node that has no fingerprint for a value lets it pass.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -86,6 +87,9 @@ fn fingerprint(value: &Value) -> Option<u64> {
     match value {
         Value::Text(text) => Some(of_bytes(text.as_bytes())),
         Value::Uuid(bytes) => Some(of_bytes(bytes)),
+        // A date equals its midnight.
+        Value::Date(_) | Value::Timestamp(_) => value.as_moment().map(|micros| split_mix(micros as u64)),
+        Value::TimestampTz(micros) => Some(split_mix(*micros as u64)),
         other => other.as_integer().map(|integer| split_mix(integer as u64)),
     }
 }
@@ -122,6 +126,8 @@ mod tests {
     fn fingerprints_stay_as_the_last_release_has_them() {
         assert_eq!(fingerprint(&Value::Int2(0)), Some(0xe220_a839_7b1d_cdaf));
         assert_eq!(fingerprint(&Value::text("a")), Some(split_mix(1 ^ 0x61)));
+        assert_eq!(fingerprint(&Value::Timestamp(7)), Some(split_mix(7)));
+        assert_eq!(fingerprint(&Value::Date(1)), fingerprint(&Value::Timestamp(86_400_000_000)));
         assert_eq!(place(0x0000_0007_0000_3081, 4), (3, 0b1110));
     }
 }

@@ -48,7 +48,7 @@ impl Value {
     }
 
     /// Dates and timestamps without a zone, in microseconds.
-    fn as_moment(&self) -> Option<i64> {
+    pub(crate) fn as_moment(&self) -> Option<i64> {
         match self {
             Value::Date(days) => Some(moment_of(*days)),
             Value::Timestamp(micros) => Some(*micros),
