@@ -66,7 +66,7 @@ pub use exclusion::Exclusion;
 pub use identity::{AlterIdentity, IdentityChange, TableOperation};
 pub use like::{Like, Part};
 pub(crate) use locking::{strength, strength_marker};
-pub use maintenance::Maintained;
+pub use maintenance::{Maintained, MaintenanceOptions};
 pub use materialized::{MaterializedAction, MaterializedStatement};
 pub use own::{AlterSequence, OwnStatement};
 pub(crate) use place::Source;

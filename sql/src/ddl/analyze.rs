@@ -1,13 +1,19 @@
 //! ANALYZE. What it finds belongs to its transaction, and is stored when that has committed (`shared::analysis`).
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use base::{TableId, Timestamp};
+use txn::SpanMode;
 
 use super::SchemaChange;
 use crate::{
     catalog::{Relation, Snapshot, statistics::Analyses},
-    error::Result,
+    encode::{index_span, table_span},
+    error::{Result, SqlState},
+    parse::MaintenanceOptions,
     shared::{
         Database,
         analysis::{self, Request, TARGET_DEFAULT, cache::ChangedRows, stored},
@@ -19,6 +25,8 @@ use crate::{
 pub struct PendingStatistics {
     /// An option, because an empty map is not free and every transaction has one of these.
     analyses: Option<Analyses>,
+    /// The analysed tables in which it had written. No analysis from before its commit has seen those rows.
+    written: BTreeSet<TableId>,
     /// Rows that it has changed, in a table that it has analysed only since then.
     changed_rows: BTreeMap<TableId, u64>,
 }
@@ -45,7 +53,7 @@ impl PendingStatistics {
     /// Hands everything over after the commit, which a failure here cannot undo.
     pub(super) async fn publish(&self, database: &Database, commit_ts: Timestamp) {
         if let Some(analyses) = &self.analyses
-            && let Err(error) = Box::pin(stored::save_committed(database, analyses)).await
+            && let Err(error) = Box::pin(stored::save_committed(database, analyses, &self.written)).await
         {
             tracing::warn!(%error, "the statistics that ANALYZE has found could not be stored");
         }
@@ -56,10 +64,34 @@ impl PendingStatistics {
 }
 
 /// Analyses the named columns of a table, or all. Does nothing with a relation that has no rows of its own.
-pub(super) async fn analyze(change: &mut SchemaChange<'_>, relation: &Relation, columns: &[String]) -> Result<()> {
-    if relation.table().is_none() || relation.materialized().is_some_and(|view| !view.is_populated) {
+pub(super) async fn analyze(
+    change: &mut SchemaChange<'_>,
+    relation: &Relation,
+    columns: &[String],
+    options: MaintenanceOptions,
+) -> Result<()> {
+    let Some(table) = relation.table().filter(|_| relation.materialized().is_none_or(|view| view.is_populated)) else {
         return Ok(());
+    };
+    if !options.skips_locked {
+        return analyze_table(change, relation, columns).await;
     }
+    // The weakest lock meets all that a reader waits for. It is given back as soon as the rows are read.
+    let (before, rows) = (change.txn.savepoint(), [index_span(relation.id, table.primary().id)]);
+    match change.txn.lock_spans(&rows, SpanMode::AccessShare, false).await {
+        Ok(()) => analyze_table(change, relation, columns).await?,
+        Err(txn::Error::LockNotAvailable { .. }) => {
+            let message = format!("skipping analyze of \"{}\" --- lock not available", relation.name);
+            change.warning(SqlState::LOCK_NOT_AVAILABLE, message);
+        }
+        Err(error) => return Err(error.into()),
+    }
+    change.txn.rollback_to(before);
+    change.txn.release(before);
+    Ok(())
+}
+
+async fn analyze_table(change: &mut SchemaChange<'_>, relation: &Relation, columns: &[String]) -> Result<()> {
     let target = change.environment.eval.session.settings.get("default_statistics_target");
     let target = target.and_then(|text| text.parse().ok()).unwrap_or(TARGET_DEFAULT);
     let previous = change.catalog.snapshot.analyses.get(&relation.id).cloned();
@@ -68,6 +100,7 @@ pub(super) async fn analyze(change: &mut SchemaChange<'_>, relation: &Relation, 
     change.snapshot_mut().analyses.insert_mut(relation.id, Arc::clone(&found));
     let pending = &mut change.state.statistics;
     pending.analyses.get_or_insert_default().insert_mut(relation.id, found);
+    pending.written.extend(change.txn.may_have_written(&table_span(relation.id)).then_some(relation.id));
     pending.changed_rows.remove(&relation.id);
     Ok(())
 }

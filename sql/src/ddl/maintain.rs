@@ -17,27 +17,27 @@ use crate::{
     catalog::{CatalogView, Relation, snapshot::Named, system::is_system_schema},
     error::{Result, SqlError, SqlState},
     names::{is_temporary, object_name},
-    parse::Maintained,
+    parse::{Maintained, MaintenanceOptions},
 };
 
-/// There is nothing to do unless the statement `analyzes`, but the tables must exist, and belong to whoever names them.
+/// There is nothing to do unless the statement analyses, but the tables must exist, and belong to whoever names them.
 pub(super) async fn maintain(
     change: &mut SchemaChange<'_>,
     tag: &str,
     objects: &[Maintained],
-    analyzes: bool,
+    options: MaintenanceOptions,
 ) -> Result<()> {
     if tag == "CHECKPOINT" && !is_superuser(change) {
         return Err(SqlError::new(DENIED, "must be superuser to do CHECKPOINT"));
     }
-    if analyzes && objects.is_empty() {
-        return analyze_database(change).await;
+    if options.analyzes && objects.is_empty() {
+        return analyze_database(change, options).await;
     }
     for object in objects {
         match object {
             Maintained::Table(name, columns) => {
-                if let Some(relation) = maintained_table(change, tag, name, columns)?.filter(|_| analyzes) {
-                    analyze(change, &relation, columns).await?;
+                if let Some(relation) = maintained_table(change, tag, name, columns)?.filter(|_| options.analyzes) {
+                    analyze(change, &relation, columns, options).await?;
                 }
             }
             Maintained::Ordered(name, index) => {
@@ -77,11 +77,11 @@ pub(super) async fn maintain(
 }
 
 /// Analyses all tables that the role may look after.
-async fn analyze_database(change: &mut SchemaChange<'_>) -> Result<()> {
+async fn analyze_database(change: &mut SchemaChange<'_>, options: MaintenanceOptions) -> Result<()> {
     let relations: Vec<Arc<Relation>> = change.catalog.snapshot.relations().cloned().collect();
     for relation in relations {
         if !is_of_another_session(change, &relation) && (acts_as(change, &relation.owner) || owns_database(change)) {
-            analyze(change, &relation, &[]).await?;
+            analyze(change, &relation, &[], options).await?;
         }
     }
     Ok(())

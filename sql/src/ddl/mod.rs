@@ -315,8 +315,8 @@ impl SchemaChange<'_> {
             }
             Body::Own(own) => {
                 match &**own {
-                    OwnStatement::Maintenance { tag, objects, analyzes } => {
-                        Box::pin(maintain::maintain(self, tag, objects, *analyzes)).await?
+                    OwnStatement::Maintenance { tag, objects, options } => {
+                        Box::pin(maintain::maintain(self, tag, objects, *options)).await?
                     }
                     OwnStatement::Materialized(statement) => {
                         Box::pin(materialized::materialized_statement(self, statement)).await?

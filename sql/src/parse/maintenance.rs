@@ -32,10 +32,19 @@ impl Maintained {
     }
 }
 
+/// The options that have an effect.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct MaintenanceOptions {
+    /// ANALYZE, or VACUUM with that option.
+    pub analyzes: bool,
+    /// SKIP_LOCKED.
+    pub skips_locked: bool,
+}
+
 pub(super) fn read(parser: &mut Parser<'_>, tag: &'static str) -> Result<Read, ParserError> {
     skip(parser, 1);
-    let has_option = options(parser)?;
-    let analyzes = tag == "ANALYZE" || (tag == "VACUUM" && has_option);
+    let mut options = options(parser)?;
+    options.analyzes = tag == "ANALYZE" || (tag == "VACUUM" && options.analyzes);
     let objects = match tag {
         "REINDEX" => vec![reindexed(parser)?],
         _ if tag == "CHECKPOINT" || parser.peek_token().token == Token::EOF => Vec::new(),
@@ -48,17 +57,22 @@ pub(super) fn read(parser: &mut Parser<'_>, tag: &'static str) -> Result<Read, P
         }
         _ => list(parser, table)?,
     };
-    Ok(Read::Own(OwnStatement::Maintenance { tag, objects, analyzes }))
+    Ok(Read::Own(OwnStatement::Maintenance { tag, objects, options }))
 }
 
-/// Reads the options, in parentheses or not. Returns true if ANALYZE is on.
-fn options(parser: &mut Parser<'_>) -> Result<bool, ParserError> {
-    let mut analyzes = false;
+/// Reads the options, in parentheses or not.
+fn options(parser: &mut Parser<'_>) -> Result<MaintenanceOptions, ParserError> {
+    let mut options = MaintenanceOptions::default();
+    let is_on = |parser: &Parser<'_>| {
+        let value = parser.peek_token().token.to_string().to_ascii_lowercase();
+        !matches!(value.trim_matches('\''), "false" | "off" | "0")
+    };
     if parser.consume_token(&Token::LParen) {
         while !matches!(parser.peek_token().token, Token::RParen | Token::EOF) {
             if word(parser, "ANALYZE") || word(parser, "ANALYSE") {
-                let value = parser.peek_token().token.to_string().to_ascii_lowercase();
-                analyzes = !matches!(value.trim_matches('\''), "false" | "off" | "0");
+                options.analyzes = is_on(parser);
+            } else if word(parser, "SKIP_LOCKED") {
+                options.skips_locked = is_on(parser);
             } else {
                 skip(parser, 1);
             }
@@ -66,9 +80,9 @@ fn options(parser: &mut Parser<'_>) -> Result<bool, ParserError> {
         parser.expect_token(&Token::RParen)?;
     }
     while let Some(option) = ["FULL", "FREEZE", "VERBOSE", "ANALYZE", "ANALYSE"].iter().find(|it| word(parser, it)) {
-        analyzes |= option.starts_with("ANALY");
+        options.analyzes |= option.starts_with("ANALY");
     }
-    Ok(analyzes)
+    Ok(options)
 }
 
 fn table(parser: &mut Parser<'_>) -> Result<Maintained, ParserError> {

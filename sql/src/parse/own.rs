@@ -23,7 +23,7 @@ use super::transaction::{self, TransactionStatement};
 use super::types::{self, TypeStatement};
 use super::{
     comment::{self, Comment},
-    maintenance::{self, Maintained},
+    maintenance::{self, Maintained, MaintenanceOptions},
     materialized::{self, MaterializedStatement},
     rescue::is_word,
 };
@@ -35,8 +35,7 @@ pub enum OwnStatement {
     Maintenance {
         tag: &'static str,
         objects: Vec<Maintained>,
-        /// ANALYZE, or VACUUM with that option.
-        analyzes: bool,
+        options: MaintenanceOptions,
     },
     Materialized(MaterializedStatement),
     DropAbsent(DropAbsent),

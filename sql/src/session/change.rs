@@ -51,7 +51,9 @@ pub(super) async fn change_schema(session: &mut Session, portal: &mut Portal) ->
         have_temporary_schema(session).await?;
     }
     let Some(transaction) = session.transaction() else { return Err(failed_block()) };
-    if transaction.characteristics.read_only {
+    // ANALYZE writes nothing in its transaction.
+    let is_analysis = matches!(ddl::tag(&parsed.body), "ANALYZE" | "VACUUM") && transaction.past.is_none();
+    if transaction.characteristics.read_only && !is_analysis {
         return Err(SqlError::read_only(ddl::tag(&parsed.body)));
     }
     let due = Box::pin(due_on_truncate(session, &parsed.body)).await?;

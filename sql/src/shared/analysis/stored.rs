@@ -31,26 +31,29 @@ const ATTEMPTS_MAX: u32 = 3;
 
 /// Who has made an analysis.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Origin {
-    Statement,
+pub(super) enum Origin<'a> {
+    /// It gives way to one that has read later, unless its transaction had `written` to the table.
+    Statement { written: &'a BTreeSet<TableId> },
     /// It is worth nothing if another one was stored after the one with this number.
-    Automatic {
-        after: u64,
-    },
+    Automatic { after: u64 },
 }
 
 /// Stores what the statements of a transaction have found, which has committed.
-pub(crate) async fn save_committed(database: &Database, analyses: &Analyses) -> Result<()> {
+pub(crate) async fn save_committed(
+    database: &Database,
+    analyses: &Analyses,
+    written: &BTreeSet<TableId>,
+) -> Result<()> {
     let all: Vec<(TableId, &Analysis)> = analyses.iter().map(|(table, analysis)| (*table, &**analysis)).collect();
     for batch in all.chunks(BATCH_TABLES) {
-        save(database, batch, Origin::Statement).await?;
+        save(database, batch, Origin::Statement { written }).await?;
         batch.iter().for_each(|(table, _)| _ = database.analyses.take_changed_rows(*table));
     }
     Ok(())
 }
 
 /// Stores analyses of tables that still exist, and plans with them from now on.
-pub(super) async fn save(database: &Database, batch: &[(TableId, &Analysis)], origin: Origin) -> Result<()> {
+pub(super) async fn save(database: &Database, batch: &[(TableId, &Analysis)], origin: Origin<'_>) -> Result<()> {
     let mut attempt = 1;
     loop {
         match try_save(database, batch, origin).await {
@@ -60,7 +63,7 @@ pub(super) async fn save(database: &Database, batch: &[(TableId, &Analysis)], or
     }
 }
 
-async fn try_save(database: &Database, batch: &[(TableId, &Analysis)], origin: Origin) -> Result<()> {
+async fn try_save(database: &Database, batch: &[(TableId, &Analysis)], origin: Origin<'_>) -> Result<()> {
     let mut txn = begin(database);
     let tables: Vec<TableId> = batch.iter().map(|(table, _)| *table).collect();
     let dropped = dropped_among(&mut txn, &tables).await?;
@@ -71,12 +74,20 @@ async fn try_save(database: &Database, batch: &[(TableId, &Analysis)], origin: O
     let mut saved = Vec::new();
     for ((table, analysis), row) in batch.iter().zip(locked).filter(|((table, _), _)| !dropped.contains(table)) {
         let old: AnalysisSummary = row.value.and_then(|value| store::decode(&value).ok()).unwrap_or_default();
-        let mut summary =
-            AnalysisSummary { number, by_statement: old.by_statement, automatic: old.automatic, ..analysis.summary };
-        let runs = match origin {
+        let age = |summary: &AnalysisSummary| (summary.truncations, summary.read_at);
+        let is_outdated = match origin {
             Origin::Automatic { after } if old.number > after => continue,
+            Origin::Automatic { .. } => false,
+            Origin::Statement { written } => age(&analysis.summary) < age(&old) && !written.contains(table),
+        };
+        // An outdated analysis is only counted.
+        let later = if is_outdated { txn.get(&[TABLE_STATISTICS.key(&table.0)]).await?.pop().flatten() } else { None };
+        let (found, encoded) = later.map_or((analysis.summary, analysis.encoded.clone()), |later| (old, later));
+        let mut summary = AnalysisSummary { number, by_statement: old.by_statement, automatic: old.automatic, ..found };
+        let runs = match origin {
             Origin::Automatic { .. } => &mut summary.automatic,
-            Origin::Statement => {
+            Origin::Statement { .. } if is_outdated => &mut summary.by_statement,
+            Origin::Statement { .. } => {
                 txn.delete(ANALYSIS_BACKLOGS.key(&table.0), false)?;
                 &mut summary.by_statement
             }
@@ -84,8 +95,8 @@ async fn try_save(database: &Database, batch: &[(TableId, &Analysis)], origin: O
         runs.count += 1;
         runs.last_micros = Some(database.client.runtime.wall_micros());
         txn.put(ANALYSIS_SUMMARIES.key(&table.0), store::encode(&summary)?)?;
-        txn.put_blind(TABLE_STATISTICS.key(&table.0), analysis.encoded.clone())?;
-        saved.push((*table, Analysis::new(summary, analysis.encoded.clone())));
+        txn.put_blind(TABLE_STATISTICS.key(&table.0), encoded.clone())?;
+        saved.push((*table, Analysis::new(summary, encoded)));
     }
     txn.commit().await?;
     database.analyses.update(saved, &[]);
