@@ -56,7 +56,7 @@ pub(super) fn right_join(left: Plan, right: Plan, mut on: Expr, mut collected: C
     exchange(left.width(), right_width, &mut on, &mut collected);
     let input = if collected.is_empty() {
         let (kind, on) = (JoinKind::Left, Some(on));
-        Plan::Join(Box::new(Join { kind, left: right, right: left, on, keys: Vec::new(), holds_left: false }))
+        Plan::Join(Box::new(Join::new(kind, right, left, on)))
     } else {
         apply_filtered(right, left, (true, false), on, collected)?
     };

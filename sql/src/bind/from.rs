@@ -391,7 +391,7 @@ impl Binder<'_> {
             return Ok(Item { plan, scope });
         }
         let Some(mut collected) = subqueries else {
-            let join = Join { kind, left: left.plan, right: right.plan, on, keys: Vec::new(), holds_left: false };
+            let join = Join::new(kind, left.plan, right.plan, on);
             return Ok(Item { plan: Plan::Join(Box::new(join)), scope });
         };
         let mut on = match (kind, on) {
@@ -409,7 +409,7 @@ impl Binder<'_> {
             }
             _ => return Err(SqlError::internal("subqueries of a join without a condition")),
         };
-        let join = Join { kind, left: left.plan, right: right.plan, on: None, keys: Vec::new(), holds_left: false };
+        let join = Join::new(kind, left.plan, right.plan, None);
         let types = join.left.types().into_iter().chain(join.right.types());
         let expressions = types.enumerate().map(|(slot, ty)| Expr::Column { slot, ty }).collect();
         let input = collected.attach(Plan::Join(Box::new(join)), &mut [&mut on])?;
@@ -437,14 +437,7 @@ pub(super) fn cross(left: Item, right: Item) -> Result<Item> {
     let shift = left.plan.width();
     let mut scope = left.scope;
     scope.append(right.scope, shift);
-    let join = Join {
-        kind: JoinKind::Inner,
-        left: left.plan,
-        right: right.plan,
-        on: None,
-        keys: Vec::new(),
-        holds_left: false,
-    };
+    let join = Join::new(JoinKind::Inner, left.plan, right.plan, None);
     Ok(Item { plan: Plan::Join(Box::new(join)), scope })
 }
 

@@ -2,9 +2,8 @@
 
 use std::ops::ControlFlow;
 
-use super::{bottom_up, cost, estimate, push_filters::renumbered};
+use super::{Methods, cost, estimate, push_filters::renumbered};
 use crate::{
-    error::Result,
     expr::{
         Expr,
         aggregate::Kind,
@@ -16,15 +15,6 @@ use crate::{
     plan::{Access, ApplyKind, Bound, Plan, Probe, Scan},
     types::{DataType, Value, convert::CastContext, registry},
 };
-
-/// Chooses the index of every scan, for a trial. The rule itself is `lookup_join`.
-pub(super) fn apply(mut plan: Plan) -> Result<Plan> {
-    choose_below_calls(&mut plan);
-    bottom_up(plan, &mut |plan| match plan {
-        Plan::Scan(scan) => Ok(Plan::Scan(Box::new(choose(*scan, Vec::new(), Reading::All)))),
-        other => Ok(other),
-    })
-}
 
 /// How many of the rows of a plan are asked for.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -40,6 +30,7 @@ impl Reading {
         match plan {
             Plan::Limit { .. } => Reading::First,
             Plan::Apply { kind, .. } if matches!(kind.unguarded(), ApplyKind::Exists) => Reading::First,
+            Plan::Sort { input, .. } if !is_table(input) => Reading::All,
             // See `extremes`.
             Plan::Aggregate { groups, aggregates, .. } => {
                 let are_extremes = aggregates.iter().all(|call| matches!(call.kind(), Ok(Kind::Min | Kind::Max)));
@@ -50,8 +41,17 @@ impl Reading {
     }
 }
 
+/// Whether the rows come as those of one scan do, whose index may spare their sort.
+fn is_table(plan: &Plan) -> bool {
+    match plan {
+        Plan::Project { input, .. } | Plan::Filter { input, .. } | Plan::Sequence { input, .. } => is_table(input),
+        Plan::LookupJoin(join) => is_table(&join.input),
+        other => matches!(other, Plan::Scan(_)),
+    }
+}
+
 /// Conditions that call functions of users stay in a filter above their scan. They help to choose its index all the same.
-pub(super) fn choose_below_calls(plan: &mut Plan) {
+pub(super) fn choose_below_calls(plan: &mut Plan, methods: Methods) {
     if let Plan::Filter { input, predicate } = plan
         && let Plan::Scan(scan) = &mut **input
         && predicate.calls_routine()
@@ -59,9 +59,8 @@ pub(super) fn choose_below_calls(plan: &mut Plan) {
         let is_of_table = |condition: &Expr| condition.columns().iter().all(|slot| *slot < scan.columns.len());
         let above = split(predicate.clone()).into_iter().filter(is_of_table);
         let above = above.map(|condition| renumbered(condition, &|slot| scan.columns[slot])).collect();
-        **scan = choose(Scan::clone(scan), above, Reading::First);
+        choose(scan, above, Reading::First, methods);
     }
-    plan.for_each_child_mut(&mut |child, _| choose_below_calls(child));
 }
 
 /// What a condition says about one column.
@@ -96,11 +95,11 @@ impl Fact {
 }
 
 /// A way to reach the rows, and the conditions it has used up.
-struct Candidate {
-    index: usize,
-    access: Access,
-    used: Vec<usize>,
-    cost: f64,
+pub(super) struct Candidate {
+    pub index: usize,
+    pub access: Access,
+    pub used: Vec<usize>,
+    pub cost: f64,
 }
 
 /// Returns the columns of the table that the filter of a scan gives a value, each with that value.
@@ -114,28 +113,17 @@ pub(super) fn fixed_columns(scan: &Scan) -> Vec<(usize, Expr)> {
 }
 
 /// `above`: conditions that are applied to the rows of the scan in any case.
-pub(super) fn choose(mut scan: Scan, above: Vec<Expr>, reading: Reading) -> Scan {
+pub(super) fn choose(scan: &mut Scan, above: Vec<Expr>, reading: Reading, methods: Methods) {
     if !scan.access.is_whole() || scan.index != 0 || scan.filter.is_none() && above.is_empty() {
-        return scan;
+        return;
     }
-    let mut conditions: Vec<Expr> = scan.filter.take().into_iter().flat_map(split).collect();
+    let mut conditions: Vec<Expr> = scan.filter.clone().into_iter().flat_map(split).collect();
     let own = conditions.len();
     conditions.extend(above);
-    let mut facts: Vec<Option<(usize, Fact)>> = conditions.iter().map(|condition| fact(condition, &scan)).collect();
-    // These stand behind the facts of the conditions, and so use none of them up.
-    facts.extend(conditions.iter().filter_map(|condition| prefix_bounds(condition, &scan)).flatten().map(Some));
-    facts.extend(conditions.iter().flat_map(|condition| common_facts(condition, &scan)).map(Some));
-    let usable = (0..scan.layouts.len()).filter(|index| has_all_rows(&scan, *index, &conditions));
-    let whole = usable.filter(|index| scan.table().indexes[*index].is_whole());
-    let candidates = whole.filter_map(|index| match scan.layouts[index].inverted_parts() {
-        [] => candidate(&scan, index, &facts).or_else(|| Some(search(&scan, index, list(&scan, index, &facts)?))),
-        _ => conditions
-            .iter()
-            .find_map(|condition| terms(&scan, index, condition))
-            .map(|probe| search(&scan, index, probe)),
-    });
-    let best = cheapest(&scan, candidates.collect(), reading);
+    let mut found = candidates(scan, &conditions);
     conditions.truncate(own);
+    found.retain(|own| if let Access::Search(_) = own.access { methods.bitmap_scan } else { methods.index_scan });
+    let best = cheapest(scan, found, reading, methods);
     if let Some(best) = best {
         scan.index = best.index;
         scan.access = best.access;
@@ -148,13 +136,30 @@ pub(super) fn choose(mut scan: Scan, above: Vec<Expr>, reading: Reading) -> Scan
         });
     }
     scan.filter = combine(conditions);
-    scan
+}
+
+/// Returns for each index that can serve the conditions the way in which it does.
+pub(super) fn candidates(scan: &Scan, conditions: &[Expr]) -> Vec<Candidate> {
+    let mut facts: Vec<Option<(usize, Fact)>> = conditions.iter().map(|condition| fact(condition, scan)).collect();
+    // These stand behind the facts of the conditions, and so use none of them up.
+    facts.extend(conditions.iter().filter_map(|condition| prefix_bounds(condition, scan)).flatten().map(Some));
+    facts.extend(conditions.iter().flat_map(|condition| common_facts(condition, scan)).map(Some));
+    let usable = (0..scan.layouts.len()).filter(|index| has_all_rows(scan, *index, conditions));
+    let whole = usable.filter(|index| scan.table().indexes[*index].is_whole());
+    let found = whole.filter_map(|index| match scan.layouts[index].inverted_parts() {
+        [] => candidate(scan, index, &facts).or_else(|| Some(search(scan, index, list(scan, index, &facts)?))),
+        _ => conditions
+            .iter()
+            .find_map(|condition| terms(scan, index, condition))
+            .map(|probe| search(scan, index, probe)),
+    });
+    found.collect()
 }
 
 /// Returns `None` where the whole table is best. A way that passes more rows wins only against an index of which statistics show what
 /// it leads to. They cannot show that for a value that comes later, since the plan must serve the rare ones too; and it does not matter
 /// where the first rows will do.
-fn cheapest(scan: &Scan, mut candidates: Vec<Candidate>, reading: Reading) -> Option<Candidate> {
+fn cheapest(scan: &Scan, mut candidates: Vec<Candidate>, reading: Reading, methods: Methods) -> Option<Candidate> {
     let is_range = |candidate: &Candidate| matches!(candidate.access, Access::Range { .. });
     let is_measured = |candidate: &Candidate| {
         let is_known = !candidate.access.any_expr(&|value| !matches!(value, Expr::Const { .. }));
@@ -171,7 +176,7 @@ fn cheapest(scan: &Scan, mut candidates: Vec<Candidate>, reading: Reading) -> Op
     let best = left.min_by(|a, b| candidates[*a].cost.total_cmp(&candidates[*b].cost))?;
     let is_worse_than_whole =
         |best: &Candidate| is_measured(best) && cost::per_row(scan, best.index) > 1.0 && best.cost > cost::whole(scan);
-    Some(candidates.swap_remove(best)).filter(|best| !is_worse_than_whole(best))
+    Some(candidates.swap_remove(best)).filter(|best| !methods.seq_scan || !is_worse_than_whole(best))
 }
 
 /// Whether an index has all rows that the conditions leave: a partial one only if they imply its predicate.

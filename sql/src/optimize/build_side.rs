@@ -1,9 +1,8 @@
 //! Which side of a join is held in memory: the smaller one.
 
-use super::{access::Reading, estimate, rewrite_children};
+use super::{access::Reading, for_each_join};
 use crate::{
     error::Result,
-    interrupt,
     plan::{JoinKind, Plan},
 };
 
@@ -12,16 +11,7 @@ use crate::{
 const SEMI_FACTOR: f64 = 2.0;
 
 pub(super) fn apply(plan: Plan) -> Result<Plan> {
-    rewrite(plan, Reading::All)
-}
-
-fn rewrite(mut plan: Plan, reading: Reading) -> Result<Plan> {
-    interrupt::check()?;
-    // No index spares the sort of a join.
-    let below = if let Plan::Sort { .. } = plan { Reading::All } else { reading.below(&plan) };
-    rewrite_children(&mut plan, &mut |child| rewrite(child, below))?;
-    if let Plan::Join(join) = &mut plan {
-        let (left, right) = (estimate::of(&join.left), estimate::of(&join.right));
+    for_each_join(plan, &mut |join, [left, right], reading| {
         let may_wait = reading == Reading::All && left.is_informed && right.is_informed;
         join.holds_left = match join.kind {
             JoinKind::Semi | JoinKind::Anti => {
@@ -29,6 +19,5 @@ fn rewrite(mut plan: Plan, reading: Reading) -> Result<Plan> {
             }
             _ => left.rows < right.rows,
         };
-    }
-    Ok(plan)
+    })
 }

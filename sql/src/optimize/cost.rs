@@ -26,8 +26,7 @@ const WHOLE_MIN: f64 = 500.0 * FETCH;
 
 /// Returns the cost of each row that is reached through an index. An entry that lacks a column leads to the row.
 pub(super) fn per_row(scan: &Scan, index: usize) -> f64 {
-    let is_covered = index == 0 || scan.columns.iter().all(|&slot| scan.layouts[index].provides(slot));
-    if is_covered { 1.0 } else { fetch(scan, index) }
+    if index == 0 || scan.is_covered_by(index) { 1.0 } else { fetch(scan, index) }
 }
 
 /// Returns the cost of a row that an entry of an index leads to. The more the index follows the order of the table, the less it is.

@@ -81,7 +81,7 @@ fn join(
     };
     let join_kind = if negated { JoinKind::Anti } else { JoinKind::Semi };
     let expressions = input.columns().into_iter().chain([Expr::boolean(!negated)]).collect();
-    let join = Join { kind: join_kind, left: input, right, on: combine(on), keys: Vec::new(), holds_left: false };
+    let join = Join::new(join_kind, input, right, combine(on));
     Ok(Plan::Project { input: Box::new(Plan::Join(Box::new(join))), expressions })
 }
 

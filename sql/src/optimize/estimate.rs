@@ -43,6 +43,8 @@ pub(super) struct Estimate {
     pub columns: Vec<Option<Distribution>>,
     /// Statistics went into it.
     pub is_informed: bool,
+    /// The number of output columns, which a tree of joins takes long to tell.
+    pub width: usize,
 }
 
 /// Returns the rows that a plan is expected to give.
@@ -57,52 +59,65 @@ pub(crate) fn informed_rows(plan: &Plan) -> Option<f64> {
 }
 
 pub(super) fn of(plan: &Plan) -> Estimate {
+    let mut inputs = Vec::new();
+    plan.for_each_child(&mut |child, _| inputs.push(of(child)));
+    of_node(plan, inputs)
+}
+
+/// As [`of`], from the estimates of the node's children: for a walk that needs them at every level.
+pub(super) fn of_node(plan: &Plan, inputs: Vec<Estimate>) -> Estimate {
+    let mut inputs = inputs.into_iter();
+    let (first, second) = (inputs.next().unwrap_or_default(), inputs.next().unwrap_or_default());
+    let width = match plan {
+        Plan::Join(join) if matches!(join.kind, JoinKind::Semi | JoinKind::Anti) => first.width,
+        Plan::Join(_) => first.width + second.width,
+        other => other.width(),
+    };
+    Estimate { width, ..derived(plan, first, second) }
+}
+
+fn derived(plan: &Plan, input: Estimate, second: Estimate) -> Estimate {
     let guess = |rows| Estimate { rows, ..Estimate::default() };
     match plan {
         Plan::Values { rows, .. } => guess(rows.len() as f64),
-        Plan::Scan(scan) => {
-            let table = table(&scan.relation, scan.statistics.as_ref());
-            let rows = reached(scan, scan.index, &scan.access);
-            let filter = unless_searched(scan);
-            Estimate { rows, ..table }.filtered(filter.as_ref()).at_least_one().projected(&scan.columns)
-        }
+        Plan::Scan(scan) => of_scan(scan),
         Plan::System { .. } => guess(300.0),
-        Plan::Filter { input, predicate } => of(input).filtered(Some(predicate)),
-        Plan::Limit { input, limit: Some(Expr::Const { value: Value::Int8(count), .. }), .. } => {
-            of(input).with_rows(|rows| rows.min(*count as f64))
+        Plan::Filter { predicate, .. } => input.filtered(Some(predicate)),
+        Plan::Limit { limit: Some(Expr::Const { value: Value::Int8(count), .. }), .. } => {
+            input.with_rows(|rows| rows.min(*count as f64))
         }
         // The barrier of a view: estimates of the reader's conditions would tell of the rows that it hides.
-        Plan::Limit { input, limit: None, .. } => of(input).mapped(&[]),
-        Plan::Limit { input, .. } => of(input).with_rows(|rows| rows.min(100.0)),
-        Plan::Aggregate { input, groups, .. } if groups.is_empty() => of(input).mapped(&[]).with_rows(|_| 1.0),
-        Plan::Aggregate { input, groups, .. } => of(input).mapped(groups).grouped(groups.len()),
-        Plan::Distinct { input, on: None } => of(input).grouped(input.width()),
-        Plan::Distinct { input, on: Some(on) } => {
-            let input = of(input);
-            Estimate { rows: input.clone().mapped(on).grouped(on.len()).rows, ..input }
+        Plan::Limit { limit: None, .. } => input.mapped(&[]),
+        Plan::Limit { .. } => input.with_rows(|rows| rows.min(100.0)),
+        Plan::Aggregate { groups, .. } if groups.is_empty() => input.mapped(&[]).with_rows(|_| 1.0),
+        Plan::Aggregate { groups, .. } => input.mapped(groups).grouped(groups.len()),
+        Plan::Distinct { on: None, .. } => input.clone().grouped(input.width),
+        Plan::Distinct { on: Some(on), .. } => Estimate { rows: input.combinations(on), ..input },
+        Plan::Join(join) => of_join(join, input, second),
+        Plan::LookupJoin(join) => of_lookup(join, input),
+        Plan::SetOperation { .. } => {
+            Estimate { is_informed: input.is_informed || second.is_informed, ..guess(input.rows + second.rows) }
         }
-        Plan::Join(join) => of_join(join),
-        Plan::LookupJoin(join) => of_lookup(join),
-        Plan::SetOperation { left, right, .. } => {
-            let (left, right) = (of(left), of(right));
-            Estimate { is_informed: left.is_informed || right.is_informed, ..guess(left.rows + right.rows) }
-        }
-        Plan::ProjectSet { input, .. } => of(input).with_rows(|rows| (rows * ARRAY_ITEMS).min(ROWS_MAX)),
+        Plan::ProjectSet { .. } => input.with_rows(|rows| (rows * ARRAY_ITEMS).min(ROWS_MAX)),
         Plan::CteScan { .. } | Plan::Recursive { .. } => guess(100.0),
-        Plan::Project { input, expressions } => of(input).mapped(expressions),
-        Plan::Sort { input, .. }
-        | Plan::Window { input, .. }
-        | Plan::Sequence { input, .. }
-        | Plan::Lock { input, .. }
-        | Plan::Cte { input, .. }
-        | Plan::Apply { input, .. } => of(input),
-        Plan::Change(change) => of(change.source()).mapped(&[]),
+        Plan::Project { expressions, .. } => input.mapped(expressions),
+        Plan::Sort { .. } | Plan::Window { .. } | Plan::Sequence { .. } | Plan::Lock { .. } | Plan::Apply { .. } => {
+            input
+        }
+        // Its first child is the definition.
+        Plan::Cte { .. } => second,
+        Plan::Change(_) => input.mapped(&[]),
     }
 }
 
-/// Returns the filter of a scan. With statistics, that of a search has no part in the estimate: it repeats what was searched for.
-fn unless_searched(scan: &Scan) -> Option<Expr> {
-    scan.filter.clone().filter(|_| scan.statistics.is_none() || !matches!(scan.access, Access::Search(_)))
+fn of_scan(scan: &Scan) -> Estimate {
+    let table = table(&scan.relation, scan.statistics.as_ref());
+    // With statistics, the filter of a search has no part in the estimate: it repeats what was searched for.
+    let (rows, filter) = match &scan.access {
+        Access::Search(_) if table.is_informed => (reached(scan, scan.index, &scan.access), None),
+        access => (reached(scan, scan.index, access), scan.filter.as_ref()),
+    };
+    Estimate { rows, ..table }.filtered(filter).at_least_one().projected(&scan.columns)
 }
 
 /// All rows and columns of a table.
@@ -111,7 +126,7 @@ fn table(relation: &Relation, statistics: Option<&Arc<TableStatistics>>) -> Esti
         return Estimate { rows: TABLE_ROWS, ..Estimate::default() };
     };
     let columns = relation.columns().iter().map(|column| Distribution::of(statistics, column)).collect();
-    Estimate { rows: statistics.rows, columns, is_informed: true }
+    Estimate { rows: statistics.rows, columns, is_informed: true, width: relation.columns().len() }
 }
 
 /// Returns the rows of the scan's table.
@@ -149,8 +164,7 @@ pub(super) fn rows_per_key(scan: &Scan, slots: impl Iterator<Item = usize>) -> f
     table.rows * clauses_share(&Vec::from_iter(slots.map(|slot| Clause::Equal(slot, None))), &table)
 }
 
-fn of_join(join: &Join) -> Estimate {
-    let (left, right) = (of(&join.left), of(&join.right));
+fn of_join(join: &Join, left: Estimate, right: Estimate) -> Estimate {
     if !left.is_informed && !right.is_informed {
         let rows = match join.kind {
             JoinKind::Semi | JoinKind::Anti => left.rows * 0.5,
@@ -159,19 +173,19 @@ fn of_join(join: &Join) -> Estimate {
         };
         return Estimate { rows, ..Estimate::default() };
     }
-    let (width, mut keys, mut rest) = (join.left.width(), join.keys.clone(), Vec::new());
+    let (mut keys, mut rest) = (join.keys.clone(), Vec::new());
     for condition in join.on.clone().into_iter().flat_map(split) {
-        match equality_sides(&condition, width) {
+        match equality_sides(&condition, left.width) {
             Some(pair) => keys.push(pair),
             None => rest.push(condition),
         }
     }
     let keys: Vec<_> = keys.iter().map(|(a, b)| (left.column(a).cloned(), right.column(b).cloned())).collect();
-    joined(join.kind, (left, width), right, &keys, &rest)
+    joined(join.kind, left, right, &keys, &rest)
 }
 
-fn of_lookup(join: &LookupJoin) -> Estimate {
-    let (left, table) = (of(&join.input), table(&join.relation, join.statistics.as_ref()));
+fn of_lookup(join: &LookupJoin, left: Estimate) -> Estimate {
+    let table = table(&join.relation, join.statistics.as_ref());
     if !table.is_informed {
         return left;
     }
@@ -180,21 +194,15 @@ fn of_lookup(join: &LookupJoin) -> Estimate {
     let keys: Vec<_> = pairs.map(|(key, part)| (left.column(key).cloned(), table.at(part.slot).cloned())).collect();
     let right = table.filtered(join.filter.as_ref()).projected(&join.columns);
     let rest: Vec<Expr> = join.on.clone().into_iter().flat_map(split).collect();
-    joined(join.kind, (left, join.input.width()), right, &keys, &rest)
+    joined(join.kind, left, right, &keys, &rest)
 }
 
 /// The columns that a join compares, as far as they are known.
 pub(super) type KeyPair = (Option<Distribution>, Option<Distribution>);
 
 /// `rest`: conditions besides the keys, over the columns of both sides.
-fn joined(
-    kind: JoinKind,
-    (left, width): (Estimate, usize),
-    right: Estimate,
-    keys: &[KeyPair],
-    rest: &[Expr],
-) -> Estimate {
-    let (left_rows, right_rows) = (left.rows, right.rows);
+fn joined(kind: JoinKind, left: Estimate, right: Estimate, keys: &[KeyPair], rest: &[Expr]) -> Estimate {
+    let (left_rows, right_rows, width) = (left.rows, right.rows, left.width);
     let mut both = left.beside(width, right);
     let others: f64 = rest.iter().map(|condition| share(condition, &both)).product();
     let pairs = (left_rows * right_rows * join_share(keys, left_rows, right_rows) * others).min(ROWS_MAX);
@@ -224,6 +232,11 @@ impl Estimate {
     /// Returns the distribution of an expression that is nothing but a column.
     pub fn column(&self, expr: &Expr) -> Option<&Distribution> {
         self.at(column(expr)?.0)
+    }
+
+    /// Returns how many combinations of values the expressions have among the rows.
+    pub fn combinations(&self, expressions: &[Expr]) -> f64 {
+        self.clone().mapped(expressions).grouped(expressions.len()).rows
     }
 
     /// Puts the columns of `other` behind the `width` own ones.

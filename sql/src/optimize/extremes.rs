@@ -1,6 +1,6 @@
 //! `min` or `max` of a column that an index has in order reads one row.
 
-use super::{bottom_up, limits};
+use super::{Methods, bottom_up, limits};
 use crate::{
     error::Result,
     expr::{
@@ -11,10 +11,11 @@ use crate::{
     types::{DataType, Value},
 };
 
-pub(super) fn apply(plan: Plan) -> Result<Plan> {
+pub(super) fn apply(plan: Plan, methods: Methods) -> Result<Plan> {
     bottom_up(plan, &mut |mut plan| {
         if let Plan::Aggregate { input, groups, aggregates } = &mut plan
             && let (Plan::Scan(scan), [], [call]) = (&mut **input, &groups[..], &aggregates[..])
+            && methods.index_scan
         {
             read_first(scan, call);
         }

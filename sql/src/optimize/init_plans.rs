@@ -1,7 +1,7 @@
 //! An uncorrelated subquery whose value leads into an index is evaluated first, as PostgreSQL's init plans are: `WHERE id = (SELECT …)`
 //! reads one row, and at SERIALIZABLE depends on no other. The query below the condition becomes a lateral one of that value.
 
-use super::{access, bottom_up, push_filters};
+use super::{Methods, bottom_up, lookup_join, push_filters};
 use crate::{
     error::Result,
     expr::{Expr, predicates::split},
@@ -31,7 +31,8 @@ fn is_worthwhile(plan: &Plan, predicate: &Expr) -> Result<bool> {
         Expr::Column { slot, ty } if slot == width => Expr::Parameter { index: TRIAL, ty },
         other => other,
     });
-    let trial = access::apply(push_filters::apply(Plan::Filter { input: input.clone(), predicate })?)?;
+    let trial = push_filters::apply(Plan::Filter { input: input.clone(), predicate })?;
+    let trial = lookup_join::apply(trial, Methods::ALL)?;
     let is_value = |key: &Expr| key.any(&mut |part| matches!(part, Expr::Parameter { index: TRIAL, .. }));
     Ok(trial.any(&|node| matches!(node, Plan::Scan(scan) if scan.access.any_expr(&is_value))))
 }

@@ -42,8 +42,7 @@ fn mirrored(join: crate::plan::Join) -> Plan {
         })
     });
     let keys = join.keys.into_iter().map(|(left, right)| (right, left)).collect();
-    let swapped =
-        crate::plan::Join { kind: JoinKind::Left, left: join.right, right: join.left, on, keys, holds_left: false };
+    let swapped = crate::plan::Join::new(JoinKind::Left, join.right, join.left, on).with_keys(keys);
     let lefts = left_types.into_iter().enumerate().map(|(slot, ty)| Expr::Column { slot: slot + right_width, ty });
     let rights = right_types.into_iter().enumerate().map(|(slot, ty)| Expr::Column { slot, ty });
     Plan::Project { expressions: lefts.chain(rights).collect(), input: Box::new(Plan::Join(Box::new(swapped))) }

@@ -7,7 +7,9 @@ use std::{collections::BTreeSet, ops::Range};
 
 use self::search::Input;
 use super::{
-    access::{self, comparable},
+    Methods,
+    access::comparable,
+    lookup_join,
     push_filters::{filtered, renumbered},
     rewrite_children,
 };
@@ -40,20 +42,26 @@ enum Tree {
     Join(Box<[Tree; 2]>),
 }
 
-pub(super) fn apply(plan: Plan) -> Result<Plan> {
+pub(super) fn apply(plan: Plan, methods: Methods) -> Result<Plan> {
     match plan {
-        Plan::Join(join) if join.kind == JoinKind::Inner => {
+        Plan::Join(join) if join.kind == JoinKind::Inner && (methods.reorders_joins || has_product(&join)) => {
             let mut leaves = Vec::new();
             let mut conditions = Vec::new();
             flatten(Plan::Join(join), 0, &mut leaves, &mut conditions);
-            let leaves: Result<Vec<Plan>> = leaves.into_iter().map(apply).collect();
-            ordered(leaves?, conditions)
+            let leaves: Result<Vec<Plan>> = leaves.into_iter().map(|leaf| apply(leaf, methods)).collect();
+            ordered(leaves?, conditions, methods)
         }
         mut other => {
-            rewrite_children(&mut other, &mut apply)?;
+            rewrite_children(&mut other, &mut |child| apply(child, methods))?;
             Ok(other)
         }
     }
+}
+
+/// Whether a tree of inner joins has one without a condition. A list in FROM may look like that, and nobody means that order.
+fn has_product(join: &Join) -> bool {
+    let is_one = |side: &Plan| matches!(side, Plan::Join(side) if side.kind == JoinKind::Inner && has_product(side));
+    join.on.is_none() || is_one(&join.left) || is_one(&join.right)
 }
 
 /// The inputs of a tree of inner joins, left to right, and its conditions over all their columns.
@@ -77,13 +85,13 @@ fn flatten(plan: Plan, offset: usize, leaves: &mut Vec<Plan>, conditions: &mut V
     }
 }
 
-fn ordered(leaves: Vec<Plan>, conditions: Vec<Expr>) -> Result<Plan> {
+fn ordered(leaves: Vec<Plan>, conditions: Vec<Expr>, methods: Methods) -> Result<Plan> {
     interrupt::check()?;
     let widths: Vec<usize> = leaves.iter().map(Plan::width).collect();
     let types: Vec<_> = leaves.iter().flat_map(Plan::types).collect();
     let starts = widths.iter().scan(0, |next, width| Some(std::mem::replace(next, *next + width))).collect();
     let mut graph = Graph { starts, conditions, classes: Vec::new() };
-    let tree = graph.order(&leaves)?;
+    let tree = graph.order(&leaves, methods)?;
     // Old slot to new slot.
     let mut slots = vec![0; types.len()];
     let old_slots = tree.inputs().into_iter().flat_map(|leaf| graph.starts[leaf]..graph.starts[leaf] + widths[leaf]);
@@ -112,12 +120,12 @@ impl Graph {
         self.starts.partition_point(|start| *start <= slot) - 1
     }
 
-    fn order(&mut self, leaves: &[Plan]) -> Result<Tree> {
+    fn order(&mut self, leaves: &[Plan], methods: Methods) -> Result<Tree> {
         // Two inputs are joined as they are written: `build_side` decides which one is held in memory.
         if leaves.len() < 3 {
             return Ok(Tree::chain(0..leaves.len()));
         }
-        let input = |leaf: &Plan| Ok(Input::new(leaf, &access::apply(leaf.clone())?));
+        let input = |leaf: &Plan| Ok(Input::new(leaf, &lookup_join::apply(leaf.clone(), methods)?, methods));
         let inputs = leaves.iter().map(input).collect::<Result<Vec<Input>>>()?;
         let is_small = inputs.len() <= search::INPUTS_MAX && self.conditions.len() <= CONDITIONS_MAX;
         if is_small && inputs.iter().any(Input::is_informed) {
@@ -190,7 +198,7 @@ impl Builder {
         let implied = self.classes.iter().filter_map(|class| implied(class, start..middle, middle..end, &here));
         here.extend(Vec::from_iter(implied));
         let on = combine(here).map(|on| renumbered(on, &|slot| slot - start));
-        let join = Join { kind: JoinKind::Inner, left, right, on, keys: Vec::new(), holds_left: false };
+        let join = Join::new(JoinKind::Inner, left, right, on);
         (Plan::Join(Box::new(join)), end)
     }
 }
@@ -227,12 +235,13 @@ fn greedy(sizes: &[f64], edges: &BTreeSet<(usize, usize)>) -> Vec<usize> {
         candidates.min_by(|a, b| sizes[*a].total_cmp(&sizes[*b]).then(a.cmp(b)))
     };
     let mut order: Vec<usize> = Vec::with_capacity(count);
-    while order.len() < count {
-        let free = |leaf: &usize| !order.contains(leaf);
-        let connected = |leaf: &usize| order.iter().any(|placed| edges.contains(&(*placed, *leaf)));
-        let next =
-            smallest(&mut (0..count).filter(free).filter(connected)).or_else(|| smallest(&mut (0..count).filter(free)));
-        order.extend(next);
+    let (mut is_placed, mut is_connected) = (vec![false; count], vec![false; count]);
+    while let Some(next) = smallest(&mut (0..count).filter(|leaf| !is_placed[*leaf] && is_connected[*leaf]))
+        .or_else(|| smallest(&mut (0..count).filter(|leaf| !is_placed[*leaf])))
+    {
+        is_placed[next] = true;
+        edges.range((next, 0)..(next + 1, 0)).for_each(|(_, other)| is_connected[*other] = true);
+        order.push(next);
     }
     order
 }

@@ -1,18 +1,23 @@
 //! LIMIT reaches sorts and scans; a sort that an index's order makes superfluous goes.
 
-use super::{access::column, bottom_up};
+use super::{Methods, access::column, bottom_up};
 use crate::{
     error::Result,
     expr::{Expr, function},
     plan::{Access, Plan, Scan, SortKey},
 };
 
-pub(super) fn apply(plan: Plan) -> Result<Plan> {
+/// Tells whether a scan gives its rows in an order, and may change it so that it does.
+type Arrange = fn(&mut Scan, &[SortKey]) -> bool;
+
+pub(super) fn apply(plan: Plan, methods: Methods) -> Result<Plan> {
+    let for_first: Arrange = if methods.index_scan { order_by_index } else { scan_in_order };
+    let for_all: Arrange = if methods.seq_scan { scan_in_order } else { for_first };
     bottom_up(plan, &mut |plan| match plan {
-        Plan::Sort { input, keys, limit: None } => Ok(sorted(*input, keys)),
+        Plan::Sort { input, keys, limit: None } => Ok(sorted(*input, keys, for_all)),
         Plan::Limit { mut input, limit, offset, ties } if ties.is_empty() => {
             if let Some(most) = needed(limit.as_ref(), offset.as_ref()).filter(|most| !most.calls_routine()) {
-                reach(&mut input, &most);
+                reach(&mut input, &most, for_first);
             }
             Ok(Plan::Limit { input, limit, offset, ties })
         }
@@ -29,14 +34,14 @@ fn needed(limit: Option<&Expr>, offset: Option<&Expr>) -> Option<Expr> {
 }
 
 /// Tells the nodes below, as far as each row of theirs is a row of the limit's.
-fn reach(plan: &mut Plan, most: &Expr) {
+fn reach(plan: &mut Plan, most: &Expr, arrange: Arrange) {
     if let Plan::Sort { input, keys, .. } = plan
-        && in_order(input, keys, order_by_index)
+        && in_order(input, keys, arrange)
     {
         *plan = std::mem::replace(input, Plan::one_row());
     }
     match plan {
-        Plan::Project { input, .. } | Plan::Sequence { input, .. } => reach(input, most),
+        Plan::Project { input, .. } | Plan::Sequence { input, .. } => reach(input, most, arrange),
         Plan::Sort { limit, .. } | Plan::Lock { limit, .. } => *limit = Some(most.clone()),
         Plan::Scan(scan) if matches!(scan.access, Access::Range { .. }) && scan.limit.is_none() => {
             scan.limit = Some(most.clone())
@@ -45,8 +50,8 @@ fn reach(plan: &mut Plan, most: &Expr) {
     }
 }
 
-fn sorted(mut input: Plan, keys: Vec<SortKey>) -> Plan {
-    if in_order(&mut input, &keys, scan_in_order) {
+fn sorted(mut input: Plan, keys: Vec<SortKey>, arrange: Arrange) -> Plan {
+    if in_order(&mut input, &keys, arrange) {
         return input;
     }
     match (keys_before_calls(&input, &keys), &mut input) {
@@ -56,7 +61,7 @@ fn sorted(mut input: Plan, keys: Vec<SortKey>) -> Plan {
             | Plan::Filter { input: below, .. }
             | Plan::Sequence { input: below, .. },
         ) => {
-            **below = sorted(std::mem::replace(below, Plan::one_row()), keys);
+            **below = sorted(std::mem::replace(below, Plan::one_row()), keys, arrange);
             input
         }
         _ => Plan::Sort { input: Box::new(input), keys, limit: None },
@@ -95,8 +100,8 @@ fn has_effects(plan: &Plan) -> bool {
     }
 }
 
-/// Whether the rows come in this order, or do after `order` has changed the scan.
-fn in_order(input: &mut Plan, keys: &[SortKey], order: fn(&mut Scan, &[SortKey]) -> bool) -> bool {
+/// Whether the rows come in this order, or do after `arrange` has changed the scan.
+fn in_order(input: &mut Plan, keys: &[SortKey], arrange: Arrange) -> bool {
     match input {
         Plan::Project { input, expressions } => {
             let below: Option<Vec<SortKey>> = keys
@@ -106,9 +111,9 @@ fn in_order(input: &mut Plan, keys: &[SortKey], order: fn(&mut Scan, &[SortKey])
                     _ => None,
                 })
                 .collect();
-            below.is_some_and(|below| in_order(input, &below, order))
+            below.is_some_and(|below| in_order(input, &below, arrange))
         }
-        Plan::Scan(scan) => order(scan, keys),
+        Plan::Scan(scan) => arrange(scan, keys),
         _ => false,
     }
 }

@@ -2,8 +2,11 @@
 //! the index that its own conditions suggest (`access`). Both are decided in one pass, because each is weighed against the other.
 
 use super::{
+    Methods,
     access::{self, Reading, column, comparable},
-    cost, estimate, rewrite_children,
+    cost,
+    estimate::{self, Estimate},
+    rewrite_children,
 };
 use crate::{
     bind::shift_columns,
@@ -13,43 +16,63 @@ use crate::{
     plan::{Join, JoinKind, LookupJoin, Plan, Scan},
 };
 
-pub(super) fn apply(mut plan: Plan) -> Result<Plan> {
-    access::choose_below_calls(&mut plan);
-    rewrite(plan, Reading::All)
+/// A plan, and what is expected of it.
+pub(super) type Estimated = (Plan, Estimate);
+
+pub(super) fn apply(plan: Plan, methods: Methods) -> Result<Plan> {
+    rewrite(plan, Reading::All, false, methods).map(|(plan, _)| plan)
 }
 
-fn rewrite(mut plan: Plan, reading: Reading) -> Result<Plan> {
+/// `is_joined`: there is a join above, which needs the estimate.
+fn rewrite(mut plan: Plan, reading: Reading, is_joined: bool, methods: Methods) -> Result<Estimated> {
     interrupt::check()?;
+    access::choose_below_calls(&mut plan, methods);
     let tables = match &plan {
-        Plan::Join(join) if !join.keys.is_empty() => [Lookups::of(&join.left), Lookups::of(&join.right)],
+        Plan::Join(join) if !join.keys.is_empty() && methods.may_look_up() => {
+            [Lookups::of(&join.left), Lookups::of(&join.right)]
+        }
         _ => [None, None],
     };
-    let below = reading.below(&plan);
-    rewrite_children(&mut plan, &mut |child| rewrite(child, below))?;
+    let (below, joins, mut inputs) = (reading.below(&plan), is_joined || matches!(plan, Plan::Join(_)), Vec::new());
+    rewrite_children(&mut plan, &mut |child| {
+        let (child, estimate) = rewrite(child, below, joins, methods)?;
+        inputs.push(estimate);
+        Ok(child)
+    })?;
+    if let Plan::Scan(scan) = &mut plan {
+        access::choose(scan, Vec::new(), reading, methods);
+    }
     Ok(match plan {
-        Plan::Scan(scan) => Plan::Scan(Box::new(access::choose(*scan, Vec::new(), reading))),
-        Plan::Join(join) => joined(*join, tables),
-        other => other,
+        Plan::Join(join) => joined(*join, tables, inputs, methods),
+        other if is_joined => estimated(other, inputs),
+        other => (other, Estimate::default()),
     })
 }
 
-/// `tables`: its sides before their indexes were chosen.
-fn joined(join: Join, [left, right]: [Option<Lookups>; 2]) -> Plan {
-    let keeps_order = matches!(join.kind, JoinKind::Inner | JoinKind::Left | JoinKind::Semi | JoinKind::Anti);
-    let pairs: Vec<(&Expr, &Expr)> = join.keys.iter().map(|(left, right)| (left, right)).collect();
-    let straight = right.filter(|_| keeps_order).and_then(|table| table.against(&join.left, &join.right, &pairs));
-    // An inner join can be turned round. So can a semi join, if each key comes once.
-    let may_turn = join.kind == JoinKind::Inner || join.kind == JoinKind::Semi && join.on.is_none();
-    let pairs: Vec<(&Expr, &Expr)> = pairs.into_iter().map(|(left, right)| (right, left)).collect();
-    let round = left.filter(|_| may_turn).and_then(|table| table.against(&join.right, &join.left, &pairs));
-    let round = round.filter(|found| join.kind == JoinKind::Inner || found.pairs().count() == pairs.len());
+pub(super) fn estimated(plan: Plan, inputs: Vec<Estimate>) -> Estimated {
+    let estimate = estimate::of_node(&plan, inputs);
+    (plan, estimate)
+}
+
+/// `left` and `right`: its sides before their indexes were chosen.
+fn joined(join: Join, [left, right]: [Option<Lookups>; 2], mut sides: Vec<Estimate>, methods: Methods) -> Estimated {
+    // Returns the lookups with what they save against the same table through its best index.
+    let weighed = |found: Found, outer: &Estimate, scanned: &Plan| {
+        let Plan::Scan(scanned) = scanned else { return None };
+        // Much of what an index is expected to lead to is a guess. No guess makes it worse than the whole table.
+        let saving = cost::scan(scanned).min(cost::whole(scanned)) - outer.rows.max(1.0) * found.choice.cost;
+        let is_pinned = !methods.hash_join && !methods.merge_join || !methods.seq_scan && scanned.access.is_whole();
+        (is_pinned || saving >= 0.0 && !scanned.is_point()).then_some((found, saving))
+    };
+    let straight = right.and_then(|table| weighed(table.into_right_of(&join)?, &sides[0], &join.right));
+    let round = left.and_then(|table| weighed(table.into_left_of(&join)?, &sides[1], &join.left));
     match (straight, round) {
-        (Some(straight), round) if round.as_ref().is_none_or(|round| round.saving <= straight.saving) => {
-            lookup(join.kind, join.left, join.on, join.keys, straight)
+        (Some((found, saving)), round) if round.as_ref().is_none_or(|(_, other)| *other <= saving) => {
+            lookup(join, sides.swap_remove(0), found)
         }
-        (_, Some(round)) if join.kind == JoinKind::Inner => turned(join, round),
-        (_, Some(round)) => turned_semi(join, round),
-        (_, None) => Plan::Join(Box::new(join)),
+        (_, Some((found, _))) if join.kind == JoinKind::Inner => turned(join, sides.swap_remove(1), found),
+        (_, Some((found, _))) => turned_semi(join, found),
+        (_, None) => estimated(Plan::Join(Box::new(join)), sides),
     }
 }
 
@@ -76,11 +99,10 @@ enum Part {
     Fixed(usize),
 }
 
-/// Lookups that cost less than a scan.
-struct Found {
+/// The lookups that can take the place of one side of a join.
+pub(super) struct Found {
     table: Lookups,
     choice: Choice,
-    saving: f64,
 }
 
 impl Found {
@@ -129,22 +151,32 @@ impl Lookups {
         Some(Choice { index, parts, cost })
     }
 
-    /// Weighs lookups for the rows of `outer` against `scanned`, the same table through its best index. In each of the `keys` the
-    /// outer side comes first.
-    fn against(self, outer: &Plan, scanned: &Plan, keys: &[(&Expr, &Expr)]) -> Option<Found> {
-        let Plan::Scan(scanned) = scanned else { return None };
-        let keyed = |(outer, inner): &(&Expr, &Expr)| column(inner).filter(|(_, ty)| comparable(*ty, outer.ty()));
-        let keyed: Vec<usize> = keys.iter().map(|pair| keyed(pair).map_or(usize::MAX, |(at, _)| at)).collect();
-        let choice = self.best(&keyed)?;
-        // Much of what an index is expected to lead to is a guess. No guess makes it worse than the whole table.
-        let saving = cost::scan(scanned).min(cost::whole(scanned)) - estimate::rows(outer).max(1.0) * choice.cost;
-        (saving >= 0.0 && !scanned.is_point()).then_some(Found { table: self, choice, saving })
+    /// Returns the lookups of the table as the right side of a join.
+    pub fn into_right_of(self, join: &Join) -> Option<Found> {
+        let keeps_order = matches!(join.kind, JoinKind::Inner | JoinKind::Left | JoinKind::Semi | JoinKind::Anti);
+        self.by_keys(join.keys.iter().map(|(left, right)| (left, right))).filter(|_| keeps_order)
+    }
+
+    /// The same for the left side. An inner join can be turned round. So can a semi join, if each key comes once.
+    pub fn into_left_of(self, join: &Join) -> Option<Found> {
+        let found = self.by_keys(join.keys.iter().map(|(left, right)| (right, left)))?;
+        let is_by_all_keys = join.on.is_none() && found.pairs().count() == join.keys.len();
+        (join.kind == JoinKind::Inner || join.kind == JoinKind::Semi && is_by_all_keys).then_some(found)
+    }
+
+    /// In each of the `keys` the outer side comes first.
+    fn by_keys<'e>(self, keys: impl Iterator<Item = (&'e Expr, &'e Expr)>) -> Option<Found> {
+        let keyed = |(outer, inner): (&Expr, &Expr)| column(inner).filter(|(_, ty)| comparable(*ty, outer.ty()));
+        let keyed: Vec<usize> = keys.map(|pair| keyed(pair).map_or(usize::MAX, |(at, _)| at)).collect();
+        Some(Found { choice: self.best(&keyed)?, table: self })
     }
 }
 
-fn lookup(kind: JoinKind, input: Plan, on: Option<Expr>, keys: Vec<(Expr, Expr)>, found: Found) -> Plan {
-    let (width, covered) = (input.width(), Vec::from_iter(found.pairs()));
-    let Found { table: Lookups { scan, fixed }, choice, .. } = found;
+/// The lookup from the left side, of which `outer` is the estimate, into the right.
+pub(super) fn lookup(join: Join, outer: Estimate, found: Found) -> Estimated {
+    let Join { kind, left: input, on, keys, .. } = join;
+    let (width, covered) = (outer.width, Vec::from_iter(found.pairs()));
+    let Found { table: Lookups { scan, fixed }, choice } = found;
     let looked_up = choice.parts.iter().map(|part| match *part {
         Part::Joined(pair) => keys[pair].0.clone(),
         Part::Fixed(position) => fixed[position].1.clone(),
@@ -157,7 +189,7 @@ fn lookup(kind: JoinKind, input: Plan, on: Option<Expr>, keys: Vec<(Expr, Expr)>
         crate::expr::function::operator("=", Some(left), right).ok()
     });
     let on = crate::expr::predicates::combine(on.into_iter().chain(rest).collect());
-    Plan::LookupJoin(Box::new(LookupJoin {
+    let join = LookupJoin {
         kind,
         input,
         relation: scan.relation,
@@ -171,12 +203,13 @@ fn lookup(kind: JoinKind, input: Plan, on: Option<Expr>, keys: Vec<(Expr, Expr)>
         on,
         alias: scan.alias,
         statistics: scan.statistics,
-    }))
+    };
+    estimated(Plan::LookupJoin(Box::new(join)), vec![outer])
 }
 
 /// The lookup from the right side into the left, with the columns put back in order.
-fn turned(join: Join, found: Found) -> Plan {
-    let Join { kind, left, right, on, keys, .. } = join;
+pub(super) fn turned(join: Join, outer: Estimate, found: Found) -> Estimated {
+    let Join { left, right, on, keys, .. } = join;
     let (left_types, right_types) = (left.types(), right.types());
     let (left_width, right_width) = (left_types.len(), right_types.len());
     let on = on.map(|on| {
@@ -187,21 +220,18 @@ fn turned(join: Join, found: Found) -> Plan {
         })
     });
     let keys = keys.into_iter().map(|(left, right)| (right, left)).collect();
-    let plan = lookup(kind, right, on, keys, found);
+    let (plan, estimate) = lookup(Join::new(JoinKind::Inner, right, left, on).with_keys(keys), outer, found);
     let lefts = left_types.into_iter().enumerate().map(|(slot, ty)| Expr::Column { slot: slot + right_width, ty });
     let rights = right_types.into_iter().enumerate().map(|(slot, ty)| Expr::Column { slot, ty });
-    Plan::Project { expressions: lefts.chain(rights).collect(), input: Box::new(plan) }
+    let expressions = lefts.chain(rights.filter(|_| join.kind == JoinKind::Inner)).collect();
+    estimated(Plan::Project { expressions, input: Box::new(plan) }, vec![estimate])
 }
 
 /// The lookup of the distinct keys of the right side in the left.
-fn turned_semi(join: Join, found: Found) -> Plan {
+fn turned_semi(join: Join, found: Found) -> Estimated {
     let (own, expressions): (Vec<Expr>, Vec<Expr>) = join.keys.into_iter().unzip();
     let right =
         Plan::Distinct { input: Box::new(Plan::Project { input: Box::new(join.right), expressions }), on: None };
-    let (keys, width) = (own.into_iter().zip(right.columns()).collect(), join.left.width());
-    let mut plan = turned(Join { kind: JoinKind::Inner, right, keys, ..join }, found);
-    if let Plan::Project { expressions, .. } = &mut plan {
-        expressions.truncate(width);
-    }
-    plan
+    let (keys, outer) = (own.into_iter().zip(right.columns()).collect(), estimate::of(&right));
+    turned(Join { right, keys, ..join }, outer, found)
 }

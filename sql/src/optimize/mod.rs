@@ -19,66 +19,74 @@ mod lateral;
 mod limits;
 mod locks;
 mod lookup_join;
+mod methods;
 mod prune;
 mod push_filters;
 mod restrictions;
 mod single_values;
 mod unread;
 
+pub use self::methods::Methods;
+use self::{access::Reading, estimate::Estimate};
 use crate::{
     error::Result,
     interrupt,
-    plan::{Change, Plan, Statement, verify::verify},
+    plan::{Change, Join, Plan, Statement, verify::verify},
 };
 
 /// A rule: its name as golden files show it, and what it does to a whole plan.
 pub struct Rule {
     pub name: &'static str,
-    apply: fn(Plan) -> Result<Plan>,
+    apply: fn(Plan, Methods) -> Result<Plan>,
 }
 
 /// In order.
 pub const RULES: &[Rule] = &[
-    Rule { name: "fold", apply: fold::apply },
-    Rule { name: "disjunctions", apply: disjunctions::apply },
-    Rule { name: "ctes", apply: ctes::apply },
-    Rule { name: "decorrelate", apply: decorrelate::apply },
-    Rule { name: "push_filters", apply: push_filters::apply },
-    Rule { name: "init_plans", apply: init_plans::apply },
-    Rule { name: "single_values", apply: single_values::apply },
-    Rule { name: "lateral", apply: lateral::apply },
-    Rule { name: "restrictions", apply: restrictions::apply },
+    Rule { name: "fold", apply: |plan, _| fold::apply(plan) },
+    Rule { name: "disjunctions", apply: |plan, _| disjunctions::apply(plan) },
+    Rule { name: "ctes", apply: |plan, _| ctes::apply(plan) },
+    Rule { name: "decorrelate", apply: |plan, _| decorrelate::apply(plan) },
+    Rule { name: "push_filters", apply: |plan, _| push_filters::apply(plan) },
+    Rule { name: "init_plans", apply: |plan, _| init_plans::apply(plan) },
+    Rule { name: "single_values", apply: |plan, _| single_values::apply(plan) },
+    Rule { name: "lateral", apply: |plan, _| lateral::apply(plan) },
+    Rule { name: "restrictions", apply: |plan, _| restrictions::apply(plan) },
     Rule { name: "join_order", apply: join_order::apply },
-    Rule { name: "join_keys", apply: join_keys::apply },
-    Rule { name: "prune", apply: prune::apply },
+    Rule { name: "join_keys", apply: |plan, _| join_keys::apply(plan) },
+    Rule { name: "prune", apply: |plan, _| prune::apply(plan) },
     Rule { name: "lookup_join", apply: lookup_join::apply },
-    Rule { name: "build_side", apply: build_side::apply },
+    Rule { name: "build_side", apply: |plan, _| build_side::apply(plan) },
     Rule { name: "limits", apply: limits::apply },
     Rule { name: "extremes", apply: extremes::apply },
-    Rule { name: "locks", apply: locks::apply },
-    Rule { name: "calls", apply: calls::apply },
-    Rule { name: "unread", apply: unread::apply },
-    Rule { name: "hashed_scans", apply: hashed_scans::apply },
+    Rule { name: "locks", apply: |plan, _| locks::apply(plan) },
+    Rule { name: "calls", apply: |plan, _| calls::apply(plan) },
+    Rule { name: "unread", apply: |plan, _| unread::apply(plan) },
+    Rule { name: "hashed_scans", apply: |plan, _| hashed_scans::apply(plan) },
 ];
 
 /// Applies all rules in order.
 pub fn optimize(statement: Statement) -> Result<Statement> {
+    optimize_with(statement, Methods::ALL)
+}
+
+/// As [`optimize`], within what the settings of a session allow.
+pub fn optimize_with(statement: Statement, methods: Methods) -> Result<Statement> {
     match statement {
-        Statement::Query(plan) => Ok(Statement::Query(optimize_plan(plan)?)),
-        Statement::Change(change) => match optimize_plan(Plan::Change(change))? {
+        Statement::Query(plan) => Ok(Statement::Query(optimize_plan(plan, methods)?)),
+        Statement::Change(change) => match optimize_plan(Plan::Change(change), methods)? {
             Plan::Change(change) => Ok(Statement::Change(change)),
             _ => Err(crate::error::SqlError::internal("a change was optimised away")),
         },
         Statement::Explain { options, statement } => {
-            Ok(Statement::Explain { options, statement: Box::new(optimize(*statement)?) })
+            Ok(Statement::Explain { options, statement: Box::new(optimize_with(*statement, methods)?) })
         }
     }
 }
 
-fn optimize_plan(mut plan: Plan) -> Result<Plan> {
+fn optimize_plan(mut plan: Plan, methods: Methods) -> Result<Plan> {
     verify(&plan)?;
     for rule in RULES {
-        plan = (rule.apply)(plan)?;
+        plan = (rule.apply)(plan, methods)?;
         if cfg!(debug_assertions) {
             verify(&plan).inspect_err(|_| tracing::error!(rule = rule.name, "the rule has lost a column"))?;
         }
@@ -92,6 +100,24 @@ fn bottom_up(mut plan: Plan, rewrite: &mut dyn FnMut(Plan) -> Result<Plan>) -> R
     interrupt::check()?;
     rewrite_children(&mut plan, &mut |child| bottom_up(child, rewrite))?;
     rewrite(plan)
+}
+
+/// Visits all joins from the leaves up, each with the estimates of its sides and with how it is read.
+fn for_each_join(mut plan: Plan, visit: &mut dyn FnMut(&mut Join, [&Estimate; 2], Reading)) -> Result<Plan> {
+    type Visit<'v> = &'v mut dyn FnMut(&mut Join, [&Estimate; 2], Reading);
+    // Only what lies below a join is estimated.
+    fn walk(plan: &mut Plan, reading: Reading, is_joined: bool, visit: Visit<'_>) -> Result<Estimate> {
+        interrupt::check()?;
+        let (below, joins, mut inputs) = (reading.below(plan), is_joined || matches!(plan, Plan::Join(_)), Vec::new());
+        plan.for_each_child_mut(&mut |child, _| inputs.push(walk(child, below, joins, visit)));
+        let inputs = inputs.into_iter().collect::<Result<Vec<Estimate>>>()?;
+        if let (Plan::Join(join), [left, right]) = (&mut *plan, &inputs[..]) {
+            visit(join, [left, right], reading);
+        }
+        Ok(if is_joined { estimate::of_node(plan, inputs) } else { Estimate::default() })
+    }
+    walk(&mut plan, Reading::All, false, visit)?;
+    Ok(plan)
 }
 
 /// Replaces each input of a node by what `rewrite` makes of it.

@@ -247,6 +247,17 @@ pub struct Join {
     pub holds_left: bool,
 }
 
+impl Join {
+    /// A join whose keys and method are yet to be found.
+    pub fn new(kind: JoinKind, left: Plan, right: Plan, on: Option<Expr>) -> Join {
+        Join { kind, left, right, on, keys: Vec::new(), holds_left: false }
+    }
+
+    pub fn with_keys(self, keys: Vec<(Expr, Expr)>) -> Join {
+        Join { keys, ..self }
+    }
+}
+
 #[derive(Clone, Debug)]
 pub struct LookupJoin {
     /// Inner, Left, Semi or Anti.
@@ -476,6 +487,12 @@ impl Plan {
 
     /// The number of output columns.
     pub fn width(&self) -> usize {
-        self.types().len()
+        // Rules ask at every level of a tree of joins.
+        match self {
+            Plan::Scan(scan) => scan.columns.len() + usize::from(scan.with_key),
+            Plan::Join(join) if matches!(join.kind, JoinKind::Semi | JoinKind::Anti) => join.left.width(),
+            Plan::Join(join) => join.left.width() + join.right.width(),
+            _ => self.types().len(),
+        }
     }
 }

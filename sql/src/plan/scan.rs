@@ -118,7 +118,12 @@ impl Scan {
 
     /// Whether the index alone has all that is asked for.
     pub fn is_covered(&self) -> bool {
-        let layout = &self.layouts[self.index];
+        self.is_covered_by(self.index)
+    }
+
+    /// The same for any index of the table.
+    pub fn is_covered_by(&self, index: usize) -> bool {
+        let layout = &self.layouts[index];
         let filtered = self.filter.as_ref().map(Expr::columns).unwrap_or_default();
         self.columns.iter().copied().chain(filtered).all(|slot| layout.provides(slot))
     }

@@ -127,7 +127,7 @@ async fn begin_copy_out(
     if bound.statement.writes(Writing::Any).is_some() {
         finish_cursors_on(session, &relations).await?;
     }
-    let cursor = exec::start(Arc::new(optimize::optimize(bound.statement)?));
+    let cursor = exec::start(Arc::new(optimize::optimize_with(bound.statement, optimize::Methods::of(&view))?));
     let environment = session.environment().await?;
     let Some(transaction) = session.transaction() else { return Err(failed_block()) };
     cache::depend_on(&mut transaction.txn, relations.iter().copied());

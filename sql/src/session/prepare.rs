@@ -208,7 +208,7 @@ impl Planned {
         let relied_on = bound.relations.keys().map(|id| id.0).chain(bound.types.iter().map(|ty| ty.0));
         let relied_on = relied_on.chain(bound.routines.iter().copied());
         let relations = relied_on.filter(|oid| *oid >= FIRST_USER_OID).collect();
-        let statement = Arc::new(optimize::optimize(bound.statement)?);
+        let statement = Arc::new(optimize::optimize_with(bound.statement, optimize::Methods::of(&view))?);
         let (snapshot, calls) = (Arc::clone(snapshot), !bound.routines.is_empty());
         Ok((
             Planned {

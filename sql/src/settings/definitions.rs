@@ -86,7 +86,7 @@ pub const DEFINITIONS: &[Definition] = &[
     define("effective_cache_size", Kind::KiloBytes(0, INT_MAX), "4194304", HINT),
     define("effective_io_concurrency", Kind::Int(0, 1000), "1", HINT),
     define("enable_async_append", Kind::Bool, "on", HINT),
-    define("enable_bitmapscan", Kind::Bool, "on", HINT),
+    define("enable_bitmapscan", Kind::Bool, "on", "Enables the planner's use of bitmap-scan plans."),
     define("enable_gathermerge", Kind::Bool, "on", HINT),
     define("enable_hashagg", Kind::Bool, "on", HINT),
     define("enable_hashjoin", Kind::Bool, "on", "Enables the planner's use of hash join plans."),

@@ -5,6 +5,7 @@ use super::{Graph, Tree};
 use crate::{
     expr::{Expr, predicates::equality},
     optimize::{
+        Methods,
         access::column,
         cost,
         estimate::{self, Estimate, KeyPair},
@@ -26,14 +27,15 @@ pub(super) struct Input {
     cost: f64,
     /// Where it is a table.
     lookups: Option<Lookups>,
+    may_look_up: bool,
 }
 
 impl Input {
     /// `chosen`: the same plan with its indexes chosen.
-    pub fn new(plan: &Plan, chosen: &Plan) -> Input {
+    pub fn new(plan: &Plan, chosen: &Plan, methods: Methods) -> Input {
         let estimate = estimate::of(chosen);
         let cost = if let Plan::Scan(scan) = chosen { cost::scan(scan) } else { estimate.rows };
-        Input { estimate, cost, lookups: Lookups::of(plan) }
+        Input { estimate, cost, lookups: Lookups::of(plan), may_look_up: methods.may_look_up() }
     }
 
     pub fn rows(&self) -> f64 {
@@ -139,7 +141,8 @@ impl<'a> Search<'a> {
         };
         let pairing = if has_keys { cost::hash_join(a.rows, b.rows, rows) } else { cost::nested_loop(a.rows, b.rows) };
         let mut cost = b.cost + shipped(left, a.rows, b.rows) + shipped(right, b.rows, a.rows) + pairing;
-        if let Some(choice) = self.lookups(right).and_then(|table| table.best(&self.keyed(left, right))) {
+        let table = self.lookups(right).filter(|_| self.inputs[right.trailing_zeros() as usize].may_look_up);
+        if let Some(choice) = table.and_then(|table| table.best(&self.keyed(left, right))) {
             cost = cost.min(shipped(left, a.rows, f64::INFINITY) + a.rows * choice.cost);
         }
         cost += a.cost;
