@@ -1,4 +1,4 @@
-//! [`Access::Search`]: spans of an index name candidates, whose rows are fetched and filtered. Where the index names too many to be of
+//! [`Access::Search`]: spans of indexes name candidates, whose rows are fetched and filtered. Where they name too many to be of
 //! help, the table is scanned instead; so memory is bounded, and a common term costs little more than having no index.
 
 use std::collections::{BTreeSet, btree_set};
@@ -14,19 +14,17 @@ use super::{
     lookup::{Read, fetch},
     mismatch,
     operator::{Batch, Operator},
-    rows,
-    scan::{RangeScan, project},
+    pairs, rows,
+    scan::{RangeScan, project, span},
 };
 use crate::{
     encode::inverted::{SIMILARITIES, Search},
     error::Result,
     expr::{EvalContext, Expr, functions::similarity_threshold},
-    plan::{Access, Plan, Probe, Scan},
+    plan::{Access, Path, Plan, Probe, Scan},
     types::Value,
 };
 
-/// A search that finds more rows is given up.
-const CANDIDATES_MAX: usize = 32 << 10;
 /// So few rows are fetched sooner than another span is read.
 const CANDIDATES_FEW: usize = 16;
 /// Alternatives, each of which costs a round trip.
@@ -45,6 +43,14 @@ pub(crate) enum IndexSearch {
         _memory: Reservation,
     },
     Scanning(RangeScan, Plan),
+}
+
+/// Where candidates are named.
+enum Place {
+    /// A span of the index at this position.
+    Entries(usize, Span),
+    /// A key of the primary index names itself.
+    Row(Bytes),
 }
 
 #[async_trait]
@@ -78,7 +84,7 @@ async fn start(scan: &Scan, run: &mut Run<'_>) -> Result<IndexSearch> {
     let mut memory = run.reservation();
     // A row that is looked at again (`recheck`) needs no search.
     if run.pinned(scan.mark).is_none()
-        && let Some(keys) = candidates(scan, spans(scan, run.eval)?, &mut memory, run).await?
+        && let Some(keys) = candidates(scan, search(scan, run.eval)?, &mut memory, run).await?
     {
         return Ok(IndexSearch::Fetching { keys: keys.into_iter(), _memory: memory });
     }
@@ -86,9 +92,28 @@ async fn start(scan: &Scan, run: &mut Run<'_>) -> Result<IndexSearch> {
     Ok(IndexSearch::Scanning(RangeScan::default(), Plan::Scan(Box::new(Scan { index: 0, access, ..scan.clone() }))))
 }
 
-fn spans(scan: &Scan, eval: &EvalContext) -> Result<Search<Span>> {
-    let layout = &scan.layouts[scan.index];
-    match &scan.access {
+fn search(scan: &Scan, eval: &EvalContext) -> Result<Search<Place>> {
+    match places(scan, scan.index, &scan.access, eval) {
+        // The filter may never come to the key that has failed, as in `a = 1 OR $1 <> 0 AND b = 1 / $1`.
+        Err(_) if scan.access.is_combined() => Ok(Search::All(Vec::new())),
+        other => other,
+    }
+}
+
+fn places(scan: &Scan, index: usize, access: &Access, eval: &EvalContext) -> Result<Search<Place>> {
+    let layout = &scan.layouts[index];
+    let each = |paths: &[Path]| -> Result<Vec<Search<Place>>> {
+        paths.iter().map(|path| places(scan, path.index, &path.access, eval)).collect()
+    };
+    let beginning_with = |values: &[Value]| -> Result<Search<Place>> {
+        Ok(Search::Leaf(match index == 0 && values.len() == layout.columns().len() {
+            true => Place::Row(layout.prefix_key(values)?.into()),
+            false => Place::Entries(index, layout.prefix_span(values)?),
+        }))
+    };
+    match access {
+        Access::Search(Probe::Union(paths)) => each(paths).map(Search::Any),
+        Access::Search(Probe::Intersection(paths)) => each(paths).map(Search::All),
         Access::Search(Probe::Terms { operator, .. })
             if SIMILARITIES.contains(operator) && similarity_threshold(operator, eval) <= 0.0 =>
         {
@@ -96,35 +121,46 @@ fn spans(scan: &Scan, eval: &EvalContext) -> Result<Search<Span>> {
         }
         Access::Search(Probe::Terms { part, operator, operand }) => {
             let search = layout.inverted_parts()[*part].search(operator, &operand.eval(&[], eval)?)?;
-            search.try_map(&|wanted| layout.term_span(wanted))
+            search.try_map(&|wanted| Ok(Place::Entries(index, layout.term_span(wanted)?)))
         }
-        Access::Search(Probe::List { array }) => {
+        Access::Search(Probe::List { array }) | Access::PointArray(array) => {
             let Value::Array(array) = array.eval(&[], eval)? else { return Ok(Search::Any(Vec::new())) };
             let values = array.items().filter(|value| !value.is_null()).take(ALTERNATIVES_MAX + 1);
-            Search::Any(values.map(Search::Leaf).collect())
-                .try_map(&|value| layout.prefix_span(std::slice::from_ref(value)))
+            values.map(|value| beginning_with(std::slice::from_ref(value))).collect::<Result<_>>().map(Search::Any)
         }
-        _ => Err(mismatch()),
+        Access::Points(keys) => {
+            let keys = keys.iter().filter_map(|exprs| pairs::key(exprs.iter(), &[], eval).transpose());
+            keys.map(|key| beginning_with(&key?)).collect::<Result<_>>().map(Search::Any)
+        }
+        Access::Range { prefix, lower, upper } => {
+            let span = span(layout, prefix, lower.as_ref(), upper.as_ref(), eval)?.filter(|span| !span.is_empty());
+            Ok(span.map_or(Search::Any(Vec::new()), |span| Search::Leaf(Place::Entries(index, span))))
+        }
     }
 }
 
 /// The primary keys of the rows that may match; `None`: any row may.
 fn candidates<'a>(
     scan: &'a Scan,
-    search: Search<Span>,
+    search: Search<Place>,
     memory: &'a mut Reservation,
     run: &'a mut Run<'_>,
 ) -> BoxFuture<'a, Result<Option<BTreeSet<Bytes>>>> {
     Box::pin(async move {
         match search {
-            Search::Leaf(span) => named_in(scan, span, memory, run).await,
+            Search::Leaf(Place::Entries(index, span)) => named_in(scan, index, span, memory, run).await,
+            Search::Leaf(Place::Row(key)) => {
+                run.step().await?;
+                memory.add_bytes(key.len() + size_of::<Bytes>())?;
+                Ok(Some(BTreeSet::from([key])))
+            }
             Search::Any(parts) if parts.len() > ALTERNATIVES_MAX => Ok(None),
             Search::Any(parts) => {
                 let (mut union, mut read) = (BTreeSet::new(), 0);
                 for part in parts {
                     let Some(found) = candidates(scan, part, memory, run).await? else { return Ok(None) };
                     read += found.len();
-                    if read > CANDIDATES_MAX {
+                    if read > Probe::ROWS_MAX {
                         return Ok(None);
                     }
                     union.extend(found);
@@ -149,13 +185,14 @@ fn candidates<'a>(
 /// The primary keys that the entries of a span name; `None` if they are too many.
 async fn named_in(
     scan: &Scan,
+    index: usize,
     span: Span,
     memory: &mut Reservation,
     run: &mut Run<'_>,
 ) -> Result<Option<BTreeSet<Bytes>>> {
     let (mut keys, mut rest) = (Vec::new(), Some(span));
     while let Some(span) = rest {
-        if keys.len() >= CANDIDATES_MAX {
+        if keys.len() >= Probe::ROWS_MAX {
             return Ok(None);
         }
         run.step().await?;
@@ -164,7 +201,7 @@ async fn named_in(
         for (key, value) in &page.rows {
             run.step().await?;
             memory.add_bytes(key.len() + size_of::<Bytes>())?;
-            keys.push(rows::primary_key(&scan.layouts, scan.index, key, value)?);
+            keys.push(rows::primary_key(&scan.layouts, index, key, value)?);
         }
         rest = page.resume;
     }

@@ -2,7 +2,7 @@
 
 use std::ops::ControlFlow;
 
-use super::{Methods, cost, estimate, push_filters::renumbered};
+use super::{Methods, combine, cost, estimate, push_filters::renumbered};
 use crate::{
     expr::{
         Expr,
@@ -122,8 +122,13 @@ pub(super) fn choose(scan: &mut Scan, above: Vec<Expr>, reading: Reading, method
     conditions.extend(above);
     let mut found = candidates(scan, &conditions);
     conditions.truncate(own);
+    let mut combined = Vec::new();
+    if methods.bitmap_scan {
+        combined = combine::candidates(scan, &conditions, &found, reading);
+        combined.extend(found.iter().filter(|_| !methods.index_scan).filter_map(|single| combine::alone(scan, single)));
+    }
     found.retain(|own| if let Access::Search(_) = own.access { methods.bitmap_scan } else { methods.index_scan });
-    let best = cheapest(scan, found, reading, methods);
+    let best = combine::cheapest(scan, combined, cheapest(scan, found, reading, methods), reading, methods);
     if let Some(best) = best {
         scan.index = best.index;
         scan.access = best.access;

@@ -1,7 +1,7 @@
 //! What the steps of a plan cost. The unit is one row that a range leader looks at, about half a microsecond.
 //! The figures for fetches and requests are from TPC-H in one process, with tables that do not fit into the block cache.
 
-use crate::plan::{Access, Scan};
+use crate::plan::{Access, Path, Probe, Scan};
 
 use super::estimate;
 
@@ -13,6 +13,8 @@ pub(super) const FETCH: f64 = 50.0;
 const FETCH_NEAR: f64 = 10.0;
 /// The same where the rows are only guessed: who has made an index most likely knows that it is selective.
 const FETCH_GUESSED: f64 = 5.0;
+/// An entry of an index whose key goes into a set at the gateway.
+const ENTRY: f64 = 4.0;
 /// A round trip for a scan of its own.
 pub(super) const REQUEST: f64 = 400.0;
 /// A row that goes into a hash table, looks into one, or is made of two.
@@ -45,11 +47,39 @@ pub(super) fn whole(scan: &Scan) -> f64 {
 /// Returns the cost of reaching the rows of a scan, without that of shipping them.
 pub(super) fn scan(scan: &Scan) -> f64 {
     let reached = estimate::reached(scan, scan.index, &scan.access);
-    match scan.access {
+    match &scan.access {
+        Access::Search(probe) if scan.access.is_combined() => combined(scan, probe),
         Access::Points(_) | Access::PointArray(_) => reached * FETCH,
         _ if scan.index == 0 && scan.access.is_whole() => whole(scan),
         _ => reached * per_row(scan, scan.index),
     }
+}
+
+/// Returns the cost of the rows of a union or an intersection.
+pub(super) fn combined(scan: &Scan, probe: &Probe) -> f64 {
+    match probe {
+        Probe::Union(paths) => paths.iter().map(|path| keys(scan, path) + rows_behind(scan, path)).sum(),
+        Probe::Intersection(paths) => {
+            let rows = estimate::reached(scan, 0, &Access::Search(probe.clone()));
+            paths.iter().map(|path| keys(scan, path)).sum::<f64>() + rows * FETCH
+        }
+        Probe::List { .. } | Probe::Terms { .. } => f64::INFINITY,
+    }
+}
+
+/// Returns the cost of learning the primary keys that a path leads to. Each of its spans is a request.
+pub(super) fn keys(scan: &Scan, path: &Path) -> f64 {
+    let entries = estimate::reached(scan, path.index, &path.access);
+    match path.access {
+        Access::Points(_) | Access::PointArray(_) if path.index == 0 => 0.0,
+        Access::Points(_) | Access::PointArray(_) => entries * REQUEST,
+        _ => REQUEST + entries * ENTRY,
+    }
+}
+
+/// Returns the cost of fetching the rows of those keys.
+pub(super) fn rows_behind(scan: &Scan, path: &Path) -> f64 {
+    estimate::reached(scan, path.index, &path.access) * fetch(scan, path.index)
 }
 
 /// Returns the cost of a hash join of inputs with so many rows, without that of the inputs.

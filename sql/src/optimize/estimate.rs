@@ -18,7 +18,7 @@ use crate::{
         Expr,
         predicates::{equality_sides, split},
     },
-    plan::{Access, Join, JoinKind, LookupJoin, Plan, Probe, Scan},
+    plan::{Access, Join, JoinKind, LookupJoin, Path, Plan, Probe, Scan},
     types::Value,
 };
 
@@ -114,6 +114,7 @@ fn of_scan(scan: &Scan) -> Estimate {
     let table = table(&scan.relation, scan.statistics.as_ref());
     // With statistics, the filter of a search has no part in the estimate: it repeats what was searched for.
     let (rows, filter) = match &scan.access {
+        access if access.is_combined() && table.is_informed => (table.rows, scan.filter.as_ref()),
         Access::Search(_) if table.is_informed => (reached(scan, scan.index, &scan.access), None),
         access => (reached(scan, scan.index, access), scan.filter.as_ref()),
     };
@@ -138,10 +139,15 @@ pub(super) fn table_rows(scan: &Scan) -> f64 {
 pub(super) fn reached(scan: &Scan, index: usize, access: &Access) -> f64 {
     let layout = &scan.layouts[index];
     let slots = layout.columns().iter().map(|column| column.slot);
+    let by_path = |path: &Path| reached(scan, path.index, &path.access);
     let mut clauses = Vec::new();
     match access {
         Access::Points(keys) => return keys.len() as f64,
         Access::PointArray(_) => return ARRAY_ITEMS,
+        Access::Search(Probe::Union(paths)) => return paths.iter().map(by_path).sum::<f64>().min(table_rows(scan)),
+        Access::Search(Probe::Intersection(paths)) => {
+            return paths.iter().fold(table_rows(scan), |rows, path| rows * by_path(path) / table_rows(scan));
+        }
         Access::Search(Probe::List { array }) => clauses.extend(slots.take(1).map(|slot| Clause::Among(slot, array))),
         Access::Search(Probe::Terms { .. }) => clauses.push(Clause::Other(EQUAL_SHARE)),
         Access::Range { prefix, lower, upper } => {

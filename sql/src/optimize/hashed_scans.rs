@@ -30,7 +30,7 @@ pub(super) fn apply(plan: Plan) -> Result<Plan> {
 
 /// Whether a scan looks at the same rows each time, and only reads them.
 fn reads_the_same(scan: &Scan) -> bool {
-    matches!(scan.access, Access::Range { .. })
+    (matches!(scan.access, Access::Range { .. }) || scan.access.is_combined())
         && !scan.access.any_expr(&|bound| is_correlated(bound) || !is_fixed(bound))
         && scan.mark.is_none()
         && !scan.with_key

@@ -4,6 +4,7 @@
 pub(crate) mod access;
 mod build_side;
 mod calls;
+mod combine;
 mod cost;
 mod ctes;
 mod decorrelate;

@@ -12,8 +12,8 @@ use self::{
     report::Node,
 };
 use super::{
-    Access, AggregateCall, ApplyKind, Bound, Change, ConflictAction, Join, JoinKind, LookupJoin, Plan, Probe, Scan,
-    SetOp, SortKey, Statement, WindowCall, WindowFunction,
+    Access, AggregateCall, ApplyKind, Bound, Change, ConflictAction, Join, JoinKind, LookupJoin, Path, Plan, Probe,
+    Scan, SetOp, SortKey, Statement, WindowCall, WindowFunction,
     figures::{Figures, NodeKey},
     table_of,
 };
@@ -304,6 +304,7 @@ impl Output {
             Access::Range { prefix, lower: None, upper: None } if prefix.is_empty() && scan.index == 0 => "Scan",
             Access::Range { .. } if covering => "Range Scan",
             Access::Range { .. } => "Index Scan",
+            access if access.is_combined() => "Bitmap Heap Scan",
             Access::Search(_) => "Index Search",
         };
         let method = if scan.index > 0 && covering { format!("Index Only {method}") } else { method.to_owned() };
@@ -312,22 +313,54 @@ impl Output {
             self.subject(" Backward", &[("Scan Direction", "Backward")]);
         }
         self.table(" on ", &scan.relation, scan.alias.as_deref());
-        if method != "Scan" {
+        if method != "Scan" && !scan.access.is_combined() {
             self.subject(&format!(" using {}", index.name), &[("Index Name", &index.name)]);
         }
-        self.conditions(scan);
+        let (name, access) = self.access(scan, scan.index, &scan.access);
+        let filter = scan.filter.as_ref().map(|filter| self.over_table(&scan.relation, |scope| scope.show(filter)));
+        let limit = scan.limit.as_ref().map(|limit| self.constant(|scope| scope.show(limit)));
+        for (name, text) in
+            [(name, access), ("Filter", filter.unwrap_or_default()), ("Limit", limit.unwrap_or_default())]
+        {
+            if !text.is_empty() {
+                self.note(name, text);
+            }
+        }
+        match &scan.access {
+            Access::Search(Probe::Union(paths)) => self.paths(scan, "BitmapOr", paths, depth + 1),
+            Access::Search(Probe::Intersection(paths)) => self.paths(scan, "BitmapAnd", paths, depth + 1),
+            _ => {}
+        }
     }
 
-    /// Which rows a scan reaches, and which of them it keeps.
-    fn conditions(&mut self, scan: &Scan) {
+    /// The indexes that a scan combines, under PostgreSQL's names. What they have taken is told of the scan.
+    fn paths(&mut self, scan: &Scan, kind: &str, paths: &[Path], mut depth: usize) {
+        if paths.len() > 1 {
+            self.node(depth, "", kind);
+            depth += 1;
+        }
+        for path in paths {
+            let name = &scan.table().indexes[path.index].name;
+            self.node(depth, "", "Bitmap Index Scan");
+            self.subject(&format!(" on {name}"), &[("Index Name", name)]);
+            let (_, text) = self.access(scan, path.index, &path.access);
+            if !text.is_empty() {
+                self.note("Index Cond", text);
+            }
+        }
+    }
+
+    /// Returns what is to be said of the rows that an access reaches, and under which name.
+    fn access(&self, scan: &Scan, index: usize, access: &Access) -> (&'static str, String) {
         let table = scan.table();
-        let index = &table.indexes[scan.index];
+        let index = &table.indexes[index];
         let columns = |position: usize| -> String {
             let parts = table.key_parts(index, str::to_owned);
             table.key_order(index).get(position).map_or_else(|| "?".to_owned(), |at| parts[*at].clone())
         };
         let scope = self.labels.scope(&[]);
-        let access = match &scan.access {
+        match access {
+            Access::Search(Probe::Union(_) | Probe::Intersection(_)) => ("", String::new()),
             Access::Points(keys) => {
                 let keys: Vec<String> = keys
                     .iter()
@@ -365,13 +398,6 @@ impl Output {
                 bound(lower, ">");
                 bound(upper, "<");
                 ("Range", parts.join(" AND "))
-            }
-        };
-        let filter = scan.filter.as_ref().map(|filter| self.over_table(&scan.relation, |scope| scope.show(filter)));
-        let limit = scan.limit.as_ref().map(|limit| scope.show(limit));
-        for (name, text) in [access, ("Filter", filter.unwrap_or_default()), ("Limit", limit.unwrap_or_default())] {
-            if !text.is_empty() {
-                self.note(name, text);
             }
         }
     }

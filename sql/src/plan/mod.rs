@@ -28,7 +28,7 @@ pub use change::{
     Change, ConflictAction, Delete, IncomingKey, Insert, Merge, MergeAction, OnConflict, OutgoingKey, Returning,
     Target, Targets, TriggerCall, Update,
 };
-pub use scan::{Access, Bound, HashKeys, Layouts, Mark, Probe, Scan, guarded, layouts, table_of};
+pub use scan::{Access, Bound, HashKeys, Layouts, Mark, Path, Probe, Scan, guarded, layouts, table_of};
 pub use sequence::{SequenceCall, SequenceFunction};
 pub use visit::Writing;
 

@@ -64,7 +64,7 @@ pub enum Access {
     Points(Vec<Vec<Expr>>),
     /// As `Points` for an index of one column: the elements of an array.
     PointArray(Expr),
-    /// Several spans of the index name the rows that may match. All conditions stay in the filter.
+    /// Several spans, of the index or of others, name the rows that may match. All conditions stay in the filter.
     Search(Probe),
 }
 
@@ -75,6 +75,22 @@ pub enum Probe {
     List { array: Expr },
     /// An inverted index, for `column operator operand`; `part` is the column's position in the index.
     Terms { part: usize, operator: &'static str, operand: Expr },
+    /// The rows that any of the paths leads to. The scan's own index is the primary one.
+    Union(Vec<Path>),
+    /// Those that all of them lead to.
+    Intersection(Vec<Path>),
+}
+
+impl Probe {
+    /// A search that finds more rows is given up for the whole table.
+    pub const ROWS_MAX: usize = 32 << 10;
+}
+
+/// One of several ways to the rows of a scan.
+#[derive(Clone, Debug)]
+pub struct Path {
+    pub index: usize,
+    pub access: Access,
 }
 
 #[derive(Clone, Debug)]

@@ -1,7 +1,7 @@
 //! Whether every expression of a plan finds the columns that it looks for. Rows are positional, and the binder and each rule of the
 //! optimiser renumber them: a mistake there must end as an error, not as another column's value.
 
-use super::{Access, ApplyKind, Change, ConflictAction, Plan, Probe, Scan};
+use super::{ApplyKind, Change, ConflictAction, Plan, Scan};
 use crate::{
     error::{Result, SqlError},
     expr::Expr,
@@ -103,16 +103,8 @@ impl Rows {
     }
 
     fn scan(&self, scan: &Scan) -> Result<()> {
-        match &scan.access {
-            Access::Range { prefix, lower, upper } => {
-                let bounds = lower.iter().chain(upper).map(|bound| &bound.value);
-                self.exprs("Scan", 0, prefix.iter().chain(bounds))?;
-            }
-            Access::Points(keys) => self.exprs("Scan", 0, keys.iter().flatten())?,
-            Access::PointArray(operand)
-            | Access::Search(Probe::Terms { operand, .. } | Probe::List { array: operand }) => {
-                self.expr("Scan", 0, operand)?
-            }
+        if scan.access.any_expr(&|key| self.expr("Scan", 0, key).is_err()) {
+            return Err(missing("Scan"));
         }
         self.exprs("Scan", scan.relation.columns().len(), &scan.filter)?;
         self.exprs("Scan", 0, &scan.limit)

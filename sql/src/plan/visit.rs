@@ -81,15 +81,7 @@ macro_rules! expression_walks {
                 match self {
                     Plan::Values { rows, .. } => rows.$iter().flatten().for_each(visit),
                     Plan::Scan(scan) => {
-                        match &$($mutable)? scan.access {
-                            Access::Range { prefix, lower, upper } => {
-                                prefix.$iter().for_each(&mut *visit);
-                                lower.$iter().chain(upper).for_each(|bound| visit(&$($mutable)? bound.value));
-                            }
-                            Access::Points(keys) => keys.$iter().flatten().for_each(&mut *visit),
-                            Access::PointArray(operand)
-                            | Access::Search(Probe::Terms { operand, .. } | Probe::List { array: operand }) => visit(operand),
-                        }
+                        scan.access.$each(visit);
                         scan.filter.$iter().chain(&$($mutable)? scan.limit).for_each(visit);
                     }
                     Plan::System { .. } | Plan::CteScan { .. } => {}
@@ -138,6 +130,24 @@ macro_rules! expression_walks {
 
         fn $keys(keys: &$($mutable)? [SortKey], visit: &mut dyn FnMut(&$($mutable)? Expr)) {
             keys.$iter().for_each(|key| visit(&$($mutable)? key.expr));
+        }
+
+        impl Access {
+            /// Its keys and bounds.
+            pub(crate) fn $each(&$($mutable)? self, visit: &mut dyn FnMut(&$($mutable)? Expr)) {
+                match self {
+                    Access::Range { prefix, lower, upper } => {
+                        prefix.$iter().for_each(&mut *visit);
+                        lower.$iter().chain(upper).for_each(|bound| visit(&$($mutable)? bound.value));
+                    }
+                    Access::Points(keys) => keys.$iter().flatten().for_each(visit),
+                    Access::PointArray(operand)
+                    | Access::Search(Probe::Terms { operand, .. } | Probe::List { array: operand }) => visit(operand),
+                    Access::Search(Probe::Union(paths) | Probe::Intersection(paths)) => {
+                        paths.$iter().for_each(|path| path.access.$each(visit));
+                    }
+                }
+            }
         }
 
         impl ApplyKind {
@@ -365,14 +375,14 @@ impl Access {
 
     /// Whether a key or a bound passes the test.
     pub fn any_expr(&self, test: &dyn Fn(&Expr) -> bool) -> bool {
-        match self {
-            Access::Range { prefix, lower, upper } => {
-                prefix.iter().chain(lower.iter().chain(upper).map(|bound| &bound.value)).any(test)
-            }
-            Access::Points(keys) => keys.iter().flatten().any(test),
-            Access::PointArray(operand)
-            | Access::Search(Probe::Terms { operand, .. } | Probe::List { array: operand }) => test(operand),
-        }
+        let mut found = false;
+        self.for_each_expr(&mut |expr| found = found || test(expr));
+        found
+    }
+
+    /// Whether it goes through several indexes.
+    pub fn is_combined(&self) -> bool {
+        matches!(self, Access::Search(Probe::Union(_) | Probe::Intersection(_)))
     }
 
     /// Whether it reaches all entries of its index.
