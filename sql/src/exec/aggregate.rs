@@ -122,9 +122,7 @@ impl Aggregate {
             // There is a row even of nothing.
             self.groups.add(Vec::new(), aggregates)?;
         }
-        // Rows that the statement has changed are put back in any place (`earlier`).
-        self.is_sorted = plan.is_sorted_aggregate()
-            && matches!(&**input, Plan::Scan(scan) if !run.state.earlier.has_changed(scan.relation.id));
+        self.is_sorted = plan.is_sorted_aggregate();
         self.partial = Partial::new(input, groups, aggregates, run)?.map(|partial| (partial, Vec::new().into_iter()));
         if self.partial.is_some() {
             let stage = run.enter(NodeKey::from(&**input));
@@ -148,9 +146,13 @@ impl Aggregate {
                     None => return Ok(()),
                 },
             };
-            if self.is_sorted && self.groups.is_batch() && !self.groups.positions.contains_key(&key) {
-                self.ahead = Some((key, food));
-                return Ok(());
+            if self.is_sorted && !self.groups.positions.contains_key(&key) {
+                if self.groups.is_batch() {
+                    self.ahead = Some((key, food));
+                    return Ok(());
+                }
+                // It must not go to disk, should others make memory scarce just now: the plan may rely on the order of the groups.
+                self.groups.add(key.clone(), aggregates)?;
             }
             self.groups.feed(key, food, aggregates, run).await?;
         }

@@ -6,7 +6,7 @@
 //!
 //! Reading order: `operator` (the trait, rows on their way, from plan to operators), `pace`, `memory`, `spill` and `spool` (what is too
 //! much for memory), `scan`, `hashed` and `lookup` (rows from the cluster), `rows` (what is known of a table's keys and values), `recheck` (locked
-//! rows that are newer), `earlier` (rows before a change behind WITH), `basic`, `project_set`, `pairs`, `join` and `parts`, `apply`, `aggregate` and `arguments`, `sorting`, `sorter` and
+//! rows that are newer), `earlier` (rows before a change behind WITH), `basic`, `project_set`, `pairs`, `join` and `parts`, `merge_join`, `apply`, `aggregate` and `arguments`, `sorting`, `sorter` and
 //! `sort`, `seen` and `set`, `cte`, `recursive`, `window`, `partition` and `frame`, then `change`; `explain` and `measure` tell about the others.
 
 mod aggregate;
@@ -26,6 +26,7 @@ mod lock;
 mod lookup;
 mod measure;
 mod memory;
+mod merge_join;
 mod narrowing;
 mod operator;
 pub(crate) mod pace;

@@ -4,8 +4,8 @@ use async_trait::async_trait;
 
 use super::{
     BATCH_BYTES, BATCH_ROWS, Run, aggregate, apply, basic, change, cte, earlier::AsBefore, hashed::HashedScan, join,
-    lock, lookup, measure::Measured, memory::Reservation, narrowing::Source, project_set, recursive, scan, search,
-    sequence, set, settled::SettledScan, sort, window,
+    lock, lookup, measure::Measured, memory::Reservation, merge_join::MergeJoin, narrowing::Source, project_set,
+    recursive, scan, search, sequence, set, settled::SettledScan, sort, window,
 };
 use crate::{
     error::Result,
@@ -210,6 +210,7 @@ impl Run<'_> {
             Plan::Filter { input, .. } => Box::new(basic::Filter { input: build(input) }),
             Plan::Project { input, .. } => Box::new(basic::Project { input: build(input) }),
             Plan::Limit { input, .. } => Box::new(basic::Limit::new(build(input))),
+            Plan::Join(node) if node.is_merge() => Box::new(MergeJoin::new(build(&node.left), build(&node.right))),
             Plan::Join(node) => Box::new(join::HashJoin::new(build(&node.left), build(&node.right))),
             Plan::LookupJoin(node) => Box::new(lookup::LookupJoin::new(build(&node.input))),
             Plan::Apply { input, .. } => Box::new(apply::Apply::new(build(input))),

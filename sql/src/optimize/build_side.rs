@@ -14,6 +14,7 @@ pub(super) fn apply(plan: Plan) -> Result<Plan> {
     for_each_join(plan, &mut |join, [left, right], reading| {
         let may_wait = reading == Reading::All && left.is_informed && right.is_informed;
         join.holds_left = match join.kind {
+            _ if join.is_merge() => false,
             JoinKind::Semi | JoinKind::Anti => {
                 may_wait && !join.keys.is_empty() && SEMI_FACTOR * left.rows < right.rows
             }

@@ -21,6 +21,8 @@ pub(super) const REQUEST: f64 = 400.0;
 const BUILD: f64 = 4.0;
 const PROBE: f64 = 1.0;
 const PAIR: f64 = 1.5;
+/// A row whose key is compared with that of the other side.
+const MERGE: f64 = 1.0;
 
 /// A whole table is never read for less. A small one may have grown since it was analysed, and at SERIALIZABLE whoever has read all
 /// of it conflicts with every writer.
@@ -85,6 +87,11 @@ pub(super) fn rows_behind(scan: &Scan, path: &Path) -> f64 {
 /// Returns the cost of a hash join of inputs with so many rows, without that of the inputs.
 pub(super) fn hash_join(left: f64, right: f64, output: f64) -> f64 {
     left.min(right) * BUILD + left.max(right) * PROBE + output * PAIR
+}
+
+/// As [`hash_join`], for inputs in order, and without the output.
+pub(super) fn merge_join(left: f64, right: f64) -> f64 {
+    (left + right) * MERGE
 }
 
 /// As [`hash_join`], where every pair is looked at.

@@ -1,6 +1,6 @@
-//! LIMIT reaches sorts and scans; a sort that an index's order makes superfluous goes.
+//! LIMIT reaches sorts and scans; a sort goes whose rows come in its order, or can be made to by an index.
 
-use super::{Methods, access::column, bottom_up};
+use super::{Methods, access::column, bottom_up, order};
 use crate::{
     error::Result,
     expr::{Expr, function},
@@ -114,7 +114,14 @@ fn in_order(input: &mut Plan, keys: &[SortKey], arrange: Arrange) -> bool {
             below.is_some_and(|below| in_order(input, &below, arrange))
         }
         Plan::Scan(scan) => arrange(scan, keys),
-        _ => false,
+        // Another index for the outer side is a matter of cost (`first_rows`).
+        Plan::LookupJoin(join) => {
+            let width = join.input.width();
+            keys.iter().all(|key| key.expr.columns().iter().all(|slot| *slot < width))
+                && in_order(&mut join.input, keys, scan_in_order)
+        }
+        // What is below these is not turned round: they rely on its order.
+        other => order::is_sorted_by(other, keys),
     }
 }
 
@@ -124,8 +131,7 @@ pub(super) fn order_by_index(scan: &mut Scan, keys: &[SortKey]) -> bool {
         return scan_in_order(scan, keys);
     }
     for index in 0..scan.layouts.len() {
-        let layout = &scan.layouts[index];
-        if scan.table().indexes[index].is_whole() && !layout.is_computed() && layout.inverted_parts().is_empty() {
+        if scan.lists_all_rows(index) {
             scan.index = index;
             if scan_in_order(scan, keys) {
                 return true;

@@ -20,7 +20,9 @@ mod lateral;
 mod limits;
 mod locks;
 mod lookup_join;
+mod merge_join;
 mod methods;
+mod order;
 mod prune;
 mod push_filters;
 mod restrictions;
@@ -56,6 +58,7 @@ pub const RULES: &[Rule] = &[
     Rule { name: "join_keys", apply: |plan, _| join_keys::apply(plan) },
     Rule { name: "prune", apply: |plan, _| prune::apply(plan) },
     Rule { name: "lookup_join", apply: lookup_join::apply },
+    Rule { name: "merge_join", apply: merge_join::apply },
     Rule { name: "build_side", apply: |plan, _| build_side::apply(plan) },
     Rule { name: "limits", apply: limits::apply },
     Rule { name: "extremes", apply: extremes::apply },

@@ -409,15 +409,16 @@ impl Output {
     }
 
     fn join(&mut self, join: &Join, node: NodeKey, depth: usize, role: &str) {
-        let method = if join.keys.is_empty() { "Nested Loop" } else { "Hash Join" };
-        self.node(depth, role, method);
+        let (method, condition) =
+            if join.is_merge() { ("Merge Join", "Merge Cond") } else { ("Hash Join", "Hash Cond") };
+        self.node(depth, role, if join.keys.is_empty() { "Nested Loop" } else { method });
         self.join_type(join.kind);
         if !join.keys.is_empty() {
             let (left, right) = (self.labels.of(&join.left), self.labels.of(&join.right));
             let (left, right) = (self.labels.scope(&left), self.labels.scope(&right));
             let keys: Vec<String> =
                 join.keys.iter().map(|(a, b)| format!("({} = {})", left.show(a), right.show(b))).collect();
-            self.note("Hash Cond", keys.join(" AND "));
+            self.note(condition, keys.join(" AND "));
         }
         if let Some(on) = &join.on {
             let mut columns = self.labels.of(&join.left);

@@ -245,12 +245,18 @@ pub struct Join {
     pub keys: Vec<(Expr, Expr)>,
     /// The left side is held in memory and the right one streams past it, not the other way round.
     pub holds_left: bool,
+    /// Of a merge join, whose sides both come in the order of the keys: for each key, whether that is descending. Else empty.
+    pub merged: Vec<bool>,
 }
 
 impl Join {
     /// A join whose keys and method are yet to be found.
     pub fn new(kind: JoinKind, left: Plan, right: Plan, on: Option<Expr>) -> Join {
-        Join { kind, left, right, on, keys: Vec::new(), holds_left: false }
+        Join { kind, left, right, on, keys: Vec::new(), holds_left: false, merged: Vec::new() }
+    }
+
+    pub fn is_merge(&self) -> bool {
+        !self.merged.is_empty()
     }
 
     pub fn with_keys(self, keys: Vec<(Expr, Expr)>) -> Join {

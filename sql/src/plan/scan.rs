@@ -144,6 +144,12 @@ impl Scan {
         self.columns.iter().copied().chain(filtered).all(|slot| layout.provides(slot))
     }
 
+    /// Whether an index has one entry for each row, in the order of plain columns.
+    pub fn lists_all_rows(&self, index: usize) -> bool {
+        let layout = &self.layouts[index];
+        self.table().indexes[index].is_whole() && !layout.is_computed() && layout.inverted_parts().is_empty()
+    }
+
     /// Whether its rows come in the ascending order of these output columns, NULLs last.
     pub(super) fn is_ordered_by(&self, columns: &[Expr]) -> bool {
         let Access::Range { prefix, .. } = &self.access else { return false };
