@@ -195,6 +195,8 @@ pub(crate) struct LookupJoin {
     input: Box<Input>,
     /// A batch of the input whose partners have been looked up.
     looked_up: Option<LookedUp>,
+    /// Rows of the input so far.
+    taken: usize,
 }
 
 struct LookedUp {
@@ -206,7 +208,7 @@ struct LookedUp {
 
 impl LookupJoin {
     pub fn new(input: Box<Input>) -> LookupJoin {
-        LookupJoin { input, looked_up: None }
+        LookupJoin { input, looked_up: None, taken: 0 }
     }
 }
 
@@ -252,9 +254,15 @@ async fn partners(join: &plan::LookupJoin, keys: BTreeSet<Vec<Value>>, run: &mut
 
 impl LookedUp {
     /// Takes rows of one batch of the input, which goes on accounting for them. `None`: it has ended.
-    async fn new(join: &plan::LookupJoin, input: &mut Input, run: &mut Run<'_>) -> Result<Option<LookedUp>> {
+    async fn new(
+        join: &plan::LookupJoin,
+        input: &mut Input,
+        taken: usize,
+        run: &mut Run<'_>,
+    ) -> Result<Option<LookedUp>> {
         let (mut rows, mut keys) = (Vec::new(), BTreeSet::new());
         while (rows.is_empty() || input.has_rows_at_hand())
+            && join.first_rows.is_none_or(|first| rows.len() < first.max(taken))
             && (keys.len() < PREFIXES_MAX || is_by_full_key(join))
             && let Some(row) = input.row(&join.input, run).await?
         {
@@ -300,7 +308,10 @@ impl Operator for LookupJoin {
             let looked_up = match &mut self.looked_up {
                 Some(looked_up) => looked_up,
                 None => {
-                    let Some(next) = LookedUp::new(join, &mut self.input, run).await? else { return Ok(None) };
+                    let Some(next) = LookedUp::new(join, &mut self.input, self.taken, run).await? else {
+                        return Ok(None);
+                    };
+                    self.taken += next.rows.len();
                     self.looked_up.insert(next)
                 }
             };

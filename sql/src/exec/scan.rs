@@ -29,6 +29,9 @@ use crate::{
 /// What an entry costs besides its bytes.
 const ENTRY_BYTES: usize = std::mem::size_of::<(Bytes, Bytes)>();
 
+/// After [`Scan::first_rows`], each page has so many times the rows of the last, until it goes by bytes alone.
+const PAGE_GROWTH: u64 = 4;
+
 #[derive(Default)]
 pub(crate) struct RangeScan {
     state: State,
@@ -148,7 +151,8 @@ fn start(scan: &Scan, mut key_filters: KeyFilters, run: &mut Run<'_>) -> Result<
         filter_slots.iter().for_each(|&slot| wanted[slot] = true);
     }
     let needed = if needs_key { vec![true; layout.width()] } else { wanted };
-    let request = Some(ScanRequest { span, reverse: scan.reverse, limit_rows: 0, pushdown: program });
+    let limit_rows = scan.first_rows.map_or(0, |rows| rows as u64);
+    let request = Some(ScanRequest { span, reverse: scan.reverse, limit_rows, pushdown: program });
     let page = PageRows { entries: Vec::new().into_iter(), memory: run.reservation() };
     Ok(Some(Running { request, page, left, filter, needed, row: layout.empty_row(), incomplete }))
 }
@@ -181,7 +185,9 @@ impl Running {
         }
         self.page.memory.add_bytes(page.rows.iter().map(|(key, value)| key.len() + value.len() + ENTRY_BYTES).sum())?;
         self.page.entries = page.rows.into_iter();
-        self.request = page.resume.map(|span| ScanRequest { span, ..request });
+        let limit_rows =
+            Some(request.limit_rows).filter(|rows| *rows < BATCH_ROWS as u64).map_or(0, |rows| rows * PAGE_GROWTH);
+        self.request = page.resume.map(|span| ScanRequest { span, limit_rows, ..request });
         Ok(true)
     }
 

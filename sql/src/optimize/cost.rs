@@ -1,9 +1,9 @@
 //! What the steps of a plan cost. The unit is one row that a range leader looks at, about half a microsecond.
 //! The figures for fetches and requests are from TPC-H in one process, with tables that do not fit into the block cache.
 
-use crate::plan::{Access, Path, Probe, Scan};
+use crate::plan::{Access, JoinKind, Path, Plan, Probe, Scan};
 
-use super::estimate;
+use super::estimate::{self, Estimate};
 
 /// A row that travels to the gateway and is decoded there.
 pub(super) const SHIP: f64 = 2.0;
@@ -27,6 +27,61 @@ const MERGE: f64 = 1.0;
 /// A whole table is never read for less. A small one may have grown since it was analysed, and at SERIALIZABLE whoever has read all
 /// of it conflicts with every writer.
 const WHOLE_MIN: f64 = 500.0 * FETCH;
+
+/// Rows that an operator makes before it hands any on.
+const BATCH_ROWS: f64 = 1024.0;
+
+/// What a plan costs until its first rows, and until its last.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Cost {
+    pub startup: f64,
+    pub total: f64,
+}
+
+impl Cost {
+    /// Returns the cost of the first `share` of the rows.
+    pub fn of_first(self, share: f64) -> f64 {
+        self.startup + share * (self.total - self.startup)
+    }
+}
+
+/// Returns the cost of a plan whose indexes are chosen, roughly: for rules that weigh two whole plans against each other.
+pub(super) fn of(plan: &Plan) -> (Cost, Estimate) {
+    let mut inputs = Vec::new();
+    plan.for_each_child(&mut |child, _| inputs.push(of(child)));
+    let (costs, inputs): (Vec<Cost>, Vec<Estimate>) = inputs.into_iter().unzip();
+    let rows: Vec<f64> = inputs.iter().map(|input| input.rows).collect();
+    let output = estimate::of_node(plan, inputs);
+    let batch = |first_rows: Option<usize>| first_rows.map_or(BATCH_ROWS, |rows| rows as f64);
+    let (startup, total) = costs.iter().fold((0.0, 0.0), |sum, cost| (sum.0 + cost.startup, sum.1 + cost.total));
+    let (startup, total): (f64, f64) = match plan {
+        Plan::Scan(own) => {
+            let (each, all) = (per_row(own, own.index), scan(own) + output.rows * SHIP);
+            let requests = if each > 1.0 { 2.0 * REQUEST } else { REQUEST };
+            let first = if let Access::Range { .. } = own.access {
+                all.min(batch(own.first_rows) * (each + SHIP))
+            } else {
+                all
+            };
+            (requests + first, requests + all)
+        }
+        Plan::LookupJoin(join) => {
+            let first = rows[0].min(batch(join.first_rows));
+            (startup + REQUEST + first * join.cost, total + REQUEST + rows[0] * join.cost)
+        }
+        Plan::Join(join) => {
+            let held = usize::from(rows[0] >= rows[1] || matches!(join.kind, JoinKind::Semi | JoinKind::Anti));
+            let pairing = match join.keys.is_empty() {
+                true => nested_loop(rows[0], rows[1]),
+                false => hash_join(rows[0], rows[1], output.rows),
+            };
+            (costs[held].total + rows[held] * BUILD + costs[1 - held].startup, total + pairing)
+        }
+        Plan::Sort { .. } | Plan::Aggregate { .. } => (total + rows[0] * BUILD, total + rows[0] * BUILD),
+        _ => (startup, total),
+    };
+    (Cost { startup, total: total.max(startup) }, output)
+}
 
 /// Returns the cost of each row that is reached through an index. An entry that lacks a column leads to the row.
 pub(super) fn per_row(scan: &Scan, index: usize) -> f64 {

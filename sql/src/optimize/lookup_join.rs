@@ -103,9 +103,15 @@ enum Part {
 pub(super) struct Found {
     table: Lookups,
     choice: Choice,
+    first_rows: Option<usize>,
 }
 
 impl Found {
+    /// See [`LookupJoin::first_rows`].
+    pub fn beginning_with(self, rows: usize) -> Found {
+        Found { first_rows: Some(rows), ..self }
+    }
+
     /// The keys of the join that the index covers.
     fn pairs(&self) -> impl Iterator<Item = usize> {
         self.choice.parts.iter().filter_map(|part| if let Part::Joined(pair) = part { Some(*pair) } else { None })
@@ -168,7 +174,7 @@ impl Lookups {
     fn by_keys<'e>(self, keys: impl Iterator<Item = (&'e Expr, &'e Expr)>) -> Option<Found> {
         let keyed = |(outer, inner): (&Expr, &Expr)| column(inner).filter(|(_, ty)| comparable(*ty, outer.ty()));
         let keyed: Vec<usize> = keys.map(|pair| keyed(pair).map_or(usize::MAX, |(at, _)| at)).collect();
-        Some(Found { choice: self.best(&keyed)?, table: self })
+        Some(Found { choice: self.best(&keyed)?, table: self, first_rows: None })
     }
 }
 
@@ -176,7 +182,7 @@ impl Lookups {
 pub(super) fn lookup(join: Join, outer: Estimate, found: Found) -> Estimated {
     let Join { kind, left: input, on, keys, .. } = join;
     let (width, covered) = (outer.width, Vec::from_iter(found.pairs()));
-    let Found { table: Lookups { scan, fixed }, choice } = found;
+    let Found { table: Lookups { scan, fixed }, choice, first_rows } = found;
     let looked_up = choice.parts.iter().map(|part| match *part {
         Part::Joined(pair) => keys[pair].0.clone(),
         Part::Fixed(position) => fixed[position].1.clone(),
@@ -203,6 +209,8 @@ pub(super) fn lookup(join: Join, outer: Estimate, found: Found) -> Estimated {
         on,
         alias: scan.alias,
         statistics: scan.statistics,
+        cost: choice.cost,
+        first_rows,
     };
     estimated(Plan::LookupJoin(Box::new(join)), vec![outer])
 }

@@ -11,6 +11,7 @@ mod decorrelate;
 mod disjunctions;
 pub(crate) mod estimate;
 mod extremes;
+mod first_rows;
 mod fold;
 mod hashed_scans;
 mod init_plans;
@@ -57,6 +58,7 @@ pub const RULES: &[Rule] = &[
     Rule { name: "join_order", apply: join_order::apply },
     Rule { name: "join_keys", apply: |plan, _| join_keys::apply(plan) },
     Rule { name: "prune", apply: |plan, _| prune::apply(plan) },
+    Rule { name: "first_rows", apply: first_rows::apply },
     Rule { name: "lookup_join", apply: lookup_join::apply },
     Rule { name: "merge_join", apply: merge_join::apply },
     Rule { name: "build_side", apply: |plan, _| build_side::apply(plan) },

@@ -284,6 +284,10 @@ pub struct LookupJoin {
     pub on: Option<Expr>,
     pub alias: Option<String>,
     pub statistics: Option<Arc<TableStatistics>>,
+    /// Of one lookup, in the units of `optimize::cost`.
+    pub cost: f64,
+    /// Below a small LIMIT: so many rows are looked up at first, and then as many as there were before.
+    pub first_rows: Option<usize>,
 }
 
 #[derive(Clone, Debug)]

@@ -37,6 +37,8 @@ pub struct Scan {
     pub reverse: bool,
     /// At most so many rows are needed.
     pub limit: Option<Expr>,
+    /// Below lookups for a small LIMIT: the rows of the first page. Those that follow grow.
+    pub first_rows: Option<usize>,
     /// Point access only: rows are locked and read at their newest in one go.
     pub lock: Option<(LockMode, WaitPolicy)>,
     pub alias: Option<String>,
@@ -115,6 +117,7 @@ impl Scan {
             mark: None,
             reverse: false,
             limit: None,
+            first_rows: None,
             lock: None,
             alias,
             computed: Arc::from([]),
