@@ -13,6 +13,7 @@ pub(crate) mod estimate;
 mod extremes;
 mod first_rows;
 mod fold;
+mod grouped_subqueries;
 mod hashed_scans;
 mod init_plans;
 mod join_keys;
@@ -56,6 +57,7 @@ pub const RULES: &[Rule] = &[
     Rule { name: "lateral", apply: |plan, _| lateral::apply(plan) },
     Rule { name: "restrictions", apply: |plan, _| restrictions::apply(plan) },
     Rule { name: "join_order", apply: join_order::apply },
+    Rule { name: "grouped_subqueries", apply: grouped_subqueries::apply },
     Rule { name: "join_keys", apply: |plan, _| join_keys::apply(plan) },
     Rule { name: "prune", apply: |plan, _| prune::apply(plan) },
     Rule { name: "first_rows", apply: first_rows::apply },
