@@ -21,6 +21,36 @@ SELECT o.id, count(i.line) FROM owner o LEFT JOIN item i ON i.name = o.name AND 
 SELECT id FROM owner o WHERE id < 40 AND NOT EXISTS (SELECT FROM item i WHERE i.kind = o.kind AND i.price > o.id * 4) ORDER BY 1;
 SELECT id FROM owner o WHERE id < 40 AND EXISTS (SELECT FROM item i WHERE i.kind = o.kind AND i.price > o.id * 4) ORDER BY 1;
 
+-- Several indexes for one table.
+CREATE INDEX ON item (name);
+CREATE INDEX ON item (at DESC);
+SELECT owner, line FROM item WHERE name = 'o7' OR kind = 7 AND price < 10 OR owner = 2 OR name = NULL ORDER BY 1, 2;
+SELECT owner, line, price FROM item WHERE kind = 5 AND at < '2020-03-01' ORDER BY 1, 2;
+BEGIN;
+UPDATE item SET name = 'o9', price = price + 1 WHERE name = 'o8' OR name = 'o9' OR owner = 3;
+DELETE FROM item WHERE name = 'o10' OR at > '2022-09-25';
+SELECT count(*), sum(price) FROM item WHERE name = 'o9' OR name = 'o10' OR owner = 1333;
+ROLLBACK;
+
+-- Merge joins, by cost and by force, and the order that they leave.
+SELECT count(*), sum(a.price * b.line) FROM item a JOIN item b ON a.owner = b.owner AND a.line <> b.line;
+SELECT count(*) FROM item a JOIN item b ON a.at = b.at;
+SET enable_hashjoin = off;
+SELECT o.id, count(i.line) FROM owner o LEFT JOIN item i ON i.kind = o.kind AND i.price > 120 WHERE o.id < 9 GROUP BY 1 ORDER BY 1;
+SELECT count(*) FROM item i JOIN owner o ON i.at = o.since;
+SELECT count(*) FROM owner o WHERE NOT EXISTS (SELECT FROM item i WHERE i.kind = o.kind);
+SELECT count(*) FROM kind a JOIN kind b ON a.name = b.name;
+RESET enable_hashjoin;
+SELECT owner, sum(price) FROM item GROUP BY owner ORDER BY owner LIMIT 4 OFFSET 1022;
+
+-- The first rows of a join.
+SELECT i.at, o.name FROM item i JOIN owner o ON o.id = i.kind ORDER BY i.at DESC LIMIT 5;
+
+-- Subqueries with aggregates, also of no rows and of NULL keys.
+SELECT count(*) FROM owner o WHERE (SELECT count(*) FROM item i WHERE i.name = o.name AND i.price > 100) = 0;
+SELECT sum((SELECT count(*) + o.id FROM item i WHERE i.kind = o.kind)), count((SELECT max(at) FROM item i WHERE i.kind = o.kind)) FROM owner o;
+SELECT count(*) FROM item a WHERE price < (SELECT 0.5 * avg(price) FROM item b WHERE b.owner = a.owner);
+
 -- More groups than a batch, in the order of the key, also with the transaction's own rows among them.
 BEGIN;
 SELECT count(*), sum(n * n), max(total) FROM (SELECT count(*) n, sum(price) total FROM item GROUP BY owner) g;

@@ -14,6 +14,7 @@
 mod archive;
 mod changes;
 mod guessing;
+mod planning;
 mod world;
 
 use std::error::Error;
