@@ -28,7 +28,7 @@ pub use change::{
     Change, ConflictAction, Delete, IncomingKey, Insert, Merge, MergeAction, OnConflict, OutgoingKey, Returning,
     Target, Targets, TriggerCall, Update,
 };
-pub use scan::{Access, Bound, HashKeys, Layouts, Mark, Probe, Scan, guarded, layouts, table_of};
+pub use scan::{Access, Bound, HashKeys, Layouts, Mark, Path, Probe, Scan, guarded, layouts, table_of};
 pub use sequence::{SequenceCall, SequenceFunction};
 pub use visit::Writing;
 
@@ -245,6 +245,23 @@ pub struct Join {
     pub keys: Vec<(Expr, Expr)>,
     /// The left side is held in memory and the right one streams past it, not the other way round.
     pub holds_left: bool,
+    /// Of a merge join, whose sides both come in the order of the keys: for each key, whether that is descending. Else empty.
+    pub merged: Vec<bool>,
+}
+
+impl Join {
+    /// A join whose keys and method are yet to be found.
+    pub fn new(kind: JoinKind, left: Plan, right: Plan, on: Option<Expr>) -> Join {
+        Join { kind, left, right, on, keys: Vec::new(), holds_left: false, merged: Vec::new() }
+    }
+
+    pub fn is_merge(&self) -> bool {
+        !self.merged.is_empty()
+    }
+
+    pub fn with_keys(self, keys: Vec<(Expr, Expr)>) -> Join {
+        Join { keys, ..self }
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -267,6 +284,10 @@ pub struct LookupJoin {
     pub on: Option<Expr>,
     pub alias: Option<String>,
     pub statistics: Option<Arc<TableStatistics>>,
+    /// Of one lookup, in the units of `optimize::cost`.
+    pub cost: f64,
+    /// Below a small LIMIT: so many rows are looked up at first, and then as many as there were before.
+    pub first_rows: Option<usize>,
 }
 
 #[derive(Clone, Debug)]
@@ -476,6 +497,12 @@ impl Plan {
 
     /// The number of output columns.
     pub fn width(&self) -> usize {
-        self.types().len()
+        // Rules ask at every level of a tree of joins.
+        match self {
+            Plan::Scan(scan) => scan.columns.len() + usize::from(scan.with_key),
+            Plan::Join(join) if matches!(join.kind, JoinKind::Semi | JoinKind::Anti) => join.left.width(),
+            Plan::Join(join) => join.left.width() + join.right.width(),
+            _ => self.types().len(),
+        }
     }
 }

@@ -37,6 +37,8 @@ pub struct Scan {
     pub reverse: bool,
     /// At most so many rows are needed.
     pub limit: Option<Expr>,
+    /// Below lookups for a small LIMIT: the rows of the first page. Those that follow grow.
+    pub first_rows: Option<usize>,
     /// Point access only: rows are locked and read at their newest in one go.
     pub lock: Option<(LockMode, WaitPolicy)>,
     pub alias: Option<String>,
@@ -64,7 +66,7 @@ pub enum Access {
     Points(Vec<Vec<Expr>>),
     /// As `Points` for an index of one column: the elements of an array.
     PointArray(Expr),
-    /// Several spans of the index name the rows that may match. All conditions stay in the filter.
+    /// Several spans, of the index or of others, name the rows that may match. All conditions stay in the filter.
     Search(Probe),
 }
 
@@ -75,6 +77,22 @@ pub enum Probe {
     List { array: Expr },
     /// An inverted index, for `column operator operand`; `part` is the column's position in the index.
     Terms { part: usize, operator: &'static str, operand: Expr },
+    /// The rows that any of the paths leads to. The scan's own index is the primary one.
+    Union(Vec<Path>),
+    /// Those that all of them lead to.
+    Intersection(Vec<Path>),
+}
+
+impl Probe {
+    /// A search that finds more rows is given up for the whole table.
+    pub const ROWS_MAX: usize = 32 << 10;
+}
+
+/// One of several ways to the rows of a scan.
+#[derive(Clone, Debug)]
+pub struct Path {
+    pub index: usize,
+    pub access: Access,
 }
 
 #[derive(Clone, Debug)]
@@ -99,6 +117,7 @@ impl Scan {
             mark: None,
             reverse: false,
             limit: None,
+            first_rows: None,
             lock: None,
             alias,
             computed: Arc::from([]),
@@ -118,9 +137,20 @@ impl Scan {
 
     /// Whether the index alone has all that is asked for.
     pub fn is_covered(&self) -> bool {
-        let layout = &self.layouts[self.index];
+        self.is_covered_by(self.index)
+    }
+
+    /// The same for any index of the table.
+    pub fn is_covered_by(&self, index: usize) -> bool {
+        let layout = &self.layouts[index];
         let filtered = self.filter.as_ref().map(Expr::columns).unwrap_or_default();
         self.columns.iter().copied().chain(filtered).all(|slot| layout.provides(slot))
+    }
+
+    /// Whether an index has one entry for each row, in the order of plain columns.
+    pub fn lists_all_rows(&self, index: usize) -> bool {
+        let layout = &self.layouts[index];
+        self.table().indexes[index].is_whole() && !layout.is_computed() && layout.inverted_parts().is_empty()
     }
 
     /// Whether its rows come in the ascending order of these output columns, NULLs last.

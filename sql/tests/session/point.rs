@@ -21,7 +21,6 @@ const SETUP: &str = "
     CREATE UNIQUE INDEX ON t (c) WHERE d > 1;
     CREATE UNIQUE INDEX ON t ((id * 2));
     CREATE TABLE other.t (LIKE t INCLUDING ALL);
-    CREATE POLICY small ON t USING (d < 2);
     INSERT INTO t SELECT n, n % 3, (n / 3)::text, n, nullif(n % 4, 3) FROM generate_series(0, 7) n;
     INSERT INTO other.t SELECT id, a, b, c, 7 FROM t;
     GRANT SELECT ON t TO reader";
@@ -49,8 +48,8 @@ const CHANGES: [&str; 14] = [
     "ALTER TABLE t ADD COLUMN e int DEFAULT #",
     "ALTER TABLE t DROP COLUMN e",
     "ALTER TABLE t ALTER COLUMN d TYPE int USING d + 1",
-    "ALTER TABLE t ENABLE ROW LEVEL SECURITY",
-    "ALTER TABLE t DISABLE ROW LEVEL SECURITY",
+    "CREATE INDEX ON t (d)",
+    "TRUNCATE other.t",
     "REVOKE SELECT ON t FROM reader",
     "GRANT SELECT ON t TO reader",
     "ALTER TABLE t SPLIT AT VALUES (#)",

@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::Result;
 
 use super::{
-    Common, System, locus, pgbench,
+    Common, System, pgbench,
     postgres::{self, Against},
     rounds::{Comparison, Traffic},
 };

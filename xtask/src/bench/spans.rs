@@ -8,7 +8,7 @@ use clap::value_parser;
 use serde::Serialize;
 
 use super::{
-    Common, System, locus, median, pgbench,
+    Common, System, median, pgbench,
     postgres::psql,
     quiet,
     rounds::Traffic,

@@ -6,7 +6,7 @@ use std::{path::Path, process::Command};
 use anyhow::Result;
 
 use super::{
-    Common, System, galera, locus,
+    Common, System, galera,
     pgbench::{field, output},
     quiet,
     rounds::{Comparison, Counts, Measurement, Meter, Traffic},

@@ -11,7 +11,7 @@ use clap::value_parser;
 use serde::Serialize;
 
 use super::{
-    Common, System, locus, median, pgbench,
+    Common, System, median, pgbench,
     postgres::{self, Against, psql},
     quiet,
     rounds::{Comparison, Traffic},

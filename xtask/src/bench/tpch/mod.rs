@@ -10,7 +10,7 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::{
-    Common, System, locus, median, pgbench,
+    Common, System, median, pgbench,
     postgres::{self, psql},
     quiet, rows, sections,
 };
