@@ -527,7 +527,8 @@ impl SchemaChange<'_> {
 
     /// Returns the rows of a bound statement, and how many it has changed.
     async fn run_plan(&mut self, statement: crate::plan::Statement) -> Result<(Vec<Row>, u64)> {
-        let mut cursor = exec::start(Arc::new(optimize::optimize(statement)?));
+        let methods = optimize::Methods::of(&self.environment.eval.session);
+        let mut cursor = exec::start(Arc::new(optimize::optimize_with(statement, methods)?));
         self.environment.sequences.catalog = self.catalog.clone();
         self.environment.sequences.own = self.state.own_sequences.clone();
         let mut rows = Vec::new();

@@ -60,11 +60,18 @@ pub(super) fn alone(scan: &Scan, single: &Candidate) -> Option<Candidate> {
 
 /// Each alternative needs an index. The other conditions may give it the first columns of one.
 fn union(scan: &Scan, alternatives: &[Expr], conditions: &[Expr]) -> Option<Candidate> {
-    let others = conditions.iter().filter(|condition| !matches!(condition, Expr::Or(_)));
+    let others = conditions.iter().filter(|condition| match condition {
+        Expr::Or(_) => false,
+        // Each alternative would get a copy.
+        Expr::InList { list, .. } => list.len() <= ALTERNATIVES_MAX,
+        _ => true,
+    });
     let best = |alternative: &Expr| {
         let conditions: Vec<Expr> = parts(alternative).iter().cloned().chain(others.clone().cloned()).collect();
-        let paths = access::candidates(scan, &conditions).iter().map(path).collect::<Vec<Path>>();
-        let costs = paths.into_iter().map(|path| (cost::keys(scan, &path) + cost::rows_behind(scan, &path), path));
+        // A function of a user would be called before the condition that guards it.
+        let candidates = access::candidates(scan, &conditions);
+        let paths = candidates.iter().filter(|candidate| !candidate.access.calls_routine()).map(path);
+        let costs = paths.map(|path| (cost::keys(scan, &path) + cost::rows_behind(scan, &path), path));
         costs.min_by(|a, b| a.0.total_cmp(&b.0)).map(|(_, path)| path)
     };
     Some(of(scan, Probe::Union(alternatives.iter().map(best).collect::<Option<_>>()?)))

@@ -5,7 +5,7 @@ use super::{
     Methods,
     access::{self, Reading, column},
     bottom_up, cost, estimate, limits,
-    lookup_join::{self, Estimated, Lookups, estimated},
+    lookup_join::{self, Estimated, Found, Lookups, estimated},
 };
 use crate::{
     error::Result,
@@ -110,7 +110,7 @@ impl Pipelines {
             let join = Join::new(join.kind, left, right, join.on.clone()).with_keys(join.keys.clone());
             let table = Lookups::of(inner)?;
             let found = if is_turned { table.into_left_of(&join) } else { table.into_right_of(&join) };
-            let found = found?.beginning_with(self.first_rows);
+            let found = found.filter(Found::has_few_partners)?.beginning_with(self.first_rows);
             Some(if is_turned {
                 lookup_join::turned(join, estimate, found)
             } else {

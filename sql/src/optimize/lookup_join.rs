@@ -61,7 +61,8 @@ fn joined(join: Join, [left, right]: [Option<Lookups>; 2], mut sides: Vec<Estima
         let Plan::Scan(scanned) = scanned else { return None };
         // Much of what an index is expected to lead to is a guess. No guess makes it worse than the whole table.
         let saving = cost::scan(scanned).min(cost::whole(scanned)) - outer.rows.max(1.0) * found.choice.cost;
-        let is_pinned = !methods.hash_join && !methods.merge_join || !methods.seq_scan && scanned.access.is_whole();
+        let is_pinned = !methods.hash_join && !methods.merge_join
+            || !methods.seq_scan && scanned.access.is_whole() && found.has_few_partners();
         (is_pinned || saving >= 0.0 && !scanned.is_point()).then_some((found, saving))
     };
     let straight = right.and_then(|table| weighed(table.into_right_of(&join)?, &sides[0], &join.right));
@@ -110,6 +111,20 @@ impl Found {
     /// See [`LookupJoin::first_rows`].
     pub fn beginning_with(self, rows: usize) -> Found {
         Found { first_rows: Some(rows), ..self }
+    }
+
+    /// Returns true if no key is known to have very many rows. Those of several keys are held in memory at once, and cannot spill.
+    pub fn has_few_partners(&self) -> bool {
+        const PARTNERS_MAX: f64 = 1000.0;
+        let scan = &self.table.scan;
+        let slots = scan.layouts[self.choice.index].columns()[..self.choice.parts.len()].iter().map(|part| part.slot);
+        let most = |slot: usize| {
+            let statistics = scan.statistics.as_ref()?;
+            let (_, share) = statistics.columns.get(&scan.table().columns.get(slot)?.id)?.common.first()?;
+            Some(statistics.rows * share)
+        };
+        estimate::rows_per_key(scan, slots.clone()) <= PARTNERS_MAX
+            && slots.map(most).any(|rows| rows.is_none_or(|rows| rows <= PARTNERS_MAX))
     }
 
     /// The keys of the join that the index covers.

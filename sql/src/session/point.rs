@@ -7,7 +7,7 @@
 
 use std::{pin::pin, sync::Arc};
 
-use txn::{Glance, Stamp};
+use txn::{Glance, PointReader, Stamp};
 
 use super::{
     Ending, Portal, Session, Step,
@@ -57,7 +57,7 @@ async fn find(
     eval: &EvalContext,
 ) -> Result<Option<Vec<Row>>> {
     let Ok(Some(mut key)) = point.key(eval) else { return Ok(None) };
-    let reader = session.database.client.point_reader().await?;
+    let reader = PointReader::begin(&session.database.client).await?;
     if !is_true_at(planned, reader.stamp(), session) {
         return Ok(None);
     }

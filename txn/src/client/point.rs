@@ -28,19 +28,17 @@ pub enum Glance {
     Unclear,
 }
 
-impl TxnClient {
-    /// Begins a [`PointReader`] at a fresh timestamp.
-    pub async fn point_reader(&self) -> Result<PointReader> {
-        let (deadline, before) = (self.deadline(), self.newest_known());
-        let mut stamp = self.fresh_stamp(deadline).await?;
-        if self.options.faults.stale_point_reads {
+impl PointReader {
+    /// Fetches its timestamp.
+    pub async fn begin(client: &TxnClient) -> Result<PointReader> {
+        let (deadline, before) = (client.deadline(), client.newest_known());
+        let mut stamp = client.fresh_stamp(deadline).await?;
+        if client.options.faults.stale_point_reads {
             stamp.timestamp = before;
         }
-        Ok(PointReader { txn: TxnId(self.runtime.random_u128()), stamp, deadline })
+        Ok(PointReader { txn: TxnId(client.runtime.random_u128()), stamp, deadline })
     }
-}
 
-impl PointReader {
     /// See [`Txn::stamp`](super::Txn::stamp).
     pub fn stamp(&self) -> Stamp {
         self.stamp
