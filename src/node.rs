@@ -128,7 +128,7 @@ pub async fn run(mut arguments: NodeArgs, file: &File, mut stop: StopSignal) -> 
     options.transport = secrets::transport(secrets.as_deref(), insecure, Holder::Node(id))?;
     let sql = match arguments.sql_addr.or(file.node_sql_addr) {
         Some(address) => {
-            let mut settings = arguments.gateway.over(&file.gateway_settings());
+            let settings = arguments.gateway.over(&file.gateway_settings());
             Some(Sql::prepare(address, settings, joining).await?)
         }
         None => None,

@@ -55,7 +55,7 @@ fn acknowledging_before_quorum_is_found() {
 
 #[test]
 fn a_short_path_with_an_old_timestamp_is_found() {
-    Bug::new(Planted::StalePointReads, "register", &[]).must_be_found();
+    Bug::new(Planted::StalePointReads, "register", &[Fault::SlowDisk]).must_be_found();
 }
 
 #[test]

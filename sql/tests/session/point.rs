@@ -119,8 +119,11 @@ fn a_read_waits_for_a_locked_table_and_can_run_out_of_time() {
         run(&mut other, SETUP).await.expect("setup");
         for (setting, state) in [("statement_timeout = 10", "57014"), ("lock_timeout = 500", "55P03")] {
             run(&mut reader, &format!("RESET ALL; SET {setting}")).await.expect("set");
-            let (prepared, before) = (prepare(&mut reader, "SELECT d FROM t WHERE id = 1").await, point_reads(&here));
+            let prepared = prepare(&mut reader, "SELECT d FROM t WHERE id = 1").await;
             let one = Ok((vec![vec![Value::Int4(1)]], "SELECT 1".to_owned()));
+            // The first read may have to clear up after the writer.
+            assert_eq!(execute(&mut reader, &prepared, Vec::new()).await, one);
+            let before = point_reads(&here);
             assert_eq!(execute(&mut reader, &prepared, Vec::new()).await, one);
             assert_eq!(point_reads(&here), before + 1);
             run(&mut other, "BEGIN; LOCK TABLE t").await.expect("lock");

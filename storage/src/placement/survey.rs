@@ -21,8 +21,8 @@ use crate::{locality::Locality, map::ClusterMap, policy::Policies, range::Descri
 pub const SAMPLE_EVERY: Duration = Duration::from_secs(5);
 /// A range without a sample for so long sleeps; and a survey of this age has heard from all leaders.
 const SILENCE: Duration = Duration::from_secs(20);
-/// A survey of this age has a sample from each leader that has been at work for a while.
-const FIRST_SAMPLES: Duration = Duration::from_secs(7);
+/// A survey of this age has a sample of each range that is at work: a new leader sends its first after one whole period.
+const FIRST_SAMPLES: Duration = Duration::from_secs(12);
 /// Ranges of one round.
 const WINDOW: usize = 8192;
 /// A round may end its searches before its ranges. Each sweep begins them so much further on, a prime.

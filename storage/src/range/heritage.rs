@@ -1,6 +1,8 @@
 //! What a leader leaves to its successor: the volatile state of its evaluator, when the change is in order. Advisory: whoever
 //! inherits nothing begins with nothing.
 
+use std::ops::Range;
+
 use base::{NodeId, RangeId};
 use bytes::Bytes;
 
@@ -36,11 +38,11 @@ impl Heritage {
         }
     }
 
-    /// Leadership of `term` begins: the evaluator takes over what was left for it, unless there was time for somebody else to
-    /// lead in between.
-    pub(super) fn accept(&mut self, term: u64, evaluator: &mut dyn Evaluate, cx: &mut Context<'_>) {
+    /// Lets the evaluator of a new leader take over what was left in one of `terms`, those since which nobody has served. An election
+    /// may take several terms.
+    pub(super) fn accept(&mut self, terms: Range<u64>, evaluator: &mut dyn Evaluate, cx: &mut Context<'_>) {
         if let Some((from, state)) = self.0.take()
-            && from + 1 == term
+            && terms.contains(&from)
         {
             evaluator.adopt(&state);
             cx.out.count("handovers_adopted");

@@ -15,6 +15,8 @@ use crate::{
 /// What a replica has only while it leads.
 pub struct Leading {
     pub term: u64,
+    /// Nobody has served in a term between this one and `term`: a leader commits an entry before it serves.
+    pub(super) previous_term: u64,
     pub since: Monotonic,
     pub phase: Phase,
     pub lease: Lease,
@@ -82,9 +84,10 @@ pub(super) enum Stage {
 }
 
 impl Leading {
-    pub fn new(term: u64, now: Monotonic) -> Leading {
+    pub fn new(term: u64, previous_term: u64, now: Monotonic) -> Leading {
         Leading {
             term,
+            previous_term,
             since: now,
             phase: Phase::Electing,
             lease: Lease::default(),

@@ -23,7 +23,7 @@ use crate::{
     range::{
         apply::{Body, Proposal},
         closed::FollowerRead,
-        leading::{Pending, Phase, Stage, Work},
+        leading::{Leading, Pending, Phase, Stage, Work},
         merge, panics,
         replica::Replica,
     },
@@ -71,14 +71,11 @@ impl Replica {
 
     /// Timestamps up to `low_water` may have been read through earlier leaders, none above it.
     pub fn set_low_water(&mut self, term: u64, low_water: Timestamp, cx: &mut Context<'_>) -> Result<()> {
-        match &mut self.leading {
-            Some(leading) if leading.term == term && leading.phase == Phase::AwaitingLowWater => {
-                leading.phase = Phase::Serving;
-            }
-            _ => return Ok(()),
-        }
+        let awaits_it = |leading: &&mut Leading| leading.term == term && leading.phase == Phase::AwaitingLowWater;
+        let Some(leading) = self.leading.as_mut().filter(awaits_it) else { return Ok(()) };
+        leading.phase = Phase::Serving;
         self.evaluator.lead(low_water, cx.now);
-        self.heritage.accept(term, &mut *self.evaluator, cx);
+        self.heritage.accept(leading.previous_term..term, &mut *self.evaluator, cx);
         cx.out.upcalls.push_back(Upcall::Serving(self.id));
         self.resume(cx)
     }

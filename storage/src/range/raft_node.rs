@@ -132,6 +132,13 @@ impl RaftNode {
         (self.raw.raft.raft_log.last_term(), self.last_index())
     }
 
+    /// The term of the last entry that an earlier leader has made; the present term if the log does not tell any more.
+    pub(super) fn previous_term(&self) -> u64 {
+        let log = &self.raw.raft.raft_log;
+        let mut terms = (log.first_index() - 1..=log.last_index()).rev().map_while(|index| log.term(index).ok());
+        terms.find(|term| *term < self.term()).unwrap_or(self.term())
+    }
+
     /// Lets a follower vote: `raft` refuses for a whole election timeout as long as it knows a leader.
     pub(super) fn forget_leader(&mut self) {
         self.raw.raft.leader_id = raft::INVALID_ID;

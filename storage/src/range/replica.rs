@@ -236,7 +236,7 @@ impl Replica {
             cx.out.upcalls.push_back(Upcall::Unled(self.id));
         }
         if let Some(term) = term {
-            self.leading = Some(Leading::new(term, cx.now));
+            self.leading = Some(Leading::new(term, self.raft.previous_term(), cx.now));
             cx.out.count("leaderships");
         }
         Ok(())

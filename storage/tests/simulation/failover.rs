@@ -245,7 +245,7 @@ impl Scene {
         gateway.wire.spawn(Box::pin(async move { router.split(b"m", NEVER).await.unwrap() }));
         let mut scene = Scene { world, gateway, last_begun: Arc::default() };
         scene.run(200);
-        scene.world.run(Duration::from_secs(5));
+        scene.world.run(Duration::from_secs(15));
         scene.run(1);
         scene
     }
