@@ -11,7 +11,7 @@ use storage::{
     router::{NodeClient, Router, RouterOptions},
     shell::{TcpClient, TokioRuntime},
 };
-use tokio::{net::TcpListener, runtime::Handle};
+use tokio::{net::TcpSocket, runtime::Handle};
 use txn::TxnClient;
 
 use crate::{
@@ -32,6 +32,9 @@ const RELEASE_PATIENCE: Duration = Duration::from_secs(2);
 
 /// The pause between two saves of the history of statements: so much of it is lost when a gateway is killed.
 const SAVE_HISTORY_EVERY: Duration = Duration::from_secs(10);
+
+/// Connections that the kernel holds until they are accepted.
+const BACKLOG: u32 = 1024;
 
 #[derive(Args)]
 pub struct GatewayArgs {
@@ -77,13 +80,13 @@ pub async fn run(arguments: GatewayArgs, file: &File, stop: StopSignal) -> Resul
     let locality = arguments.locality.or_else(|| file.node.locality.clone()).unwrap_or_default();
     let client =
         Arc::new(TcpClient::located(locality, file.versions, &cluster, &nodes, &transport, &Handle::current()));
-    let prepared = Prepared::listen(sql_addr, settings).await?;
+    let prepared = Prepared::bind(sql_addr, settings)?;
     let exporter = arguments.metrics.serve(file).await?;
     let process = ("gateway", prepared.address.to_string());
     let traces = arguments.collector.export(Some(&arguments.sampling), file, process, &exporter.sources)?;
     let routing = RouterOptions::new(nodes);
     let serving = serve(prepared, client.clone(), routing, &exporter.sources, traces.tracer.clone(), stop);
-    client.unless_outdated(serving).await?;
+    client.unless_outdated(serving).await??;
     traces.finish().await;
     Ok(())
 }
@@ -93,9 +96,10 @@ pub fn sql_addr(flag: Option<SocketAddr>, file: &File) -> SocketAddr {
     flag.or(file.sql_addr).unwrap_or_else(|| DEFAULT_SQL_ADDR.parse().expect("a valid address"))
 }
 
-/// A gateway that listens, and whose settings have been found good. Clients that come early wait.
+/// A gateway that has its port, and whose settings have been found good. It does not listen before it can serve: that may take for ever,
+/// and a refused connection is what sends every driver on to its next host.
 pub struct Prepared {
-    listener: TcpListener,
+    socket: TcpSocket,
     pub address: SocketAddr,
     settings: GatewaySettings,
     options: sql::session::Options,
@@ -104,25 +108,33 @@ pub struct Prepared {
 
 impl Prepared {
     /// First of all, so that a port in use or a wrong setting is told at once.
-    pub async fn listen(address: SocketAddr, settings: GatewaySettings) -> Result<Prepared> {
-        let listener = TcpListener::bind(address).await.with_context(|| format!("cannot listen on {address}"))?;
-        let address = listener.local_addr()?;
+    pub fn bind(address: SocketAddr, settings: GatewaySettings) -> Result<Prepared> {
+        let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+        socket.set_reuseaddr(true)?;
+        socket.bind(address).with_context(|| cannot_listen(address))?;
+        // Until one of them listens, sockets with that option may share a port.
+        socket.set_reuseaddr(false)?;
+        let address = socket.local_addr()?;
         let mut options = sql::session::Options { gateway: address.to_string(), ..settings.database()? };
         let mut front = settings.gateway();
         prepare_security(&settings, address, &mut options.security, &mut front)?;
-        Ok(Prepared { listener, address, settings, options, front })
+        Ok(Prepared { socket, address, settings, options, front })
     }
+}
+
+fn cannot_listen(address: SocketAddr) -> String {
+    format!("cannot listen on {address}")
 }
 
 /// Runs a gateway over the nodes until it is told to stop.
 pub async fn serve(
-    Prepared { listener, address, settings, options, front }: Prepared,
+    Prepared { socket, address, settings, options, front }: Prepared,
     client: Arc<dyn NodeClient>,
     routing: RouterOptions,
     metrics: &Sources,
     tracer: Option<Arc<Tracer>>,
     mut stop: StopSignal,
-) {
+) -> Result<()> {
     let runtime: Arc<dyn Runtime> = Arc::new(TokioRuntime::new(Handle::current()));
     let router = Router::new(client, runtime.clone(), routing);
     let transactions = TxnClient::new(Arc::new(router), runtime.clone(), settings.transactions());
@@ -131,8 +143,10 @@ pub async fn serve(
     metrics.add(move || counted.metrics());
     tokio::select! {
         () = bootstrap(&database) => {}
-        () = stop.raised() => return,
+        () = stop.raised() => return Ok(()),
     }
+    socket.set_reuseaddr(true)?;
+    let listener = socket.listen(BACKLOG).with_context(|| cannot_listen(address))?;
     database.start_background();
     tracing::info!(%address, "gateway serves");
     if let Some(directory) = settings.secrets.as_ref().filter(|_| !settings.is_insecure()) {
@@ -154,6 +168,7 @@ pub async fn serve(
         runtime.sleep(Duration::from_millis(5)).await;
     }
     tracing::info!("gateway stopped");
+    Ok(())
 }
 
 /// Runs until the process ends.

@@ -75,6 +75,20 @@ impl Sources {
         self.node.get_or_init(|| node);
     }
 
+    pub fn add_column_cache(&self, cache: Arc<txn::ColumnCache>) {
+        self.add(move || {
+            let stats = cache.stats();
+            let metric =
+                |(name, is_counter, value)| Metric { name: format!("locus_column_cache_{name}"), is_counter, value };
+            let all = [
+                ("bytes", false, stats.bytes),
+                ("rows_scanned", true, stats.rows_scanned),
+                ("segments_made", true, stats.segments_made),
+            ];
+            all.map(metric).into()
+        });
+    }
+
     pub fn add(&self, source: impl Fn() -> Vec<Metric> + Send + 'static) {
         self.others.lock().push(Box::new(source));
     }

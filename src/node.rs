@@ -137,7 +137,9 @@ pub async fn run(mut arguments: NodeArgs, file: &File, mut stop: StopSignal) -> 
     let sampling = sql.is_some().then_some(&arguments.sampling);
     let traces = arguments.collector.export(sampling, file, ("node", id.0.to_string()), &exporter.sources)?;
     options.tracer = traces.tracer.clone();
-    let factory = prepare(&mut options, &data, cluster, &settings, settings.leaders());
+    let leaders = settings.leaders();
+    exporter.sources.add_column_cache(leaders.columns.clone());
+    let factory = prepare(&mut options, &data, cluster, &settings, leaders);
     let node = tokio::select! {
         started = Node::start_repairing(options.clone(), factory) => started.with_context(|| cannot_start(id, &data))?,
         () = stop.raised() => return Ok(()),
@@ -148,12 +150,15 @@ pub async fn run(mut arguments: NodeArgs, file: &File, mut stop: StopSignal) -> 
     let until_ended = async {
         let ended = await_end(&node, stop).await;
         end_sessions.send_replace(true);
-        ended
+        anyhow::Ok(ended)
     };
     // Sessions end before the node does: they release their locks through it.
     let ended = match sql {
-        Some(sql) => tokio::join!(until_ended, sql.serve(&node, &options, &exporter.sources, sessions_end)).0,
-        None => until_ended.await,
+        Some(sql) => {
+            let serving = sql.serve(&node, &options, &exporter.sources, sessions_end);
+            tokio::try_join!(until_ended, serving).and_then(|(ended, ())| ended)
+        }
+        None => until_ended.await?,
     };
     if ended.is_ok() && !node.hand_over(HAND_OVER_PATIENCE).await {
         tracing::warn!("not all leaderships were handed over: those ranges will have an election");
@@ -189,14 +194,14 @@ impl Sql {
                 .context("--sql-addr needs the certificates of a gateway as well: let one join in this directory")?;
         }
         let transport = secrets::transport(secrets, insecure, Holder::Gateway)?;
-        Ok(Sql { gateway: gateway::Prepared::listen(address, settings).await?, transport })
+        Ok(Sql { gateway: gateway::Prepared::bind(address, settings)?, transport })
     }
 
-    async fn serve(self, node: &Node, options: &NodeOptions, metrics: &Sources, stop: StopSignal) {
+    async fn serve(self, node: &Node, options: &NodeOptions, metrics: &Sources, stop: StopSignal) -> Result<()> {
         let address = secrets::reachable(node.local_addr()).to_string();
         let client = Arc::new(PeerClient::new(node, options, address.clone(), &self.transport));
         let routing = RouterOptions::within(node.id(), address);
-        gateway::serve(self.gateway, client, routing, metrics, options.tracer.clone(), stop).await;
+        gateway::serve(self.gateway, client, routing, metrics, options.tracer.clone(), stop).await
     }
 }
 

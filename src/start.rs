@@ -63,10 +63,11 @@ pub async fn run(arguments: StartArgs, file: &File, stop: StopSignal) -> Result<
     // No session outlives this process, so none comes back for its locks.
     let leaders = txn::server::Options { grace: std::time::Duration::ZERO, ..node_settings.leaders() };
     let exporter = arguments.metrics.serve(file).await?;
+    exporter.sources.add_column_cache(leaders.columns.clone());
     let node = node::start(options, data, cluster, &node_settings, leaders)?;
     exporter.sources.add_node(node.client());
     let routing = RouterOptions::within(id, node.local_addr().to_string());
-    let prepared = gateway::Prepared::listen(gateway::sql_addr(arguments.sql_addr, file), settings.clone()).await?;
+    let prepared = gateway::Prepared::bind(gateway::sql_addr(arguments.sql_addr, file), settings.clone())?;
     let page = web::listener(arguments.web_addr.or(file.web_addr)).await?;
     let mut page_settings = arguments.web.over(&file.web);
     if !settings.is_insecure() {
@@ -79,12 +80,12 @@ pub async fn run(arguments: StartArgs, file: &File, stop: StopSignal) -> Result<
     let server = web::Server::new(gateway.to_string(), &page_settings, metrics, traces.tracer.clone())?;
     let page = serve_page(server.announce(&page)?, page, stop.clone());
     let (client, tracer) = (Arc::new(node.sql_client()), traces.tracer.clone());
-    gateway::serve(prepared, client, routing, metrics, tracer, stop).await;
+    let served = gateway::serve(prepared, client, routing, metrics, tracer, stop).await;
     // It was told to stop as well.
     page.abort();
     let ended = node::shut_down(node).await;
     traces.finish().await;
-    ended
+    served.and(ended)
 }
 
 #[allow(clippy::disallowed_methods)]

@@ -59,6 +59,11 @@ fn a_short_path_with_an_old_timestamp_is_found() {
 }
 
 #[test]
+fn a_column_cache_that_misses_writes_is_found() {
+    Bug::new(Planted::StaleColumns, "predicate", &[Fault::SlowDisk]).must_be_found();
+}
+
+#[test]
 fn committing_below_what_readers_were_told_is_found() {
     Bug::new(Planted::DecideBelowReads, "kv-append", &[Fault::TransferLeader]).must_be_found();
 }

@@ -29,6 +29,7 @@ use crate::{
 };
 
 pub mod classes;
+pub(crate) mod columns;
 pub mod inverted;
 pub mod key;
 mod value;
@@ -411,8 +412,7 @@ impl IndexLayout {
         let mut fields = value::Fields::new(value);
         // Both are in the order of column ids.
         for column in self.stored.iter().filter(|column| wanted(column.slot)) {
-            let fields = fields.as_mut().ok_or_else(|| corrupt("a row of an unknown version"))?;
-            visit(column, fields.find(column.id).map_err(|_| corrupt("a malformed row"))?)?;
+            visit(column, find_field(&mut fields, column.id)?)?;
         }
         Ok(())
     }
@@ -473,6 +473,13 @@ impl IndexLayout {
         };
         Ok(Span { start, end })
     }
+}
+
+/// Passes on to the field of a column, in a value that [`value::Fields::new`] may have refused.
+#[inline]
+fn find_field<'v>(fields: &mut Option<value::Fields<'v>>, id: u16) -> Result<Option<value::Field<'v>>> {
+    let fields = fields.as_mut().ok_or_else(|| corrupt("a row of an unknown version"))?;
+    fields.find(id).map_err(|_| corrupt("a malformed row"))
 }
 
 #[cold]

@@ -4,6 +4,8 @@
 //! An error of an expression (division by zero) is not the scan's failure: it comes back in place of the partial results,
 //! with its SQLSTATE. So whoever runs a scan with a program looks at every `pushed` answer with [`decode_pushed`].
 
+mod columnar;
+mod groups;
 mod key_filter;
 
 use std::{collections::BTreeSet, sync::Arc};
@@ -11,11 +13,12 @@ use std::{collections::BTreeSet, sync::Arc};
 use bytes::Bytes;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
-use txn::{RowSink, Verdict};
+use txn::{ColumnSink, RowSink, Verdict};
 
+use self::groups::Groups;
 pub use self::key_filter::{KeyFilter, KeyFilterBuilder};
 use crate::{
-    encode::IndexLayout,
+    encode::{IndexLayout, columns::Source},
     error::{Result, SqlError, SqlState},
     expr::{
         EvalContext, Expr,
@@ -174,20 +177,22 @@ struct Sink {
     row: Row,
     projected: Vec<u8>,
     key_filters: Vec<(usize, KeyFilter)>,
-    /// Slots that the key filters look at, that the filter does, and that only the output does.
+    /// Slots that the key filters look at, that the filter does, and that the output does.
     key_slots: Vec<bool>,
     filter_slots: Vec<bool>,
     output_slots: Vec<bool>,
-    groups: foldhash::HashMap<Row, Vec<State>>,
-    /// The key of the row's group.
-    group: Row,
+    /// Those of the output that the filter has not read.
+    late_slots: Vec<bool>,
+    /// The columns of all these slots.
+    sources: Vec<(usize, Source)>,
+    groups: Groups,
     failure: Option<SqlError>,
 }
 
 impl Sink {
     fn new(program: Program, key_filters: Vec<(usize, KeyFilter)>) -> Sink {
         let width = program.layout.width();
-        let key_slots = (0..width).map(|slot| key_filters.iter().any(|(of, _)| *of == slot)).collect();
+        let key_slots: Vec<bool> = (0..width).map(|slot| key_filters.iter().any(|(of, _)| *of == slot)).collect();
         let mut filter_slots = vec![false; width];
         mark(&mut filter_slots, program.filter.iter());
         let mut output_slots = vec![false; width];
@@ -203,12 +208,17 @@ impl Sink {
                 for call in aggregates {
                     mark(&mut output_slots, call.args.iter().chain(&call.filter));
                 }
-                // What the filter has read is in the row already.
-                for (output, filter) in output_slots.iter_mut().zip(&filter_slots) {
-                    *output = *output && !filter;
-                }
             }
         }
+        let late_slots = output_slots.iter().zip(&filter_slots).map(|(output, filter)| *output && !filter).collect();
+        let mut read_slots: Vec<usize> = match program.output {
+            // The key goes out as it is.
+            Output::Columns(_) => program.layout.stored_slots(&output_slots),
+            _ => (0..width).filter(|slot| output_slots[*slot]).collect(),
+        };
+        read_slots.extend((0..width).filter(|slot| key_slots[*slot] || filter_slots[*slot]));
+        let read_slots = BTreeSet::from_iter(read_slots).into_iter();
+        let sources = read_slots.filter_map(|slot| Some((slot, program.layout.source(slot)?))).collect();
         let session = SessionView {
             time_zone: program.time_zone.clone(),
             settings: program.settings.iter().cloned().collect(),
@@ -229,9 +239,26 @@ impl Sink {
             key_slots,
             filter_slots,
             output_slots,
-            groups: foldhash::HashMap::default(),
-            group: Row::new(),
+            late_slots,
+            sources,
+            groups: Groups::default(),
             failure: None,
+        }
+    }
+
+    /// Does some work, unless an expression has failed before or fails in it.
+    fn attempt<T>(&mut self, work: impl FnOnce(&mut Sink) -> Result<T>) -> std::result::Result<Option<T>, String> {
+        if self.failure.is_some() {
+            return Ok(None);
+        }
+        match work(self) {
+            Ok(done) => Ok(Some(done)),
+            // Corrupt data is the node's problem, everything else the statement's.
+            Err(error) if error.state() == SqlState::INTERNAL_ERROR => Err(error.to_string()),
+            Err(error) => {
+                self.failure = Some(error);
+                Ok(None)
+            }
         }
     }
 
@@ -257,23 +284,10 @@ impl Sink {
                 layout.project_value(value, &self.output_slots, &mut self.projected).map(Verdict::Replace)
             }
             Output::Aggregate { group_by, aggregates } => {
-                if self.output_slots.contains(&true) {
-                    layout.decode(key, value, &mut self.row, Some(&self.output_slots))?;
+                if self.late_slots.contains(&true) {
+                    layout.decode(key, value, &mut self.row, Some(&self.late_slots))?;
                 }
-                self.group.clear();
-                for expr in group_by {
-                    self.group.push(expr.eval(&self.row, &self.context)?);
-                }
-                let states = match self.groups.get_mut(&self.group) {
-                    Some(states) => states,
-                    None => {
-                        let fresh = aggregates.iter().map(AggregateCall::start).collect::<Result<_>>()?;
-                        self.groups.entry(self.group.clone()).or_insert(fresh)
-                    }
-                };
-                for (call, state) in aggregates.iter().zip(states) {
-                    call.update(state, &self.row, &self.context)?;
-                }
+                self.groups.update(group_by, aggregates, &self.row, &self.context)?;
                 Ok(Verdict::Drop)
             }
         }
@@ -292,18 +306,11 @@ fn mark<'a>(slots: &mut [bool], exprs: impl Iterator<Item = &'a Expr>) {
 
 impl RowSink for Sink {
     fn row(&mut self, key: &[u8], value: &[u8]) -> std::result::Result<Verdict, String> {
-        if self.failure.is_some() {
-            return Ok(Verdict::Drop);
-        }
-        match self.process(key, value) {
-            Ok(verdict) => Ok(verdict),
-            // Corrupt data is the node's problem, everything else the statement's.
-            Err(error) if error.state() == SqlState::INTERNAL_ERROR => Err(error.to_string()),
-            Err(error) => {
-                self.failure = Some(error);
-                Ok(Verdict::Drop)
-            }
-        }
+        Ok(self.attempt(|sink| sink.process(key, value))?.unwrap_or(Verdict::Drop))
+    }
+
+    fn columnar(&mut self) -> Option<&mut dyn ColumnSink> {
+        Some(self)
     }
 
     fn finish(&mut self) -> std::result::Result<Option<Bytes>, String> {
@@ -317,11 +324,7 @@ impl RowSink for Sink {
                     hint: fields.hint.clone(),
                 }
             }
-            (None, Output::Aggregate { .. }) => {
-                let mut groups: Vec<Group> = self.groups.drain().collect();
-                groups.sort_unstable_by(|a, b| a.0.cmp(&b.0));
-                Pushed::Groups(groups)
-            }
+            (None, Output::Aggregate { .. }) => Pushed::Groups(self.groups.take()),
             (None, _) => return Ok(None),
         };
         postcard::to_stdvec(&pushed).map(|bytes| Some(bytes.into())).map_err(|error| error.to_string())

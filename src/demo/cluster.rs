@@ -144,6 +144,9 @@ impl Plan {
                 nodes - 1
             );
         }
+        // SQL keeps its ports when it moves between nodes and gateways.
+        let sql_addrs: Vec<SocketAddr> = self.processes.iter().filter_map(Process::serves_sql).collect();
+        let sql_addr_of = |id: u64| sql_addrs.get(id as usize - 1).copied().unwrap_or(ANY_PORT);
         let (mut kept, surplus): (Vec<Process>, Vec<Process>) =
             self.processes.drain(..).partition(|process| process.role != "gateway" || process.id <= gateways);
         if surplus.iter().any(Process::is_alive) {
@@ -155,7 +158,7 @@ impl Plan {
                     kept.push(Process {
                         role: role.to_owned(),
                         id,
-                        addr: ANY_PORT,
+                        addr: if role == "gateway" { sql_addr_of(id) } else { ANY_PORT },
                         sql_addr: None,
                         data: (role == "node").then(|| directory.join(format!("node-{id}"))),
                         log: directory.join("logs").join(format!("{role}-{id}.log")),
@@ -166,7 +169,7 @@ impl Plan {
             }
         }
         for node in kept.iter_mut().filter(|process| process.role == "node") {
-            node.sql_addr = (gateways == 0).then(|| node.sql_addr.unwrap_or(ANY_PORT));
+            node.sql_addr = (gateways == 0).then(|| sql_addr_of(node.id));
         }
         kept.sort_by_key(|process| (ROLES.iter().position(|role| *role == process.role), process.id));
         self.processes = kept;

@@ -47,7 +47,7 @@ pub use cluster::{
     RangeStatus, ReplicaView, Route, Stamp,
 };
 pub use engine::{
-    ColumnFamily, Cursor, Engine, PutRun, Reader, WriteBatch, WriteOp,
+    ColumnFamily, Cursor, Engine, LastWrite, PutRun, Reader, WriteBatch, WriteOp,
     run::{Duplicate, RunBuilder, SortedRun},
 };
 pub use error::{Error, Result};

@@ -33,7 +33,7 @@ use storage::Duplicate;
 pub use self::{
     bulk::{BulkReply, BulkWrite, EarlyRun, Expected, IntentList},
     history::{Change, HistoryPage, HistoryScan},
-    pushdown::{Pushdown, RowSink, Verdict},
+    pushdown::{ColumnSink, Columns, Pushdown, RowSink, Transposer, Verdict},
     span::{LockSpans, SpanMode, SpanPurpose, SpanReply},
 };
 

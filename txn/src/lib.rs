@@ -29,9 +29,11 @@ pub use client::{
     ScanPage, ScanRequest, Settled, Stream, Txn, TxnClient, TxnStats, View, WaitView,
 };
 pub use command::{
-    Change, Command, Expected, HistoryScan, LockMode, Pushdown, RowSink, SpanMode, Verdict, WaitEdge, WaitPolicy,
+    Change, ColumnSink, Columns, Command, Expected, HistoryScan, LockMode, Pushdown, RowSink, SpanMode, Transposer,
+    Verdict, WaitEdge, WaitPolicy,
 };
 pub use error::{Error, Result, RetryReason};
+pub use mvcc::{column_cache::ColumnCache, segment::SegmentLimits};
 /// And what it needs to show and change who holds the ranges.
 pub use storage::MemberChange;
 /// The bound for the keys of [`Cluster::split`].

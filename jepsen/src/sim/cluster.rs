@@ -232,6 +232,12 @@ fn node(mut options: store::Options, planted: Option<Planted>, close_after: Dura
     let pushdown: Arc<dyn txn::Pushdown> = Arc::new(sql::pushdown::Compiler);
     let faults = Planted::on_leaders(planted);
     let mut server = txn::server::Options { faults, ..txn::server::Options::default() };
+    // On two nodes of three, even scans of a few rows leave the core, and segments are so small that some outlast a write.
+    if rng.clone().below(1 << 28) % 3 != 0 {
+        let cache = txn::ColumnCache::new(1 << 20, txn::SegmentLimits { keys_max: 3, bytes_max: 4 << 10 });
+        server.columns = Arc::new(cache.ignoring_writes(planted == Some(Planted::StaleColumns)));
+        server.trial_versions_max = 2;
+    }
     if planted == Some(Planted::SkipGrace) {
         server.grace = Duration::ZERO;
     }

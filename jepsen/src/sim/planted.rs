@@ -57,6 +57,8 @@ pub enum Planted {
     SkipRefresh,
     /// Storage: followers keep the voters with which they began.
     StaleConfiguration,
+    /// Transactions: the column cache answers from segments whose spans have been written since.
+    StaleColumns,
     /// Storage: followers answer reads of the past from whatever they have applied.
     StaleFollower,
     /// Transactions: the short path of reads takes a timestamp that its gateway has at hand.
@@ -66,7 +68,7 @@ pub enum Planted {
 }
 
 impl Planted {
-    pub const ALL: [Planted; 30] = [
+    pub const ALL: [Planted; 31] = [
         Planted::AckBeforeFsync,
         Planted::AckBeforeQuorum,
         Planted::ApplyTwice,
@@ -94,6 +96,7 @@ impl Planted {
         Planted::SkipGrace,
         Planted::SkipRefresh,
         Planted::StaleConfiguration,
+        Planted::StaleColumns,
         Planted::StaleFollower,
         Planted::StalePointReads,
         Planted::TrustOwnMemory,
@@ -129,6 +132,7 @@ impl Planted {
             Planted::SkipGrace => "skip-grace",
             Planted::SkipRefresh => "skip-refresh",
             Planted::StaleConfiguration => "stale-configuration",
+            Planted::StaleColumns => "stale-columns",
             Planted::StaleFollower => "stale-follower",
             Planted::StalePointReads => "stale-point-reads",
             Planted::TrustOwnMemory => "trust-own-memory",

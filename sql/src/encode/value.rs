@@ -109,6 +109,11 @@ impl Field<'_> {
     }
 }
 
+/// Decodes a [`Field::raw`].
+pub(super) fn decode_field(raw: &[u8], ty: DataType) -> Option<Value> {
+    Fields { input: raw }.next().ok()??.decode(ty)
+}
+
 fn decode(kind: u64, content: &[u8], ty: DataType) -> Option<Value> {
     match kind {
         NULL => Some(Value::Null),

@@ -19,6 +19,7 @@ use super::{
     basic::eval_all,
     memory::Reservation,
     mismatch,
+    narrowing::{Source, slot_of},
     operator::{Batch, Input, Operator},
     scan::Partial,
     seen::Usage,
@@ -123,7 +124,9 @@ impl Aggregate {
             self.groups.add(Vec::new(), aggregates)?;
         }
         self.is_sorted = plan.is_sorted_aggregate();
-        self.partial = Partial::new(input, groups, aggregates, run)?.map(|partial| (partial, Vec::new().into_iter()));
+        let key_filters = (0..groups.len()).find_map(|slot| Some(self.source(plan, slot)?.filters()));
+        let partial = Partial::new(input, (groups, aggregates), key_filters.unwrap_or_default(), run)?;
+        self.partial = partial.map(|partial| (partial, Vec::new().into_iter()));
         if self.partial.is_some() {
             let stage = run.enter(NodeKey::from(&**input));
             run.leave(stage, 0, true);
@@ -371,5 +374,11 @@ impl Operator for Aggregate {
             output.push(row)?;
         }
         Ok(output.finish())
+    }
+
+    /// A filter on a key leaves whole groups out.
+    fn source(&mut self, plan: &Plan, slot: usize) -> Option<Source<'_>> {
+        let (Plan::Aggregate { input, groups, .. }, None) = (plan, &self.partial) else { return None };
+        self.input.source(input, slot_of(groups.get(slot)?)?)
     }
 }

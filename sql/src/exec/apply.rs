@@ -19,6 +19,8 @@ use crate::{
 
 /// Rows after which a shortcut is worth preparing.
 const ROWS_BEFORE_SHORTCUT: u64 = 4;
+/// Below a LIMIT, so many rows are handed on singly. Who has taken more will most likely take all.
+const SINGLE_ROWS_MAX: u64 = 256;
 
 pub(crate) struct Apply {
     input: Box<Input>,
@@ -86,6 +88,11 @@ pub(super) async fn first_row(subplan: &Plan, row: Arc<[Value]>, run: &mut Run<'
 impl Apply {
     pub fn new(input: Box<Input>) -> Apply {
         Apply { input, constant: None, correlated: None, joining: None, rows: 0, shortcut: None }
+    }
+
+    /// As [`Run::ends_batch`]. Below a LIMIT, a subquery is not run for a row that may never be asked for.
+    fn ends_batch(&self, calls: u64, run: &Run<'_>) -> bool {
+        run.ends_batch(calls) || run.state.is_limited && self.correlated == Some(true) && self.rows <= SINGLE_ROWS_MAX
     }
 
     /// Returns the subquery's value for a row.
@@ -161,11 +168,12 @@ impl Apply {
         loop {
             let Some(joining) = &mut self.joining else {
                 // As in `Project`, a function of a user is not called ahead of the rows that are asked for.
-                if !self.input.may_fill(&output) || run.ends_batch(calls) && !output.is_empty() {
+                if !self.input.may_fill(&output) || self.ends_batch(calls, run) && !output.is_empty() {
                     return Ok(output.finish());
                 }
                 let Some(row) = self.input.row(input, run).await? else { return Ok(output.finish()) };
                 let subrows = self.subrows(&row, subplan, kind, run).await?;
+                self.rows += 1;
                 let block = Arc::new(Batch { rows: Vec::new(), memory: run.reservation() });
                 self.joining = Some(Joining { row, found: false, subrows, block, next: 0 });
                 continue;
@@ -213,7 +221,7 @@ impl Operator for Apply {
         }
         let (mut output, calls) = (run.output(), run.state.calls);
         while self.input.may_fill(&output)
-            && (!run.ends_batch(calls) || output.is_empty())
+            && (!self.ends_batch(calls, run) || output.is_empty())
             && let Some(mut row) = self.input.row(input, run).await?
         {
             let value = self.evaluate(&row, subplan, kind, run).await?;

@@ -34,6 +34,11 @@ impl<'a> Source<'a> {
         let distinct = statistics.columns.get(&scan.relation.columns().get(column)?.id)?.distinct;
         Some(Source { column, distinct, filters })
     }
+
+    /// Those of all columns of the scan.
+    pub(super) fn filters(&self) -> KeyFilters {
+        self.filters.clone()
+    }
 }
 
 /// Filters that are being filled, each for a position in the key of a join.

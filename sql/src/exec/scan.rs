@@ -358,8 +358,8 @@ impl Partial {
     /// `None` where that cannot be done.
     pub fn new(
         input: &Plan,
-        groups: &[Expr],
-        aggregates: &[AggregateCall],
+        (groups, aggregates): (&[Expr], &[AggregateCall]),
+        key_filters: KeyFilters,
         run: &mut Run<'_>,
     ) -> Result<Option<Partial>> {
         let Plan::Scan(scan) = input else { return Ok(None) };
@@ -396,7 +396,8 @@ impl Partial {
         if !program.is_pushable() {
             return Ok(None);
         }
-        let request = ScanRequest { span, reverse: false, limit_rows: 0, pushdown: Some(program.encode()?) };
+        let pushdown = Some(program.encode_with(&key_filters)?);
+        let request = ScanRequest { span, reverse: false, limit_rows: 0, pushdown };
         Ok(Some(Partial { request: Some(request), memory }))
     }
 

@@ -28,6 +28,11 @@ const MERGE: f64 = 1.0;
 /// of it conflicts with every writer.
 const WHOLE_MIN: f64 = 500.0 * FETCH;
 
+/// The rows of a larger table are taken to come from the nodes' column caches, for this much each. A cached row costs less still, and one that
+/// is not costs 1: either way the wrong choice is not far wrong.
+const LARGE_ROWS: f64 = 100_000.0;
+const CACHED: f64 = 0.1;
+
 /// Rows that an operator makes before it hands any on.
 const BATCH_ROWS: f64 = 1024.0;
 
@@ -99,6 +104,13 @@ pub(super) fn fetch(scan: &Scan, index: usize) -> f64 {
 /// Returns the cost of reading all rows of the scan's table.
 pub(super) fn whole(scan: &Scan) -> f64 {
     estimate::table_rows(scan).max(WHOLE_MIN)
+}
+
+/// As [`scan`], for the side of a join. No guess about an index makes it worse than the whole table.
+pub(super) fn joined(own: &Scan) -> f64 {
+    let rows = whole(own);
+    let cached = rows.min(LARGE_ROWS) + (rows - LARGE_ROWS).max(0.0) * CACHED;
+    if own.index == 0 && own.access.is_whole() { cached } else { scan(own).min(rows) }
 }
 
 /// Returns the cost of reaching the rows of a scan, without that of shipping them.

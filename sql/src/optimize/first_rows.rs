@@ -1,5 +1,5 @@
 //! Joins below a small LIMIT. A hash join reads all of one table before its first row, and a sort all of both. Here one table is read
-//! only as far as needed, in the wanted order, and the others are looked up. That needs statistics, and a count that is a constant.
+//! only as far as needed, in the wanted order, and the others are looked up. That needs statistics.
 
 use super::{
     Methods,
@@ -18,6 +18,8 @@ use crate::{
 const CAUTION: f64 = 10.0;
 /// Rows that are read and looked up at a time, at least.
 const FIRST_ROWS_MIN: usize = 16;
+/// What a count is taken for that is a parameter: a page of a list.
+const PARAMETER_ROWS: usize = 100;
 
 pub(super) fn apply(plan: Plan, methods: Methods) -> Result<Plan> {
     bottom_up(plan, &mut |mut plan| {
@@ -35,8 +37,12 @@ pub(super) fn apply(plan: Plan, methods: Methods) -> Result<Plan> {
 }
 
 fn count(expr: &Expr) -> Option<usize> {
-    let Expr::Const { value: Value::Int8(count), .. } = expr else { return None };
-    u32::try_from(*count).ok().map(|count| count as usize)
+    match expr {
+        Expr::Const { value: Value::Int8(count), .. } => u32::try_from(*count).ok().map(|count| count as usize),
+        Expr::Parameter { .. } => Some(PARAMETER_ROWS),
+        Expr::Cast { expr, .. } => count(expr),
+        _ => None,
+    }
 }
 
 /// Returns a plan that gives the first `wanted` rows for less than the one that the other rules would make.

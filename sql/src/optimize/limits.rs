@@ -4,7 +4,7 @@ use super::{Methods, access::column, bottom_up, order};
 use crate::{
     error::Result,
     expr::{Expr, function},
-    plan::{Access, Plan, Scan, SortKey},
+    plan::{Access, ApplyKind, Plan, Scan, SortKey},
 };
 
 /// Tells whether a scan gives its rows in an order, and may change it so that it does.
@@ -36,18 +36,39 @@ fn needed(limit: Option<&Expr>, offset: Option<&Expr>) -> Option<Expr> {
 /// Tells the nodes below, as far as each row of theirs is a row of the limit's.
 fn reach(plan: &mut Plan, most: &Expr, arrange: Arrange) {
     if let Plan::Sort { input, keys, .. } = plan
-        && in_order(input, keys, arrange)
+        && (in_order(input, keys, arrange) || sort_before_subqueries(input, keys))
     {
         *plan = std::mem::replace(input, Plan::one_row());
     }
     match plan {
-        Plan::Project { input, .. } | Plan::Sequence { input, .. } => reach(input, most, arrange),
+        Plan::Apply { kind: ApplyKind::Join { .. }, .. } => {}
+        Plan::Project { input, .. } | Plan::Sequence { input, .. } | Plan::Apply { input, .. } => {
+            reach(input, most, arrange)
+        }
         Plan::Sort { limit, .. } | Plan::Lock { limit, .. } => *limit = Some(most.clone()),
         Plan::Scan(scan) if matches!(scan.access, Access::Range { .. }) && scan.limit.is_none() => {
             scan.limit = Some(most.clone())
         }
         _ => {}
     }
+}
+
+/// Puts a sort below the correlated subqueries of a select list, if there are any that its keys do not depend on.
+fn sort_before_subqueries(plan: &mut Plan, keys: &[SortKey]) -> bool {
+    let (columns, is_correlated, input) = match plan {
+        Plan::Project { input, expressions } => (expressions.clone(), false, input),
+        Plan::Apply { kind: ApplyKind::Join { .. }, .. } => return false,
+        Plan::Apply { input, subplan, .. } => (input.columns(), subplan.refers_to_outer(1), input),
+        _ => return false,
+    };
+    let Some(keys) = keys_below(keys, &columns) else { return false };
+    if sort_before_subqueries(input, &keys) {
+        return true;
+    }
+    if is_correlated {
+        **input = Plan::Sort { input: Box::new(std::mem::replace(input, Plan::one_row())), keys, limit: None };
+    }
+    is_correlated
 }
 
 fn sorted(mut input: Plan, keys: Vec<SortKey>, arrange: Arrange) -> Plan {
@@ -77,6 +98,11 @@ fn keys_before_calls(plan: &Plan, keys: &[SortKey]) -> Option<Vec<SortKey>> {
         Plan::Filter { input, .. } | Plan::Sequence { input, .. } => input.columns(),
         _ => return None,
     };
+    keys_below(keys, &columns)
+}
+
+/// Returns the keys in terms of what `columns` are computed from, unless they need another column or a volatile one.
+fn keys_below(keys: &[SortKey], columns: &[Expr]) -> Option<Vec<SortKey>> {
     let below = |key: &SortKey| {
         key.expr.columns().iter().all(|slot| columns.get(*slot).is_some_and(|column| !column.is_volatile())).then(
             || {
@@ -115,14 +141,18 @@ fn in_order(input: &mut Plan, keys: &[SortKey], arrange: Arrange) -> bool {
         }
         Plan::Scan(scan) => arrange(scan, keys),
         // Another index for the outer side is a matter of cost (`first_rows`).
-        Plan::LookupJoin(join) => {
-            let width = join.input.width();
-            keys.iter().all(|key| key.expr.columns().iter().all(|slot| *slot < width))
-                && in_order(&mut join.input, keys, scan_in_order)
-        }
+        Plan::LookupJoin(join) => are_of(&join.input, keys) && in_order(&mut join.input, keys, scan_in_order),
+        Plan::Apply { input, .. } => are_of(input, keys) && in_order(input, keys, arrange),
+        Plan::Filter { input, .. } if matches!(**input, Plan::Apply { .. }) => in_order(input, keys, arrange),
         // What is below these is not turned round: they rely on its order.
         other => order::is_sorted_by(other, keys),
     }
+}
+
+/// Whether the keys look only at the first columns of a row, which are those of `input`.
+fn are_of(input: &Plan, keys: &[SortKey]) -> bool {
+    let width = input.width();
+    keys.iter().all(|key| key.expr.columns().iter().all(|slot| *slot < width))
 }
 
 /// As [`scan_in_order`], but a scan of the whole table may take another index. That pays where only the first rows are wanted.

@@ -59,8 +59,7 @@ fn joined(join: Join, [left, right]: [Option<Lookups>; 2], mut sides: Vec<Estima
     // Returns the lookups with what they save against the same table through its best index.
     let weighed = |found: Found, outer: &Estimate, scanned: &Plan| {
         let Plan::Scan(scanned) = scanned else { return None };
-        // Much of what an index is expected to lead to is a guess. No guess makes it worse than the whole table.
-        let saving = cost::scan(scanned).min(cost::whole(scanned)) - outer.rows.max(1.0) * found.choice.cost;
+        let saving = cost::joined(scanned) - outer.rows.max(1.0) * found.choice.cost;
         let is_pinned = !methods.hash_join && !methods.merge_join
             || !methods.seq_scan && scanned.access.is_whole() && found.has_few_partners();
         (is_pinned || saving >= 0.0 && !scanned.is_point()).then_some((found, saving))

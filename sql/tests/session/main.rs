@@ -13,6 +13,7 @@
 
 mod archive;
 mod changes;
+mod columns;
 mod guessing;
 mod planning;
 mod point;

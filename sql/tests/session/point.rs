@@ -134,7 +134,10 @@ fn a_read_waits_for_a_locked_table_and_can_run_out_of_time() {
 }
 
 fn gateways(seed: u64) -> (World, [Arc<Database>; 2]) {
-    let leaders = txn::server::Options { grace: Duration::ZERO, ..Default::default() };
+    gateways_with(seed, txn::server::Options { grace: Duration::ZERO, ..Default::default() })
+}
+
+pub fn gateways_with(seed: u64, leaders: txn::server::Options) -> (World, [Arc<Database>; 2]) {
     let mut world = World::new(seed, txn::server::evaluate_factory(Arc::new(Compiler), leaders));
     let databases = [(); 2].map(|()| Database::new(world.gateway(txn::Options::default()).1, Options::default()));
     for database in databases.clone() {
@@ -143,13 +146,13 @@ fn gateways(seed: u64) -> (World, [Arc<Database>; 2]) {
     (world, databases)
 }
 
-fn session(database: &Arc<Database>) -> Session {
+pub fn session(database: &Arc<Database>) -> Session {
     let client = ClientInfo { superuser: true, ..ClientInfo::default() };
     let startup = Startup { role: BOOTSTRAP_OID, user: "locus".to_owned(), client, ..Startup::default() };
     Session::new(Arc::clone(database), startup).expect("session")
 }
 
-fn pick(rng: &mut Rng, texts: &[&'static str]) -> &'static str {
+pub fn pick(rng: &mut Rng, texts: &[&'static str]) -> &'static str {
     texts[rng.below(texts.len() as u64) as usize]
 }
 

@@ -2,10 +2,14 @@
 
 use std::{collections::BTreeMap, ops::Bound, sync::Arc};
 
+use base::Span;
 use bytes::Bytes;
 use parking_lot::RwLock;
 
-use super::{ColumnFamily, Cursor, Engine, Entry, Reader, Stage, WriteBatch, WriteOp};
+use super::{
+    ColumnFamily, Cursor, Engine, Entry, LastWrite, Reader, Stage, WriteBatch, WriteOp,
+    changes::{Changes, Seen},
+};
 use crate::error::Result;
 
 type Map = BTreeMap<Bytes, Bytes>;
@@ -22,6 +26,7 @@ struct View {
 #[derive(Default)]
 pub struct MemoryEngine {
     state: RwLock<State>,
+    changes: Arc<Changes>,
 }
 
 #[derive(Default)]
@@ -40,6 +45,7 @@ impl MemoryEngine {
 
     /// Loses everything that was not flushed, as the death of the process does. Snapshots keep what they show.
     pub fn crash(&self) {
+        let _writing = self.changes.begin_span(&Span::all());
         let mut state = self.state.write();
         // Copies, so that the two never share maps: else each of them would copy on its next write anyway.
         state.current = View { maps: state.flushed.maps.each_ref().map(|map| Arc::new(Map::clone(map))) };
@@ -50,7 +56,7 @@ impl MemoryEngine {
     pub fn copy(&self) -> MemoryEngine {
         let flushed = self.state.read().flushed.clone();
         let state = State { current: flushed.clone(), flushed, unflushed: Vec::new() };
-        MemoryEngine { state: RwLock::new(state) }
+        MemoryEngine { state: RwLock::new(state), changes: Arc::default() }
     }
 
     fn view(&self) -> View {
@@ -70,6 +76,7 @@ impl Reader for MemoryEngine {
 
 impl Engine for MemoryEngine {
     fn write(&self, batch: &WriteBatch) -> Result<()> {
+        let _writing = self.changes.begin(&batch.ops);
         let mut state = self.state.write();
         if let Some(op @ WriteOp::PutRun(put)) = batch.ops.first() {
             // As an ingested file, which a crash leaves ahead of the applied index.
@@ -98,7 +105,8 @@ impl Engine for MemoryEngine {
     }
 
     fn snapshot(&self) -> Box<dyn Reader> {
-        Box::new(self.view())
+        let seen = self.changes.seen();
+        Box::new(Snapshot { view: self.view(), seen })
     }
 
     fn approximate_bytes(&self, cf: ColumnFamily, start: &[u8], end: &[u8]) -> Result<u64> {
@@ -158,13 +166,22 @@ impl View {
     }
 }
 
-impl Reader for View {
+struct Snapshot {
+    view: View,
+    seen: Seen,
+}
+
+impl Reader for Snapshot {
     fn get(&self, cf: ColumnFamily, key: &[u8]) -> Result<Option<Bytes>> {
-        Ok(View::get(self, cf, key))
+        Ok(self.view.get(cf, key))
     }
 
     fn cursor<'a>(&'a self, cf: ColumnFamily, start: &[u8], end: &[u8]) -> Result<Box<dyn Cursor + 'a>> {
-        Ok(Box::new(MapCursor::new(self.maps[cf as usize].clone(), start, end)))
+        Ok(Box::new(MapCursor::new(self.view.maps[cf as usize].clone(), start, end)))
+    }
+
+    fn last_write(&self, span: &Span) -> Option<LastWrite> {
+        Some(self.seen.last_write(span))
     }
 }
 

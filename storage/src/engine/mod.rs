@@ -4,6 +4,7 @@
 //! There is no write-ahead log here: a write is durable only after [`Engine::flush`]. What is lost in between is replayed
 //! from the Raft log, whose applied index lies in the same batch as the data ([`ColumnFamily::Meta`]).
 
+mod changes;
 pub mod memory;
 pub mod rocks;
 pub mod run;
@@ -14,6 +15,7 @@ use base::Span;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
+pub use self::changes::LastWrite;
 use self::run::SortedRun;
 use crate::error::Result;
 
@@ -108,6 +110,13 @@ impl PutRun {
 }
 
 impl WriteOp {
+    fn family(&self) -> ColumnFamily {
+        match self {
+            WriteOp::Put { cf, .. } | WriteOp::Delete { cf, .. } | WriteOp::DeleteRange { cf, .. } => *cf,
+            WriteOp::PutRun(put) => put.cf,
+        }
+    }
+
     /// Returns the family and the keys that the change is about.
     fn extent(&self) -> (ColumnFamily, Span) {
         match self {
@@ -157,6 +166,12 @@ pub trait Reader: Send + Sync {
     /// An engine that has to step over deleted entries counts those too.
     fn few_entries(&self, cf: ColumnFamily, span: &Span, steps_max: usize) -> Result<Option<Vec<(Bytes, Bytes)>>> {
         collect_few(&mut *self.cursor(cf, &span.start, &span.end)?, &span.start, steps_max)
+    }
+
+    /// Returns the last write to a span of [`ColumnFamily::Data`]. Two views that have both seen the same one have the same entries there.
+    /// Only an [`Engine::snapshot`] can tell.
+    fn last_write(&self, _span: &Span) -> Option<LastWrite> {
+        None
     }
 }
 

@@ -28,7 +28,11 @@ use rustix::process::{Resource, getrlimit};
 use self_cell::self_cell;
 
 use self::purge::Deleted;
-use super::{ColumnFamily, Cursor, Engine, PutRun, Reader, Stage, WriteBatch, WriteOp, collect_few};
+use super::{
+    ColumnFamily, Cursor, Engine, LastWrite, PutRun, Reader, Stage, WriteBatch, WriteOp,
+    changes::{Changes, Seen},
+    collect_few,
+};
 use crate::error::{Error, Result};
 
 /// The directory, within the engine's, of files that are about to be ingested.
@@ -71,6 +75,7 @@ pub struct RocksEngine {
     ingested_bytes: AtomicU64,
     deleted_intents: Mutex<Deleted>,
     deleted_data: Mutex<Deleted>,
+    changes: Arc<Changes>,
 }
 
 impl RocksEngine {
@@ -104,7 +109,7 @@ impl RocksEngine {
             options
         });
         let (db, staging) = (Arc::new(db), path.join(STAGING));
-        let (staged, ingested_bytes, deleted_intents, deleted_data) = Default::default();
+        let (staged, ingested_bytes, deleted_intents, deleted_data, changes) = Default::default();
         let engine = RocksEngine {
             db,
             plain_writes,
@@ -115,9 +120,15 @@ impl RocksEngine {
             ingested_bytes,
             deleted_intents,
             deleted_data,
+            changes,
         };
         stage::recover(&engine)?;
         Ok(engine)
+    }
+
+    fn view(&self, fills_cache: bool) -> View {
+        let seen = self.changes.seen();
+        View { snapshot: RocksSnapshot::new(self.db.clone(), |db| db.snapshot()), seen, fills_cache }
     }
 
     /// Returns an unused name in the directory for staging.
@@ -260,6 +271,7 @@ fn few_entries(
 
 impl Engine for RocksEngine {
     fn write(&self, batch: &WriteBatch) -> Result<()> {
+        let _writing = self.changes.begin(&batch.ops);
         let mut rocks = rocksdb::WriteBatch::default();
         for (i, op) in batch.ops.iter().enumerate() {
             match op {
@@ -327,11 +339,11 @@ impl Engine for RocksEngine {
     }
 
     fn snapshot(&self) -> Box<dyn Reader> {
-        Box::new(RocksSnapshot::new(self.db.clone(), |db| db.snapshot()))
+        Box::new(self.view(true))
     }
 
     fn uncached_snapshot(&self) -> Box<dyn Reader> {
-        Box::new(Uncached(RocksSnapshot::new(self.db.clone(), |db| db.snapshot())))
+        Box::new(self.view(false))
     }
 
     fn approximate_bytes(&self, cf: ColumnFamily, start: &[u8], end: &[u8]) -> Result<u64> {
@@ -366,35 +378,32 @@ self_cell! {
     }
 }
 
-impl Reader for RocksSnapshot {
+struct View {
+    snapshot: RocksSnapshot,
+    seen: Seen,
+    /// False: its cursors put nothing into the block cache. Blocks that are there already are still taken from it.
+    fills_cache: bool,
+}
+
+impl Reader for View {
     fn get(&self, cf: ColumnFamily, key: &[u8]) -> Result<Option<Bytes>> {
-        let found = self.borrow_dependent().get_pinned_cf(family(self.borrow_owner(), cf)?, key).map_err(failed)?;
+        let family = family(self.snapshot.borrow_owner(), cf)?;
+        let found = self.snapshot.borrow_dependent().get_pinned_cf(family, key).map_err(failed)?;
         Ok(found.map(|value| Bytes::copy_from_slice(&value)))
     }
 
     fn cursor<'a>(&'a self, cf: ColumnFamily, start: &[u8], end: &[u8]) -> Result<Box<dyn Cursor + 'a>> {
-        let family = family(self.borrow_owner(), cf)?;
-        let iterator = || self.borrow_dependent().raw_iterator_cf_opt(family, bounded(start, end));
-        Ok(RocksCursor::boxed(start, end, iterator))
+        let (family, mut options) = (family(self.snapshot.borrow_owner(), cf)?, bounded(start, end));
+        options.fill_cache(self.fills_cache);
+        Ok(RocksCursor::boxed(start, end, || self.snapshot.borrow_dependent().raw_iterator_cf_opt(family, options)))
     }
 
     fn few_entries(&self, cf: ColumnFamily, span: &Span, steps_max: usize) -> Result<Option<Vec<(Bytes, Bytes)>>> {
-        few_entries(self.borrow_owner(), cf, span, steps_max, Some(self.borrow_dependent()))
-    }
-}
-
-/// A snapshot whose cursors put nothing into the block cache. Blocks that are there already are still taken from it.
-struct Uncached(RocksSnapshot);
-
-impl Reader for Uncached {
-    fn get(&self, cf: ColumnFamily, key: &[u8]) -> Result<Option<Bytes>> {
-        self.0.get(cf, key)
+        few_entries(self.snapshot.borrow_owner(), cf, span, steps_max, Some(self.snapshot.borrow_dependent()))
     }
 
-    fn cursor<'a>(&'a self, cf: ColumnFamily, start: &[u8], end: &[u8]) -> Result<Box<dyn Cursor + 'a>> {
-        let (family, mut options) = (family(self.0.borrow_owner(), cf)?, bounded(start, end));
-        options.fill_cache(false);
-        Ok(RocksCursor::boxed(start, end, || self.0.borrow_dependent().raw_iterator_cf_opt(family, options)))
+    fn last_write(&self, span: &Span) -> Option<LastWrite> {
+        Some(self.seen.last_write(span))
     }
 }
 

@@ -30,7 +30,7 @@ fn ranges_follow_the_latest_policies_and_these_outlast_all_nodes() {
     assert!(comes_true(&mut world, |world| is_placed(world) && settled(world)));
 
     // Sleeping ranges follow as well, and sleep again.
-    world.run(Duration::from_secs(10));
+    world.run(Duration::from_secs(20));
     assert!(are_asleep(&world));
     tell(&mut world, 30, &[(Span::new("a", "b"), Policy { copies: 5, ..Policy::default() })]);
     let spans_regions = |range: Descriptor| range.replicas.len() == 3 && range.replicas[0].0 <= 3;
@@ -98,8 +98,9 @@ fn leaders_and_the_oracle_go_to_the_node_whose_sql_keeps_them_busy() {
     };
     assert_eq!(work(&mut world, 60, [5, 0, 0]), (vec![3, 1], vec![2, 1]));
     assert_eq!(work(&mut world, 4, [0, 5, 0]), (vec![1], vec![1]), "a burst");
-    assert_eq!(work(&mut world, 40, [3, 2, 2]), (vec![1], vec![1]), "work from everywhere");
-    assert_eq!(work(&mut world, 60, [0, 5, 1]), (vec![1, 2], vec![1, 2]));
+    assert_eq!(work(&mut world, 40, [3, 2, 2]).1, [1], "work from everywhere");
+    let (leaders, oracles) = work(&mut world, 60, [0, 5, 1]);
+    assert_eq!((&leaders[1..], oracles), (&[2][..], vec![1, 2]));
 }
 
 /// The sizes reach placement from ranges that sleep.

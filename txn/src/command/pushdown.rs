@@ -1,5 +1,7 @@
 //! The seam through which a scan runs a program of the tier above.
 
+use std::{any::Any, ops::Range, sync::Arc};
+
 use bytes::Bytes;
 
 /// Work on rows that is done where they lie, injected into the server half by whoever starts a node: `sql` implements it.
@@ -14,6 +16,38 @@ pub trait RowSink {
     fn row(&mut self, key: &[u8], value: &[u8]) -> Result<Verdict, String>;
     /// What was swallowed, if anything (partial aggregates of this page).
     fn finish(&mut self) -> Result<Option<Bytes>, String>;
+    /// The same sink for rows in columns, if it takes such. A page may have rows of both kinds.
+    fn columnar(&mut self) -> Option<&mut dyn ColumnSink> {
+        None
+    }
+}
+
+/// Rows in the form of columns, which only the tier above understands. They are kept in the [`ColumnCache`](crate::ColumnCache), for any
+/// later program.
+pub trait Columns: Any + Send + Sync {
+    fn size_bytes(&self) -> usize;
+}
+
+/// A program that runs over [`Columns`].
+pub trait ColumnSink {
+    /// Returns true if all the columns that it needs are there.
+    fn can_use(&self, columns: &dyn Columns) -> bool;
+    /// Begins to make those columns. `known` has others of the same rows, which the result has too.
+    fn transposer(&self, known: Option<&dyn Columns>) -> Box<dyn Transposer + '_>;
+    /// Does what [`RowSink::row`] would for each of `rows`, and appends the verdicts that are not [`Verdict::Drop`] to `kept`, in order.
+    /// Returns the number of rows that have passed its filter.
+    fn run(
+        &mut self,
+        columns: &dyn Columns,
+        rows: Range<usize>,
+        kept: &mut Vec<(usize, Verdict)>,
+    ) -> Result<usize, String>;
+}
+
+/// Turns rows into [`Columns`].
+pub trait Transposer {
+    fn row(&mut self, key: &[u8], value: &[u8]) -> Result<(), String>;
+    fn finish(self: Box<Self>) -> Result<Arc<dyn Columns>, String>;
 }
 
 /// What becomes of a row.

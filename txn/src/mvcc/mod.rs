@@ -1,5 +1,5 @@
 //! Multi-version storage of keys: how versions, intents and markers lie in the engine, and pure functions over a
-//! [`storage::Reader`] that read them and compute batches. Nothing here waits, remembers or writes.
+//! [`storage::Reader`] that read them and compute batches. Nothing here waits or writes, and only [`column_cache`] remembers.
 //!
 //! # What lies where
 //!
@@ -47,12 +47,14 @@
 //! ([`split_key`]), so a key, its intent, versions and markers are always in one range.
 
 pub mod bulk;
+pub mod column_cache;
 pub mod gc;
 pub mod history;
 pub mod meter;
 pub mod read;
 pub mod resolve;
 pub mod scan;
+pub mod segment;
 pub mod write;
 
 use base::{Timestamp, TxnId};

@@ -4,6 +4,8 @@
 //! span. It tells which part of the span it *covered*: that part was read, intents included, and nothing else was. So a
 //! page that is cut short protects no more than it must, and the next one goes on where this one ended.
 
+mod columnar;
+
 use std::cmp::Ordering;
 
 use base::{Span, Timestamp, TxnId};
@@ -11,12 +13,14 @@ use bytes::Bytes;
 use storage::{ColumnFamily, Cursor, Error, Reader, Result};
 
 use super::{
-    Record, Version, data_end, data_key, early_owner,
+    Record, Version,
+    column_cache::ColumnCache,
+    data_end, data_key, early_owner,
     meter::{Limits, Meter},
     parse_data_key, put_after_versions,
     read::{Sight, View, intents_in, skip_to},
 };
-use crate::command::{Blocker, Known, Page, RowSink, Verdict};
+use crate::command::{Blocker, ColumnSink, Known, Page, RowSink, Verdict};
 
 /// After so many steps over invisible versions of one key a seek is cheaper.
 const STEPS_MAX: usize = 8;
@@ -59,11 +63,24 @@ pub struct Scanned {
 }
 
 pub fn scan(reader: &dyn Reader, request: &Request, sink: Option<&mut (dyn RowSink + '_)>) -> Result<Scanned> {
+    scan_cached(reader, request, sink, None)
+}
+
+/// As [`scan`], with the help of a cache where the program can use one. The page may then exceed its limits by one slice of a segment.
+pub fn scan_cached(
+    reader: &dyn Reader,
+    request: &Request,
+    sink: Option<&mut (dyn RowSink + '_)>,
+    cache: Option<&ColumnCache>,
+) -> Result<Scanned> {
     let mut output = Output { page: Page::default(), bytes: 0, meter: Meter::start(request.limits), sink, request };
     // Below the key of one zero byte there is only the empty key, which nobody has.
     let stop = match (request.span.is_empty() || request.span.end[..] == [0], request.reverse) {
         (true, _) => None,
-        (false, false) => forward(reader, request, &mut output)?,
+        (false, false) => match cache.filter(|cache| cache.is_on() && output.column_sink().is_some()) {
+            Some(cache) => columnar::forward(reader, cache, &mut output)?,
+            None => forward(reader, request, &mut output)?,
+        },
         (false, true) => reverse(reader, request, &mut output)?,
     };
     let Some(stop) = stop else {
@@ -75,7 +92,7 @@ pub fn scan(reader: &dyn Reader, request: &Request, sink: Option<&mut (dyn RowSi
     }
     let blocked = matches!(stop, Stop::Before(_));
     let (covered, rest) = stop.cut(&request.span, request.reverse);
-    if blocked && output.meter.versions == 0 {
+    if blocked && output.meter.scanned() == 0 {
         let view = request.view();
         let blockers = intents_in(reader, &rest, BLOCKERS_MAX, |intent| view.sight(intent) == Sight::Unclear)?;
         return Ok(Scanned { page: Page::default(), covered: None, blockers, is_spent: false });
@@ -85,12 +102,14 @@ pub fn scan(reader: &dyn Reader, request: &Request, sink: Option<&mut (dyn RowSi
 }
 
 /// Where a walk ended before its time.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 enum Stop {
     /// With this key done.
     After(Bytes),
     /// Before this key, on which there is an intent.
     Before(Bytes),
+    /// At this bound, which need not be a key.
+    At(Bytes),
 }
 
 impl Stop {
@@ -98,7 +117,7 @@ impl Stop {
     fn cut(self, span: &Span, reverse: bool) -> (Span, Span) {
         let at = match (self, reverse) {
             (Stop::After(key), false) | (Stop::Before(key), true) => Span::point(key).end,
-            (Stop::Before(key), false) | (Stop::After(key), true) => key,
+            (Stop::Before(key), false) | (Stop::After(key), true) | (Stop::At(key), _) => key,
         };
         let (low, high) = (Span::new(span.start.clone(), at.clone()), Span::new(at, span.end.clone()));
         if reverse { (high, low) } else { (low, high) }
@@ -124,14 +143,22 @@ impl Output<'_, '_> {
             Some(sink) => sink.row(key, value).map_err(Error::Refused)?,
             None => Verdict::Keep,
         };
+        self.put(key, value, verdict);
+        Ok(())
+    }
+
+    fn put(&mut self, key: &[u8], value: &[u8], verdict: Verdict) {
         let value = match verdict {
             Verdict::Keep => Bytes::copy_from_slice(value),
             Verdict::Replace(value) => value,
-            Verdict::Drop => return Ok(()),
+            Verdict::Drop => return,
         };
         self.bytes += (key.len() + value.len()) as u64;
         self.page.rows.push((Bytes::copy_from_slice(key), value));
-        Ok(())
+    }
+
+    fn column_sink(&mut self) -> Option<&mut dyn ColumnSink> {
+        self.sink.as_mut()?.columnar()
     }
 
     /// Puts out the visible version of `key`, which lies at `cursor` or behind it, if there is one.
@@ -158,7 +185,7 @@ impl Output<'_, '_> {
         if let Some(sink) = &mut self.sink {
             self.page.pushed = sink.finish().map_err(Error::Refused)?;
         }
-        self.page.scanned = self.meter.versions;
+        self.page.scanned = self.meter.scanned();
         Ok(self.page)
     }
 }

@@ -53,7 +53,7 @@ use self::{
 };
 use crate::{
     command::{self, Command, Key, Pushdown},
-    mvcc::{self, gc, meter::Limits, read::View},
+    mvcc::{self, column_cache::ColumnCache, gc, meter::Limits, read::View},
 };
 
 /// A longer command is decoded twice rather than kept, perhaps for long.
@@ -89,6 +89,10 @@ pub struct Options {
     pub limits: Limits,
     /// The same outside the core, where it holds up nobody else's request.
     pub outside_limits: Limits,
+    /// A scan without a limit of rows that has more versions leaves the core. Only there it uses `columns`.
+    pub trial_versions_max: u64,
+    /// One for all replicas of a node.
+    pub columns: Arc<ColumnCache>,
     /// Entries of one of the two generations of the timestamp cache, and its age.
     pub cache_entries_max: usize,
     pub cache_rotate_after: Duration,
@@ -109,6 +113,8 @@ impl Default for Options {
             page_bytes_max: 1 << 20,
             limits: Limits::default(),
             outside_limits: Limits { bytes_max: 32 << 20, time_max: Duration::from_millis(50), ..Limits::default() },
+            trial_versions_max: 2048,
+            columns: Arc::default(),
             cache_entries_max: 32 << 10,
             cache_rotate_after: Duration::from_secs(10),
             faults: Faults::default(),

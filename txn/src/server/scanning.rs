@@ -13,6 +13,7 @@ use super::{Evaluator, Options, answer};
 use crate::{
     command::{self, HistoryScan, Pushdown, Read, ReadReply, Scan},
     mvcc::{
+        column_cache::ColumnCache,
         history,
         meter::Limits,
         read::View,
@@ -27,6 +28,8 @@ pub(super) struct Scanner {
     page_bytes_max: u64,
     limits: Limits,
     outside_limits: Limits,
+    trial_versions_max: u64,
+    columns: Arc<ColumnCache>,
 }
 
 /// Where a scan runs.
@@ -40,8 +43,9 @@ pub(super) enum Place {
 
 impl Evaluator {
     pub(super) fn scanner(&self) -> Scanner {
-        let Options { page_bytes_max, limits, outside_limits, .. } = self.options;
-        Scanner { pushdown: self.pushdown.clone(), page_bytes_max, limits, outside_limits }
+        let Options { page_bytes_max, limits, outside_limits, trial_versions_max, .. } = self.options;
+        let (pushdown, columns) = (self.pushdown.clone(), self.options.columns.clone());
+        Scanner { pushdown, page_bytes_max, limits, outside_limits, trial_versions_max, columns }
     }
 
     pub(super) fn scan(&mut self, token: Token, read: &Read, scan: &Scan, reader: &dyn Reader) -> Result<Outcome> {
@@ -114,14 +118,15 @@ impl Scanner {
             bytes_max: or_max(scan.limit_bytes).min(self.page_bytes_max),
             limits: match place {
                 Place::Core => self.limits,
-                Place::Trial => self.limits.brief(),
+                Place::Trial => self.limits.brief(self.trial_versions_max),
                 Place::Outside => self.outside_limits,
             },
             is_trial: place == Place::Trial,
         };
+        let cache = (place == Place::Outside).then_some(&*self.columns);
         // Not `map`: a closure would shorten the life of the trait object.
         match &mut sink {
-            Some(sink) => scan::scan(reader, &request, Some(&mut **sink)),
+            Some(sink) => scan::scan_cached(reader, &request, Some(&mut **sink), cache),
             None => scan::scan(reader, &request, None),
         }
     }

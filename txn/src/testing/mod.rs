@@ -12,7 +12,7 @@ use std::{future::Future, sync::Arc, time::Duration};
 
 use base::{Monotonic, Rng, Timestamp};
 use bytes::Bytes;
-use storage::{Evaluate, EvaluateContext, EvaluateFactory, Outcome, Reader, Token};
+use storage::{Engine, Evaluate, EvaluateContext, EvaluateFactory, Outcome, Token};
 
 use crate::{
     Lane, Txn,
@@ -103,11 +103,11 @@ pub fn evaluate_now(
     token: Token,
     command: &Bytes,
     context: EvaluateContext<'_>,
-    reader: &dyn Reader,
+    engine: &dyn Engine,
 ) -> storage::Result<Outcome> {
-    match evaluator.evaluate(token, command, context, reader)? {
-        Outcome::Read(work) => work(reader).map(Outcome::Reply),
-        Outcome::Compute(work) => evaluator.computed(token, work(reader)?),
+    match evaluator.evaluate(token, command, context, engine)? {
+        Outcome::Read(work) => work(&*engine.snapshot()).map(Outcome::Reply),
+        Outcome::Compute(work) => evaluator.computed(token, work(engine)?),
         outcome => Ok(outcome),
     }
 }

@@ -34,7 +34,7 @@ impl Input {
     /// `chosen`: the same plan with its indexes chosen.
     pub fn new(plan: &Plan, chosen: &Plan, methods: Methods) -> Input {
         let estimate = estimate::of(chosen);
-        let cost = if let Plan::Scan(scan) = chosen { cost::scan(scan) } else { estimate.rows };
+        let cost = if let Plan::Scan(scan) = chosen { cost::joined(scan) } else { estimate.rows };
         Input { estimate, cost, lookups: Lookups::of(plan), may_look_up: methods.may_look_up() }
     }
 

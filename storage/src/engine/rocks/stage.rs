@@ -17,6 +17,7 @@ use std::{
     sync::Arc,
 };
 
+use base::Span;
 use rocksdb::{IngestExternalFileOptions, Options, SstFileWriter};
 use self_cell::self_cell;
 
@@ -44,11 +45,13 @@ pub(super) struct Files {
     directory: PathBuf,
     /// In the order of [`ColumnFamily::ALL`]. RocksDB refuses an empty file, so each begins with its first entry.
     writers: [Option<Writer>; 3],
+    /// From the first key of the data family to the last.
+    data: Option<Span>,
 }
 
 impl Files {
     pub(super) fn new(engine: Arc<RocksEngine>) -> Files {
-        Files { directory: engine.staging_path(), engine, writers: Default::default() }
+        Files { directory: engine.staging_path(), engine, writers: Default::default(), data: None }
     }
 
     fn writer(&mut self, cf: ColumnFamily) -> Result<&mut Writer> {
@@ -94,11 +97,17 @@ impl Stage for Files {
         for (cf, key, value) in entries {
             self.writer(*cf)?.with_dependent_mut(|_, writer| writer.put(key, value)).map_err(failed)?;
         }
+        let mut keys = entries.iter().filter(|(cf, ..)| *cf == ColumnFamily::Data).map(|(_, key, _)| key);
+        if let Some(first) = keys.next() {
+            let start = self.data.take().map_or_else(|| first.clone(), |data| data.start);
+            self.data = Some(Span::new(start, Span::point(keys.next_back().unwrap_or(first).clone()).end));
+        }
         Ok(())
     }
 
     fn install(&mut self, batch: &WriteBatch) -> Result<()> {
         let decided = self.decide(batch)?;
+        let _writing = self.data.as_ref().map(|span| self.engine.changes.begin_span(span));
         carry_out(&self.engine, &decided)
     }
 }

@@ -1,0 +1,150 @@
+//! A segment: the newest rows of a span, in the form of columns. It is a function of the span's versions alone, so it stays true for as
+//! long as nobody writes there.
+
+use std::{ops::Range, sync::Arc};
+
+use base::{Span, Timestamp};
+use bytes::Bytes;
+use storage::{ColumnFamily, Error, Reader, Result};
+
+use super::{Version, data_end, parse_data_key, put_after_versions, read::skip_to};
+use crate::command::{ColumnSink, Columns};
+
+/// Where a segment ends at the latest.
+#[derive(Clone, Copy, Debug)]
+pub struct SegmentLimits {
+    /// Keys, deleted ones included.
+    pub keys_max: usize,
+    /// Bytes of keys and rows as they are stored. The last row may go beyond it.
+    pub bytes_max: usize,
+}
+
+impl SegmentLimits {
+    /// Returns how many segments so many keys and bytes fill.
+    pub(super) fn fill(&self, keys: u64, bytes: u64) -> f64 {
+        f64::max(keys as f64 / self.keys_max as f64, bytes as f64 / self.bytes_max as f64)
+    }
+}
+
+impl Default for SegmentLimits {
+    fn default() -> SegmentLimits {
+        SegmentLimits { keys_max: 8 << 10, bytes_max: 2 << 20 }
+    }
+}
+
+pub(super) struct Segment {
+    pub span: Span,
+    /// Of all versions in the span, deletions included. A read at or above it sees these rows, unless there are intents.
+    pub newest_ts: Timestamp,
+    /// The mean size of a row as it is stored.
+    pub row_bytes: usize,
+    /// The share of its limits that it takes up.
+    pub fill: f64,
+    pub keys: Keys,
+    pub columns: Arc<dyn Columns>,
+}
+
+impl Segment {
+    /// Reads the beginning of `span`, with the columns that `sink` needs. `known` must be of the same span and the same versions, and
+    /// have been read within the same limits: its columns are kept.
+    pub fn read(
+        reader: &dyn Reader,
+        mut span: Span,
+        limits: SegmentLimits,
+        sink: &dyn ColumnSink,
+        known: Option<&Segment>,
+    ) -> Result<Segment> {
+        let mut transposer = sink.transposer(known.map(|known| &*known.columns));
+        let (mut keys, mut newest_ts, mut passed, mut bytes) = (Keys::default(), Timestamp::ZERO, 0, 0);
+        let mut cursor = reader.cursor(ColumnFamily::Data, &span.start, &data_end(&span.end))?;
+        let mut probe = Vec::new();
+        cursor.seek(&span.start)?;
+        while let Some(raw) = cursor.key() {
+            let (key, version_ts) = parse_data_key(raw)?;
+            if !span.end.is_empty() && *key >= span.end[..] {
+                break;
+            }
+            if passed >= limits.keys_max || bytes >= limits.bytes_max {
+                span.end = Bytes::copy_from_slice(key);
+                break;
+            }
+            if *key >= span.start[..] {
+                (newest_ts, passed) = (newest_ts.max(version_ts), passed + 1);
+                if let Some(value) = Version::decode(cursor.value())?.value {
+                    transposer.row(key, value).map_err(Error::Refused)?;
+                    keys.push(key);
+                    bytes += key.len() + value.len();
+                }
+            }
+            put_after_versions(&mut probe, key);
+            skip_to(&mut *cursor, &probe)?;
+        }
+        let columns = transposer.finish().map_err(Error::Refused)?;
+        let (row_bytes, fill) = (bytes / keys.len().max(1), limits.fill(passed as u64, bytes as u64));
+        Ok(Segment { span, newest_ts, row_bytes, fill, keys: keys.packed(), columns })
+    }
+
+    pub fn size_bytes(&self) -> usize {
+        self.keys.suffixes.len() + size_of_val(&self.keys.ends[..]) + self.columns.size_bytes()
+    }
+}
+
+/// Ascending keys, without the prefix that they share.
+#[derive(Default)]
+pub(super) struct Keys {
+    prefix: Vec<u8>,
+    suffixes: Vec<u8>,
+    ends: Vec<u32>,
+}
+
+impl Keys {
+    fn len(&self) -> usize {
+        self.ends.len()
+    }
+
+    /// Replaces the content of `key` with the key of a row.
+    pub fn copy(&self, row: usize, key: &mut Vec<u8>) {
+        self.prefix.clone_into(key);
+        key.extend_from_slice(self.suffix(row));
+    }
+
+    /// Returns the rows whose keys lie in a span.
+    pub fn rows_in(&self, span: &Span) -> Range<usize> {
+        self.rows_below(&span.start)..if span.end.is_empty() { self.len() } else { self.rows_below(&span.end) }
+    }
+
+    fn rows_below(&self, bound: &[u8]) -> usize {
+        let Some(bound) = bound.strip_prefix(&self.prefix[..]) else {
+            return if *bound < self.prefix[..] { 0 } else { self.len() };
+        };
+        let mut rows = 0..self.len();
+        while !rows.is_empty() {
+            let middle = rows.start.midpoint(rows.end);
+            rows = if self.suffix(middle) < bound { middle + 1..rows.end } else { rows.start..middle };
+        }
+        rows.start
+    }
+
+    fn suffix(&self, row: usize) -> &[u8] {
+        let start = row.checked_sub(1).map_or(0, |before| self.ends[before]);
+        &self.suffixes[start as usize..self.ends[row] as usize]
+    }
+
+    fn push(&mut self, suffix: &[u8]) {
+        self.suffixes.extend_from_slice(suffix);
+        self.ends.push(self.suffixes.len() as u32);
+    }
+
+    /// Takes the prefix out of keys that were pushed whole.
+    fn packed(self) -> Keys {
+        let Some(last) = self.len().checked_sub(1) else { return self };
+        let shared = self.suffix(0).iter().zip(self.suffix(last)).take_while(|(a, b)| a == b).count();
+        let mut packed = Keys {
+            prefix: self.suffix(0)[..shared].to_vec(),
+            suffixes: Vec::with_capacity(self.suffixes.len() - shared * self.len()),
+            ends: Vec::with_capacity(self.len()),
+        };
+        (0..=last).for_each(|row| packed.push(&self.suffix(row)[shared..]));
+        packed
+    }
+}
