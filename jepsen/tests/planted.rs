@@ -55,12 +55,12 @@ fn acknowledging_before_quorum_is_found() {
 
 #[test]
 fn a_short_path_with_an_old_timestamp_is_found() {
-    Bug::new(Planted::StalePointReads, "register", &[Fault::SlowDisk]).must_be_found();
+    Bug::new(Planted::StalePointReads, "register", &[Fault::Split]).must_be_found();
 }
 
 #[test]
 fn a_column_cache_that_misses_writes_is_found() {
-    Bug::new(Planted::StaleColumns, "predicate", &[Fault::SlowDisk]).must_be_found();
+    Bug { shape: Shape::SecondaryIndex, ..Bug::new(Planted::StaleColumns, "bank", &[Fault::Split]) }.must_be_found();
 }
 
 #[test]

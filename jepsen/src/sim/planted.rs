@@ -61,7 +61,7 @@ pub enum Planted {
     StaleColumns,
     /// Storage: followers answer reads of the past from whatever they have applied.
     StaleFollower,
-    /// Transactions: the short path of reads takes a timestamp that its gateway has at hand.
+    /// Transactions: the short path of reads takes a timestamp that is 50 ms old.
     StalePointReads,
     /// Storage: nodes believe that their disks hold all that they ever promised.
     TrustOwnMemory,

@@ -30,7 +30,7 @@ pub struct Options {
 /// Planted errors, to check that the checkers find them. All off in production.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Faults {
-    /// A [`PointReader`](crate::PointReader) reads at the newest timestamp that its gateway knew before it began.
+    /// A [`PointReader`](crate::PointReader) reads at a timestamp that is 50 ms old.
     pub stale_point_reads: bool,
     /// Move forward in time without checking that what was read still holds.
     pub skip_refresh: bool,

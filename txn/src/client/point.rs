@@ -1,7 +1,7 @@
 //! Transactions that read a key or two and do nothing else. They are plain reads at one fresh timestamp, as those of a [`Txn`](super::Txn)
 //! that commits without a write; but nothing is remembered of them here, as nothing will have to be refreshed.
 
-use base::{Monotonic, TxnId};
+use base::{Monotonic, Timestamp, TxnId};
 use bytes::Bytes;
 use storage::Stamp;
 
@@ -31,10 +31,10 @@ pub enum Glance {
 impl PointReader {
     /// Fetches its timestamp.
     pub async fn begin(client: &TxnClient) -> Result<PointReader> {
-        let (deadline, before) = (client.deadline(), client.newest_known());
+        let deadline = client.deadline();
         let mut stamp = client.fresh_stamp(deadline).await?;
         if client.options.faults.stale_point_reads {
-            stamp.timestamp = before;
+            stamp.timestamp = Timestamp::from_millis(stamp.timestamp.millis().saturating_sub(50));
         }
         Ok(PointReader { txn: TxnId(client.runtime.random_u128()), stamp, deadline })
     }

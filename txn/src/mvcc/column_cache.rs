@@ -3,11 +3,11 @@
 //! A span is first only *noted*, with its last write. The next scan that finds the same last write makes segments of it. So a span that
 //! is read once, or is written between any two scans, costs next to nothing here.
 //!
-//! When it is full, a segment gets in only at the expense of what has not been used since its own last use (as in LRU-K: O'Neil, O'Neil and
-//! Weikum, 1993). Of a table that is too large, the same part then stays in from scan to scan.
+//! When it is full, a segment gets in only at the expense of what has been unused for twice as long as its own span was (the idea of LRU-K:
+//! O'Neil, O'Neil and Weikum, 1993). Of a table that is too large, the same part then stays in from scan to scan.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     fmt,
     ops::Bound::{Excluded, Included, Unbounded},
     sync::{
@@ -51,7 +51,7 @@ pub struct ColumnCacheStats {
 struct Entries {
     /// They never overlap.
     by_start: BTreeMap<Bytes, Entry>,
-    by_use: BTreeMap<u64, Bytes>,
+    by_use: BTreeSet<(u64, Bytes)>,
     bytes: usize,
     /// Counts uses.
     clock: u64,
@@ -65,7 +65,8 @@ pub(super) struct Entry {
     pub segment: Option<Arc<Segment>>,
     /// About how many segments its rows fill.
     pub fill: f64,
-    used: u64,
+    /// The clock at its last use.
+    pub used: u64,
 }
 
 /// What the cache has at a key.
@@ -99,7 +100,7 @@ impl ColumnCache {
 
     /// Returns false if it could never hold a segment.
     pub(super) fn is_on(&self) -> bool {
-        self.bytes_max >= self.limits.bytes_max
+        self.bytes_max > 2 * self.limits.bytes_max
     }
 
     pub(super) fn count_rows(&self, rows: usize) {
@@ -113,7 +114,7 @@ impl ColumnCache {
             let next = entries.by_start.range::<Bytes, _>((Excluded(key), Unbounded)).next();
             return Found::Gap(Span::new(key.clone(), next.map(|(start, _)| start.clone()).unwrap_or_default()));
         };
-        entries.touch(&entry.span.start);
+        entries.touch(&entry.span.start, None);
         Found::Entry(entry)
     }
 
@@ -122,28 +123,28 @@ impl ColumnCache {
         self.entries.lock().by_start.get(start).filter(|entry| entry.is_small()).cloned()
     }
 
-    /// Returns true if a segment may be made for an entry as [`ColumnCache::find`] gave it.
+    /// Makes room for a segment of an entry as [`ColumnCache::find`] gave it, if that can be done. The room is for two: notes need some too.
     pub(super) fn admits(&self, entry: &Entry) -> bool {
-        let entries = self.entries.lock();
-        entries.bytes + 2 * self.limits.bytes_max <= self.bytes_max
-            || entries.by_use.first_key_value().is_some_and(|(used, _)| *used < entry.used)
+        let mut entries = self.entries.lock();
+        let stale_before = entry.used.saturating_sub(entries.clock - entry.used);
+        entries.make_room(self.bytes_max.saturating_sub(2 * self.limits.bytes_max), stale_before)
     }
 
-    /// Notes a span, in the place of all entries that overlap it.
-    pub(super) fn note(&self, span: &Span, last_write: LastWrite, fill: f64) {
+    /// Notes a span, in the place of all entries that overlap it. `used`: its last use, if that is not this one.
+    pub(super) fn note(&self, span: &Span, last_write: LastWrite, fill: f64, used: Option<u64>) {
         // Copies: the keys may be slices of a large message.
         let span = Span::new(Bytes::copy_from_slice(&span.start), Bytes::copy_from_slice(&span.end));
-        self.insert(Entry { span, last_write, segment: None, fill, used: 0 });
+        self.insert(Entry { span, last_write, segment: None, fill, used: 0 }, used);
     }
 
     /// Keeps a segment, in the same way.
     pub(super) fn keep(&self, segment: Arc<Segment>, last_write: LastWrite) {
         self.segments_made.fetch_add(1, Ordering::Relaxed);
         let (span, fill) = (segment.span.clone(), segment.fill);
-        self.insert(Entry { span, last_write, segment: Some(segment), fill, used: 0 });
+        self.insert(Entry { span, last_write, segment: Some(segment), fill, used: 0 }, None);
     }
 
-    fn insert(&self, entry: Entry) {
+    fn insert(&self, entry: Entry, used: Option<u64>) {
         if entry.size_bytes() > self.bytes_max {
             return;
         }
@@ -153,15 +154,11 @@ impl ColumnCache {
         for start in overlapping.map(|(start, _)| start.clone()).collect::<Vec<_>>() {
             entries.remove(&start);
         }
-        while entries.bytes + entry.size_bytes() > self.bytes_max
-            && let Some((_, oldest)) = entries.by_use.pop_first()
-        {
-            entries.remove(&oldest);
-        }
+        entries.make_room(self.bytes_max - entry.size_bytes(), u64::MAX);
         let start = entry.span.start.clone();
         entries.bytes += entry.size_bytes();
         entries.by_start.insert(start.clone(), entry);
-        entries.touch(&start);
+        entries.touch(&start, used);
     }
 }
 
@@ -183,16 +180,27 @@ impl Entries {
         entry.span.contains(key).then_some(entry)
     }
 
-    fn touch(&mut self, start: &Bytes) {
+    fn touch(&mut self, start: &Bytes, used: Option<u64>) {
         let Some(entry) = self.by_start.get_mut(start) else { return };
         self.clock += 1;
-        self.by_use.remove(&std::mem::replace(&mut entry.used, self.clock));
-        self.by_use.insert(self.clock, start.clone());
+        self.by_use.remove(&(entry.used, start.clone()));
+        entry.used = used.unwrap_or(self.clock);
+        self.by_use.insert((entry.used, start.clone()));
+    }
+
+    /// Removes the oldest entries, of those last used before `stale_before`, until `bytes_max` are left. Returns false if more are.
+    fn make_room(&mut self, bytes_max: usize, stale_before: u64) -> bool {
+        while self.bytes > bytes_max
+            && let Some((_, oldest)) = self.by_use.first().filter(|(used, _)| *used < stale_before).cloned()
+        {
+            self.remove(&oldest);
+        }
+        self.bytes <= bytes_max
     }
 
     fn remove(&mut self, start: &Bytes) {
         if let Some(entry) = self.by_start.remove(start) {
-            self.by_use.remove(&entry.used);
+            self.by_use.remove(&(entry.used, start.clone()));
             self.bytes -= entry.size_bytes();
         }
     }

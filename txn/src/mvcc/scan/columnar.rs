@@ -50,7 +50,7 @@ pub(super) fn forward(reader: &dyn Reader, cache: &ColumnCache, output: &mut Out
                 }
                 // A note that has grown large is cut, so that its quiet part can become segments.
                 if !covered.is_empty() && (entry.is_none() || stop.is_some() && fill > 2.0) {
-                    scan.note(&covered, fill);
+                    scan.note(&covered, fill, None);
                 }
                 stop
             }
@@ -83,7 +83,7 @@ impl Columnar<'_> {
             return Ok(Some(segment.clone()));
         }
         if last_write != entry.last_write {
-            self.cache.note(&entry.span, last_write, entry.fill);
+            self.cache.note(&entry.span, last_write, entry.fill, None);
             return Ok(None);
         }
         // A scan that comes upon a note in its middle may have made that note itself.
@@ -110,7 +110,8 @@ impl Columnar<'_> {
             self.cache.keep(segment.clone(), last_write);
         }
         if segment.span.end != span.end {
-            self.note(&Span::new(segment.span.end.clone(), span.end), (fill - segment.fill).max(0.0));
+            // The scan has not come there yet.
+            self.note(&Span::new(segment.span.end.clone(), span.end), (fill - segment.fill).max(0.0), Some(entry.used));
         }
         Ok(segment)
     }
@@ -172,9 +173,9 @@ impl Columnar<'_> {
         Ok((stop, covered, self.cache.limits.fill(keys, bytes)))
     }
 
-    fn note(&self, span: &Span, fill: f64) {
+    fn note(&self, span: &Span, fill: f64, used: Option<u64>) {
         if let Some(last_write) = self.last_write(span) {
-            self.cache.note(span, last_write, fill);
+            self.cache.note(span, last_write, fill, used);
         }
     }
 
