@@ -110,10 +110,9 @@ impl Prepared {
     /// First of all, so that a port in use or a wrong setting is told at once.
     pub fn bind(address: SocketAddr, settings: GatewaySettings) -> Result<Prepared> {
         let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
-        socket.set_reuseaddr(true)?;
-        socket.bind(address).with_context(|| cannot_listen(address))?;
-        // Until one of them listens, sockets with that option may share a port.
-        socket.set_reuseaddr(false)?;
+        // Sockets with this option share a port until one of them listens. Only connections of an earlier process make it necessary.
+        let bound = socket.bind(address).or_else(|_| socket.set_reuseaddr(true).and_then(|()| socket.bind(address)));
+        bound.with_context(|| cannot_listen(address))?;
         let address = socket.local_addr()?;
         let mut options = sql::session::Options { gateway: address.to_string(), ..settings.database()? };
         let mut front = settings.gateway();

@@ -6,6 +6,7 @@ use std::cell::Cell;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
 
 use super::{Expr, function::Function};
+use crate::types::DataType;
 
 /// Levels of an expression that travels.
 pub const DEPTH_MAX: usize = 64;
@@ -52,6 +53,7 @@ impl Serialize for Expr {
 pub(super) fn may_grow(function: &Function, args: &[Expr]) -> bool {
     match function.name {
         "format" | "lpad" | "repeat" | "rpad" | "jsonb_pretty" | "jsonb_subscript_assign" | "@?" | "@@" => true,
+        "^" | "exp" | "factorial" | "ln" | "log" | "log10" | "pow" | "power" => function.returns == DataType::NUMERIC,
         // What a path finds can be far more than there is.
         name if name.starts_with("jsonb_path_") => true,
         "regexp_replace" | "replace" => !matches!(args.get(2), Some(Expr::Const { .. })),

@@ -25,6 +25,8 @@ use super::segment::{Segment, SegmentLimits};
 
 /// What an entry takes besides its segment and its keys.
 const ENTRY_BYTES: usize = 512;
+/// One scan may come upon an entry several times, as its pages fall. So short an interval is no sign that the entry is wanted often.
+const USES_PER_SCAN: u64 = 4;
 
 /// Shared by all replicas of a node. It knows nothing of ranges or leaders: the engine says what is still true.
 pub struct ColumnCache {
@@ -126,7 +128,8 @@ impl ColumnCache {
     /// Makes room for a segment of an entry as [`ColumnCache::find`] gave it, if that can be done. The room is for two: notes need some too.
     pub(super) fn admits(&self, entry: &Entry) -> bool {
         let mut entries = self.entries.lock();
-        let stale_before = entry.used.saturating_sub(entries.clock - entry.used);
+        let interval = (entries.clock - entry.used).max(USES_PER_SCAN * entries.by_start.len() as u64);
+        let stale_before = entry.used.saturating_sub(interval);
         entries.make_room(self.bytes_max.saturating_sub(2 * self.limits.bytes_max), stale_before)
     }
 
