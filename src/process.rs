@@ -134,7 +134,8 @@ impl ProcessId {
         let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
         // The command's name may hold spaces and parentheses; fields are counted from behind it.
         let fields: Vec<&str> = stat.rsplit_once(')')?.1.split_whitespace().collect();
-        if matches!(*fields.first()?, "Z" | "X") {
+        // The state is that of the first thread. The others may still hold the files, and their locks.
+        if matches!(*fields.first()?, "Z" | "X") && fields.get(17)?.parse::<u32>().ok()? <= 1 {
             return None;
         }
         Some(ProcessId { pid, started: fields.get(19)?.parse().ok()? })

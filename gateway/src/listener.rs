@@ -221,8 +221,10 @@ impl Gateway {
     ) -> Result<(Session, Place, Registration), End> {
         packet.negotiate(wire)?;
         let end_point = identity.map(|identity| &*identity.end_point);
+        // It must end before the client's own time does.
+        let patience = self.options.startup_timeout * 3 / 4;
         let SignedIn { role, database, factors } =
-            sign_in::sign_in(wire, &packet, peer.ip(), &self.database, end_point).await?;
+            sign_in::sign_in(wire, &packet, peer.ip(), &self.database, end_point, patience).await?;
         if packet.is_replication && !role.superuser && !role.replication {
             let message = "must be superuser or replication role to start walsender";
             return Err(End::Fatal(SqlError::new(SqlState("42501"), message)));

@@ -1,14 +1,15 @@
 //! Carries the conversation of `auth` between the client and the catalog.
 
-use std::net::IpAddr;
+use std::{net::IpAddr, time::Duration};
 
 use auth::{Challenge, Input, Mechanism, Proof, Reason, Step};
 use bytes::Buf;
 use pgwire::messages::startup::Authentication;
 use sql::{
-    Database,
+    Database, SqlError, SqlState,
     security::sign_in::{Attempt, SignedIn},
 };
+use tokio::time::timeout;
 
 use crate::{
     error::End,
@@ -16,13 +17,15 @@ use crate::{
     wire::{Incoming, Wire},
 };
 
-/// Signs the client in, or says why not: in one text for every reason.
+/// Signs the client in, or says why not: in one text for every reason. A cluster that does not answer within `patience` is 57P03, after
+/// which a client with several hosts tries the next.
 pub(crate) async fn sign_in(
     wire: &mut Wire,
     packet: &Packet,
     address: IpAddr,
     database: &Database,
     end_point: Option<&[u8]>,
+    patience: Duration,
 ) -> Result<SignedIn, End> {
     let attempt = Attempt {
         user: packet.user.clone(),
@@ -32,7 +35,10 @@ pub(crate) async fn sign_in(
         pin: wire.pin(),
         code: packet.code.clone(),
     };
-    let dossier = database.look_up(&attempt).await.map_err(End::Fatal)?;
+    let dossier = timeout(patience, database.look_up(&attempt))
+        .await
+        .unwrap_or_else(|_| Err(silent_cluster()))
+        .map_err(End::Fatal)?;
     let end_point = end_point.filter(|_| wire.is_encrypted()).map(<[u8]>::to_vec);
     let outcome = match dossier.mechanism(database, end_point) {
         Some(mechanism) => converse(wire, mechanism, address, database).await?,
@@ -45,6 +51,11 @@ pub(crate) async fn sign_in(
     }
     wire.put(&Authentication::Ok)?;
     Ok(signed_in)
+}
+
+fn silent_cluster() -> SqlError {
+    SqlError::new(SqlState::CANNOT_CONNECT_NOW, "the database system is not accepting connections")
+        .detail("This gateway gets no answer from a majority of the cluster's nodes.")
 }
 
 /// Asks and passes on the answers until it is decided.

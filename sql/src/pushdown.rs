@@ -8,7 +8,7 @@ mod columnar;
 mod groups;
 mod key_filter;
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::{cell::OnceCell, collections::BTreeSet, sync::Arc};
 
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -183,8 +183,8 @@ struct Sink {
     output_slots: Vec<bool>,
     /// Those of the output that the filter has not read.
     late_slots: Vec<bool>,
-    /// The columns of all these slots.
-    sources: Vec<(usize, Source)>,
+    /// See [`Sink::sources`]. Most scans never ask.
+    sources: OnceCell<Vec<(usize, Source)>>,
     groups: Groups,
     failure: Option<SqlError>,
 }
@@ -211,14 +211,6 @@ impl Sink {
             }
         }
         let late_slots = output_slots.iter().zip(&filter_slots).map(|(output, filter)| *output && !filter).collect();
-        let mut read_slots: Vec<usize> = match program.output {
-            // The key goes out as it is.
-            Output::Columns(_) => program.layout.stored_slots(&output_slots),
-            _ => (0..width).filter(|slot| output_slots[*slot]).collect(),
-        };
-        read_slots.extend((0..width).filter(|slot| key_slots[*slot] || filter_slots[*slot]));
-        let read_slots = BTreeSet::from_iter(read_slots).into_iter();
-        let sources = read_slots.filter_map(|slot| Some((slot, program.layout.source(slot)?))).collect();
         let session = SessionView {
             time_zone: program.time_zone.clone(),
             settings: program.settings.iter().cloned().collect(),
@@ -240,10 +232,24 @@ impl Sink {
             filter_slots,
             output_slots,
             late_slots,
-            sources,
+            sources: OnceCell::new(),
             groups: Groups::default(),
             failure: None,
         }
+    }
+
+    /// The columns of all slots that the program looks at.
+    fn sources(&self) -> &[(usize, Source)] {
+        self.sources.get_or_init(|| {
+            let (layout, slots) = (&self.program.layout, 0..self.program.layout.width());
+            let mut read: BTreeSet<usize> = match self.program.output {
+                // The key goes out as it is.
+                Output::Columns(_) => layout.stored_slots(&self.output_slots).into_iter().collect(),
+                _ => slots.clone().filter(|slot| self.output_slots[*slot]).collect(),
+            };
+            read.extend(slots.filter(|slot| self.key_slots[*slot] || self.filter_slots[*slot]));
+            read.into_iter().filter_map(|slot| Some((slot, layout.source(slot)?))).collect()
+        })
     }
 
     /// Does some work, unless an expression has failed before or fails in it.

@@ -194,6 +194,11 @@ pub trait Cluster: Send + Sync + 'static {
     /// `Overloaded` are the answer to the last copy that was sent and say nothing about earlier ones.
     fn evaluate(&self, route: &Route, command: Bytes, deadline: Monotonic) -> BoxFuture<'_, Result<Evaluated>>;
 
+    /// Runs `calls`, which polls several evaluations. Those that it begins share one message to each node, and there one fsync.
+    fn together(&self, calls: &mut dyn FnMut()) {
+        calls();
+    }
+
     /// As [`Cluster::evaluate`], of a command that reads the past: any replica that has closed its timestamp may answer, the
     /// nearest is asked first, and the leader when that one cannot tell.
     fn evaluate_past(&self, route: &Route, command: Bytes, deadline: Monotonic) -> BoxFuture<'_, Result<Evaluated>> {

@@ -32,11 +32,14 @@ const CLIENTS: u64 = 6;
 
 #[test]
 fn random_faults_break_no_promise() {
+    let mut put_off = 0;
     for seed in seeds(60) {
         let outcome = simulate(seed, Faults::default());
+        put_off += outcome.counted("rounds_put_off");
         assert!(outcome.problems.is_empty(), "seed {seed}: {:#?}", outcome.problems);
         assert!(outcome.acknowledged > 100, "seed {seed}: only {} operations succeeded", outcome.acknowledged);
     }
+    assert!(put_off > 0 || std::env::var_os("LOCUS_SEED").is_some(), "no entry has waited for a round");
 }
 
 #[test]
@@ -242,6 +245,10 @@ impl Run {
             options.sleep_after = Some(Duration::from_millis(100));
             if small_log {
                 options.log_bytes_max = 4 << 10;
+            }
+            if seed.is_multiple_of(2) {
+                // Rounds are long here.
+                options.gather_within = Duration::from_secs(1);
             }
             options.snapshot_chunk_bytes = 64;
             options.snapshot_buffer_bytes = 128;

@@ -133,6 +133,17 @@ async fn what_processes_say_to_each_other_is_not_readable() {
     assert!(is_readable(&["--insecure"], None).await);
 }
 
+/// With 57P03 libpq goes on to the next of its hosts.
+#[tokio::test]
+async fn a_gateway_that_has_lost_its_cluster_says_so_to_new_clients() {
+    let data = tempfile::tempdir().expect("a directory");
+    let node = Process::node(1, &data.path().join("node"), &["--insecure"]);
+    let gateway = Process::gateway(&format!("1={}", node.1), &["--insecure"]);
+    drop(node);
+    let refused = tokio_postgres::connect(&gateway.url(), tokio_postgres::NoTls).await.map(drop);
+    assert_eq!(refused.map_err(|error| crate::common::state(&error)), Err("57P03".to_owned()));
+}
+
 /// A session of the page goes from the browser to the web tier, and from there to the gateway.
 #[tokio::test]
 async fn nor_is_what_the_page_says() {

@@ -22,6 +22,7 @@ pub mod command;
 pub mod error;
 pub mod mvcc;
 pub mod server;
+mod strings;
 pub mod testing;
 
 pub use client::{
@@ -43,3 +44,4 @@ pub use storage::{
     BUCKET_MS, Cluster, Duplicate, EventKind, FenceOp, Heat, Hot, Locality, Metric, NodeEvent, NodeStatus, PeerView,
     Policies, Policy, RangeStatus, ReplicaView, Stamp, Version, check::Finding,
 };
+pub use strings::ByteStrings;

@@ -10,6 +10,7 @@
 use std::sync::Arc;
 
 use foldhash::HashMap;
+use txn::ByteStrings;
 
 use super::{IndexLayout, StoredColumn, corrupt, find_field, value};
 use crate::{
@@ -91,8 +92,7 @@ pub struct Dictionary {
 /// The fields one after the other; an empty one is missing.
 pub struct Plain {
     source: Source,
-    fields: Vec<u8>,
-    ends: Vec<u32>,
+    fields: ByteStrings,
 }
 
 /// Columns in the making.
@@ -171,7 +171,7 @@ impl Column {
                 let entry_bytes = |entry: &(Value, Vec<u8>)| size_of_val(entry) + entry.0.size_bytes() + entry.1.len();
                 codes.len() + entries.iter().map(entry_bytes).sum::<usize>()
             }
-            Column::Plain(plain) => plain.fields.len() + size_of_val(&plain.ends[..]),
+            Column::Plain(plain) => plain.fields.size_bytes(),
         };
         size_of::<Column>() + content
     }
@@ -298,12 +298,11 @@ impl Dictionary {
 
 impl Plain {
     fn len(&self) -> usize {
-        self.ends.len()
+        self.fields.len()
     }
 
     fn field(&self, row: usize) -> &[u8] {
-        let start = row.checked_sub(1).map_or(0, |before| self.ends[before]);
-        &self.fields[start as usize..self.ends[row] as usize]
+        self.fields.get(row)
     }
 
     fn value(&self, row: usize) -> Result<Value> {
@@ -311,10 +310,6 @@ impl Plain {
             [] => Ok(self.source.missing.clone()),
             field => value::decode_field(field, self.source.ty).ok_or_else(|| corrupt("a malformed column")),
         }
-    }
-
-    fn end_field(&mut self) {
-        self.ends.push(self.fields.len() as u32);
     }
 
     fn into_column(mut self) -> Result<Column> {
@@ -325,7 +320,6 @@ impl Plain {
             return Ok(Column::Dictionary(dictionary));
         }
         self.fields.shrink_to_fit();
-        self.ends.shrink_to_fit();
         Ok(Column::Plain(self))
     }
 }
@@ -345,7 +339,7 @@ impl<'l> Transposer<'l> {
     pub fn new(layout: &'l IndexLayout, wanted: &[(usize, Source)], known: Option<&Columns>) -> Transposer<'l> {
         let lacking = wanted.iter().filter(|(_, source)| known.is_none_or(|known| known.get(source).is_none()));
         let (of_key, mut of_value): (Vec<_>, Vec<_>) = lacking
-            .map(|(slot, source)| (*slot, Plain { source: source.clone(), fields: Vec::new(), ends: Vec::new() }))
+            .map(|(slot, source)| (*slot, Plain { source: source.clone(), fields: ByteStrings::default() }))
             .partition(|(_, plain)| matches!(plain.source.place, Place::Key { .. }));
         of_value.sort_by_key(|(_, plain)| plain.source.field_id());
         let known = known.map(|known| known.0.clone()).unwrap_or_default();
@@ -357,14 +351,12 @@ impl<'l> Transposer<'l> {
             self.layout.decode_key(key, &mut self.row, &|slot| self.of_key.iter().any(|(own, _)| *own == slot))?;
         }
         for (slot, plain) in &mut self.of_key {
-            value::put(&mut plain.fields, plain.source.field_id(), &self.row[*slot])?;
-            plain.end_field();
+            plain.fields.push_with(|field| value::put(field, plain.source.field_id(), &self.row[*slot]))?;
         }
         let mut fields = value::Fields::new(value);
         for (_, plain) in &mut self.of_value {
             let field = find_field(&mut fields, plain.source.field_id())?;
-            plain.fields.extend_from_slice(field.map_or(&[], |field| field.raw));
-            plain.end_field();
+            plain.fields.push(field.map_or(&[], |field| field.raw));
         }
         Ok(())
     }

@@ -88,7 +88,7 @@ pub use self::{
 pub(crate) use self::{
     indexed::IndexedRows,
     memory::Reservation,
-    point::PointRead,
+    point::{Answer, Point, PointRead},
     sorter::{Sorted, Sorter},
     spill::{FileBudget, Item},
     spool::Spool,

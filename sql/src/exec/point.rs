@@ -1,8 +1,12 @@
-//! A query for one row by a unique key, without operators: which key to ask for, and what the answer makes of its value.
+//! Statements about one row, without operators. For a query by a unique key: which key to ask for, and what the answer makes of its
+//! value. Changes are in `change::point`.
+
+use std::slice;
 
 use bytes::Bytes;
+use txn::Txn;
 
-use super::{basic::row_count, pairs::key, rows};
+use super::{basic::row_count, change, mismatch, pairs::key, rows};
 use crate::{
     error::Result,
     expr::{EvalContext, Expr},
@@ -10,7 +14,55 @@ use crate::{
     types::Row,
 };
 
-/// The parts of such a plan. Its expressions look at nothing but the row and the parameters.
+/// A larger row must count in the memory of the gateway, which only the general path does.
+pub(crate) const ROW_BYTES_MAX: usize = 64 << 10;
+
+/// A statement that can take the short path.
+#[derive(Debug)]
+pub(crate) enum Point {
+    Read(Box<PointRead>),
+    Change,
+}
+
+/// All that such a statement brings.
+#[derive(Default)]
+pub(crate) struct Answer {
+    pub rows: Vec<Row>,
+    /// The number in the command tag.
+    pub affected: u64,
+}
+
+impl Point {
+    /// Returns `None` for any other statement.
+    pub fn of(statement: &Statement) -> Option<Point> {
+        match statement {
+            Statement::Query(plan) => PointRead::of(plan).map(|read| Point::Read(Box::new(read))),
+            Statement::Change(change) => change::point::is_point(change).then_some(Point::Change),
+            Statement::Explain { .. } => None,
+        }
+    }
+
+    /// Runs the statement that it was made of. See [`change::point::run`] for `row_id`. `None`: it is for the general path, and nothing
+    /// is written.
+    pub async fn run(
+        &self,
+        statement: &Statement,
+        row_id: Option<i64>,
+        txn: &mut Txn,
+        eval: &EvalContext,
+    ) -> Result<Option<Answer>> {
+        match (self, statement) {
+            (Point::Read(read), _) => {
+                let rows = read.run(txn, eval).await?;
+                Ok(rows.map(|rows| Answer { affected: rows.len() as u64, rows }))
+            }
+            (Point::Change, Statement::Change(change)) => change::point::run(change, row_id, txn, eval).await,
+            (Point::Change, _) => Err(mismatch()),
+        }
+    }
+}
+
+/// The parts of the plan of a read. Its expressions look at nothing but the row and the parameters.
 #[derive(Debug)]
 pub(crate) struct PointRead {
     layouts: Layouts,
@@ -27,9 +79,7 @@ pub(crate) struct PointRead {
 }
 
 impl PointRead {
-    /// Returns `None` for any other plan.
-    pub fn of(statement: &Statement) -> Option<PointRead> {
-        let Statement::Query(plan) = statement else { return None };
+    fn of(plan: &Plan) -> Option<PointRead> {
         let mut point = PointRead::of_plan(plan)?;
         let filtered = point.filter.iter().flat_map(Expr::columns);
         for slot in point.slots.iter().copied().chain(filtered) {
@@ -73,6 +123,16 @@ impl PointRead {
         })
     }
 
+    async fn run(&self, txn: &mut Txn, eval: &EvalContext) -> Result<Option<Vec<Row>>> {
+        let Ok(Some(mut key)) = self.key(eval) else { return Ok(None) };
+        let mut found = txn.get(slice::from_ref(&key)).await?.pop().flatten();
+        if let Some(primary) = found.as_ref().map(|entry| self.primary_key(&key, entry)).transpose()?.flatten() {
+            key = primary;
+            found = txn.get(slice::from_ref(&key)).await?.pop().flatten();
+        }
+        Ok(self.rows(&key, found.as_deref(), eval))
+    }
+
     /// The key to ask for first; `None` where no row is wanted or none can match.
     pub fn key(&self, eval: &EvalContext) -> Result<Option<Bytes>> {
         for limit in &self.limits {
@@ -89,8 +149,13 @@ impl PointRead {
         (self.index != self.source).then(|| rows::primary_key(&self.layouts, self.index, key, value)).transpose()
     }
 
-    /// The output for the entry that tells enough, if it passes the filter.
-    pub fn row(&self, key: &[u8], value: &[u8], eval: &EvalContext) -> Result<Option<Row>> {
+    /// The output for what is under the key that tells enough; `None`: it is for the general path.
+    pub fn rows(&self, key: &[u8], value: Option<&[u8]>, eval: &EvalContext) -> Option<Vec<Row>> {
+        let Some(value) = value else { return Some(Vec::new()) };
+        (value.len() <= ROW_BYTES_MAX).then(|| self.row(key, value, eval).ok().map(Vec::from_iter))?
+    }
+
+    fn row(&self, key: &[u8], value: &[u8], eval: &EvalContext) -> Result<Option<Row>> {
         let layout = &self.layouts[self.source];
         let mut row = layout.empty_row();
         layout.decode(key, value, &mut row, Some(&self.needed))?;

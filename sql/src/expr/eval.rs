@@ -3,7 +3,7 @@
 use std::{borrow::Cow, sync::Arc};
 
 use super::{
-    EvalContext, Expr, FunctionId, cast,
+    EvalContext, Expr, FunctionId, Searched, cast,
     function::{self, Body, Call, Function, Volatility},
 };
 use crate::{
@@ -215,14 +215,20 @@ impl Expr {
         &self,
         function: FunctionId,
         left: &Expr,
-        array: &Expr,
+        searched: &Searched<Expr>,
         all: bool,
         row: &[Value],
         context: &EvalContext,
     ) -> Result<Value> {
-        let array = array.eval_ref(row, context)?;
+        let array = searched.eval_ref(row, context)?;
         let Value::Array(array) = &*array else { return Ok(Value::Null) };
         let left_value = left.eval_ref(row, context)?;
+        // `<> ALL` is the negation of `= ANY`.
+        if function::get(function).name == if all { "<>" } else { "=" }
+            && let Some(found) = searched.find(&left_value)
+        {
+            return Ok(if let Value::Bool(found) = found { Value::Bool(found != all) } else { found });
+        }
         let mut unknown = false;
         for item in array.items() {
             match compare(function, &left_value, item, context)? {
@@ -238,7 +244,7 @@ impl Expr {
         &self,
         function: FunctionId,
         left: &Expr,
-        list: &[Expr],
+        list: &Searched<Vec<Expr>>,
         row: &[Value],
         context: &EvalContext,
     ) -> Result<Value> {
@@ -246,8 +252,11 @@ impl Expr {
         if left.is_null() {
             return Ok(Value::Null);
         }
+        if let Some(found) = list.find(&left) {
+            return Ok(found);
+        }
         let mut unknown = false;
-        for item in list {
+        for item in list.iter() {
             let item = if let Some(item) = item.at_hand(row) { item } else { &*item.eval_ref(row, context)? };
             match compare(function, &left, item, context)? {
                 Value::Bool(true) => return Ok(Value::Bool(true)),

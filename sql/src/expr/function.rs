@@ -221,7 +221,7 @@ pub fn in_list(left: Expr, list: Vec<Expr>, negated: bool) -> Result<Expr> {
         let Resolved { id, arg_types, .. } = resolve_operator("=", Some(left.ty()), ty)?;
         let left = Box::new(cast::coerce(left.clone(), arg_types[0], -1, CastContext::Implicit)?);
         let list = items.into_iter().map(|item| cast::coerce(item, arg_types[1], -1, CastContext::Implicit));
-        Ok(Expr::InList { function: id, left, list: list.collect::<Result<_>>()? })
+        Ok(Expr::InList { function: id, left, list: super::Searched::boxed(list.collect::<Result<_>>()?) })
     };
     let tests = lists.into_iter().map(test).collect::<Result<Vec<Expr>>>()?;
     let expr = <[Expr; 1]>::try_from(tests).map_or_else(Expr::Or, |[only]| only);
@@ -248,7 +248,7 @@ pub fn array_compare(name: &str, left: Expr, array: Expr, all: bool) -> Result<E
         .array()
         .ok_or_else(|| SqlError::unsupported(format!("an array of {}", resolved.arg_types[1])))?;
     let array = cast::coerce(array, wanted, -1, CastContext::Implicit)?;
-    Ok(Expr::ArrayCompare { function: resolved.id, left: Box::new(left), array: Box::new(array), all })
+    Ok(Expr::ArrayCompare { function: resolved.id, left: Box::new(left), array: super::Searched::boxed(array), all })
 }
 
 fn build(resolved: Resolved, args: Vec<Expr>) -> Result<Expr> {

@@ -40,6 +40,7 @@ pub(crate) mod implied;
 pub(crate) mod predicates;
 mod regression;
 pub mod resolve;
+mod searched;
 mod seed;
 pub mod slots;
 mod spread;
@@ -49,6 +50,7 @@ pub use context::EvalContext;
 pub(crate) use context::FOLLOWER_LAG_MICROS;
 pub use domain::DomainChecks;
 pub use draws::Draws;
+pub use searched::Searched;
 pub use seed::Seeded;
 
 use std::sync::Arc;
@@ -114,14 +116,14 @@ pub enum Expr {
     ArrayCompare {
         function: FunctionId,
         left: Box<Expr>,
-        array: Box<Expr>,
+        array: Box<Searched<Expr>>,
         all: bool,
     },
     /// `left IN (list)` with SQL's treatment of NULL; `function` is `=`.
     InList {
         function: FunctionId,
         left: Box<Expr>,
-        list: Vec<Expr>,
+        list: Box<Searched<Vec<Expr>>>,
     },
     Array {
         elements: Vec<Expr>,

@@ -311,13 +311,13 @@ fn fact(condition: &Expr, scan: &Scan) -> Option<(usize, Fact)> {
         Expr::InList { function, left, list } if is_equal(*function) => {
             let (slot, ty) = column(left)?;
             let usable = list.iter().all(|item| is_fixed_for_scan(item) && comparable(ty, item.ty()));
-            usable.then(|| (slot, Fact::In(list.clone())))
+            usable.then(|| (slot, Fact::In(list.to_vec())))
         }
         Expr::ArrayCompare { function, left, array, all: false } if is_equal(*function) => {
             let (slot, ty) = column(left)?;
             let usable =
                 is_fixed_for_scan(array) && array.ty().element().is_some_and(|element| comparable(ty, element));
-            usable.then(|| (slot, Fact::InArray((**array).clone())))
+            usable.then(|| (slot, Fact::InArray(Expr::clone(array))))
         }
         // A bare boolean column.
         Expr::Column { slot, ty: DataType::BOOL } if *slot < scan.relation.columns().len() => {

@@ -27,11 +27,11 @@ type Slots<'c> = Vec<Option<&'c Column>>;
 
 impl ColumnSink for Sink {
     fn can_use(&self, columns: &dyn txn::Columns) -> bool {
-        own(columns).is_some_and(|columns| self.sources.iter().all(|(_, source)| columns.get(source).is_some()))
+        own(columns).is_some_and(|columns| self.sources().iter().all(|(_, source)| columns.get(source).is_some()))
     }
 
     fn transposer(&self, known: Option<&dyn txn::Columns>) -> Box<dyn txn::Transposer + '_> {
-        Box::new(Transposer::new(&self.program.layout, &self.sources, known.and_then(own)))
+        Box::new(Transposer::new(&self.program.layout, self.sources(), known.and_then(own)))
     }
 
     fn run(
@@ -41,7 +41,7 @@ impl ColumnSink for Sink {
         kept: &mut Vec<(usize, Verdict)>,
     ) -> std::result::Result<usize, String> {
         let mut slots = vec![None; self.row.len()];
-        for (slot, source) in &self.sources {
+        for (slot, source) in self.sources() {
             slots[*slot] = Some(own(columns).and_then(|columns| columns.get(source)).ok_or("a column is missing")?);
         }
         let mut selection = rows.map(|row| row as u32).collect();

@@ -16,7 +16,7 @@ use crate::{
     exec::{self},
     expr::EvalContext,
     shared::{Canceller, sequence::StatementSequences, size::Ranges},
-    types::datetime::POSTGRES_EPOCH_MICROS,
+    types::{SessionView, datetime::POSTGRES_EPOCH_MICROS},
     views::SystemViews,
 };
 
@@ -72,26 +72,14 @@ impl Session {
     pub(super) async fn environment(&mut self) -> Result<Environment> {
         let snapshot = self.snapshot().await?;
         let (view, catalog) = self.variables.view(&snapshot)?;
-        let now = self.now_micros();
+        let eval = self.eval_context(Arc::clone(&view))?;
         let Some(transaction) = self.transaction() else { return Err(failed_block()) };
-        let (transaction_micros, own) = (transaction.micros, transaction.changes.own_sequences().clone());
-        let forbidden_writes = transaction.forbidden_writes();
-        let cursors = transaction.cursors.iter().map(|(name, cursor)| (name.clone(), cursor.current.clone())).collect();
+        let (own, forbidden_writes) = (transaction.changes.own_sequences().clone(), transaction.forbidden_writes());
         let (deferral, signals) = (transaction.deferral.clone(), transaction.signals.clone());
         deferral.account(&self.database.memory);
         let listing = named_objects(self);
         Ok(Environment {
-            eval: EvalContext {
-                transaction_micros,
-                statement_micros: now,
-                runtime: Some(Arc::clone(&self.database.client.runtime)),
-                seeded: Some(Arc::clone(&self.variables.seeded)),
-                catalog: self.variables.format_options().catalog.clone(),
-                trigger_depth: self.programs.trigger_depth,
-                cursors,
-                channels: self.channels.lister(),
-                ..EvalContext::new(Arc::clone(&view))
-            },
+            eval,
             system: SystemViews::new(
                 Arc::clone(&self.database),
                 catalog.clone(),
@@ -116,6 +104,22 @@ impl Session {
             workspace: self.workspace(),
             deferral,
             unseen: None,
+        })
+    }
+
+    /// The part of [`Session::environment`] that expressions see.
+    pub(super) fn eval_context(&mut self, view: Arc<SessionView>) -> Result<EvalContext> {
+        let Some(transaction) = self.transaction() else { return Err(failed_block()) };
+        Ok(EvalContext {
+            transaction_micros: transaction.micros,
+            cursors: transaction.cursors.iter().map(|(name, cursor)| (name.clone(), cursor.current.clone())).collect(),
+            statement_micros: self.now_micros(),
+            runtime: Some(Arc::clone(&self.database.client.runtime)),
+            seeded: Some(Arc::clone(&self.variables.seeded)),
+            catalog: self.variables.format_options().catalog.clone(),
+            trigger_depth: self.programs.trigger_depth,
+            channels: self.channels.lister(),
+            ..EvalContext::new(view)
         })
     }
 

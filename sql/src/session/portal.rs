@@ -70,7 +70,10 @@ impl Prepared {
 
     /// Returns true if its last plan reads one row by a unique key, as the short path can.
     pub fn is_point_read(&self) -> bool {
-        self.planned.lock().as_ref().is_some_and(|planned| planned.point.is_some())
+        self.planned
+            .lock()
+            .as_ref()
+            .is_some_and(|planned| matches!(planned.point.as_deref(), Some(exec::Point::Read(_))))
     }
 
     /// What the statistics of statements know it by.
@@ -88,8 +91,8 @@ impl Prepared {
 #[derive(Clone)]
 pub(super) struct Planned {
     pub statement: Arc<plan::Statement>,
-    /// The same for the short path, if it is a read of one row.
-    pub point: Option<Arc<exec::PointRead>>,
+    /// Set if it can take the short path.
+    pub point: Option<Arc<exec::Point>>,
     /// OIDs of the descriptors it rests on.
     pub relations: Vec<u32>,
     /// What the names in the statement stand for.

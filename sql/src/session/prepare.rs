@@ -17,7 +17,7 @@ use crate::{
     bind::{self, BindOptions},
     catalog::{Snapshot, store::FIRST_USER_OID},
     error::{Result, SqlError, SqlState},
-    exec::PointRead,
+    exec::Point,
     names::other_database,
     optimize,
     parse::{Body, Level, Parsed},
@@ -161,6 +161,12 @@ pub(super) async fn current_plan(session: &mut Session, prepared: &Prepared) -> 
             planned
         }
     };
+    depend_on(session, &planned);
+    Ok(planned)
+}
+
+/// Makes the transaction depend on the descriptors that a plan rests on.
+pub(super) fn depend_on(session: &mut Session, planned: &Planned) {
     // At READ COMMITTED, who only reads a table is done with it when the statement ends.
     let ends_with_statement = |transaction: &Transaction| {
         transaction.characteristics.level == Level::ReadCommitted
@@ -169,7 +175,6 @@ pub(super) async fn current_plan(session: &mut Session, prepared: &Prepared) -> 
     if let Some(transaction) = session.transaction().filter(|transaction| !ends_with_statement(transaction)) {
         cache::depend_on(&mut transaction.txn, planned.relations.iter().copied());
     }
-    Ok(planned)
 }
 
 async fn bind_plan(
@@ -209,7 +214,7 @@ impl Planned {
         let (snapshot, calls) = (Arc::clone(snapshot), !bound.routines.is_empty());
         Ok((
             Planned {
-                point: PointRead::of(&statement).map(Arc::new),
+                point: Point::of(&statement).filter(|_| !calls).map(Arc::new),
                 statement,
                 relations,
                 mentions: bound.mentions,

@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     error::{Result, SqlError},
-    types::{DataType, Row},
+    types::{DataType, Row, Value},
 };
 
 impl Session {
@@ -35,6 +35,14 @@ impl Session {
         }
 
         Some(Pins { portal: self.repetitions.next_portal(), micros: self.now_micros(), draws: Arc::default() })
+    }
+
+    /// The plan of a statement is about to be started.
+    pub(super) fn ask_start(&mut self, prepared: &Prepared, parameters: &Arc<[Value]>, pins: &Pins) {
+        self.ask(|| {
+            let text = Text::new(&prepared.statement, &prepared.parameters);
+            Request::Start { text, parameters: Arc::clone(parameters), pins: pins.clone() }
+        });
     }
 
     /// A query is about to be bound.

@@ -19,6 +19,7 @@ use super::{
     listen::signal_statement,
     named::{execute_named, executed, prepare_named},
     operation::operate,
+    point,
     portal::{Planned, Run, Running},
     prepare::current_plan,
     program::{Lent, call_procedure, do_statement, inherited_view},
@@ -26,7 +27,7 @@ use super::{
     set,
     state::{State, failed_block},
     table_lock::lock_tables,
-    transcript::{Extent, NOTHING, Pins, Request, Text},
+    transcript::{Extent, NOTHING, Pins, Request},
     utility::{self, Class, session_statement},
 };
 use crate::{
@@ -150,7 +151,7 @@ pub(super) async fn run_transactional(
             session.ensure_transaction_for(&portal.prepared.statement).await?;
             begin_portal(session, portal, max_rows).await
         } else {
-            advance_plan(session, portal, max_rows).await
+            Box::pin(advance_plan(session, portal, max_rows)).await
         };
         let outcome = match advanced {
             Ok(advance) => conclude(session, &portal.prepared, advance, ending).await,
@@ -229,13 +230,25 @@ async fn begin_portal(session: &mut Session, portal: &mut Portal, max_rows: usiz
         syntax if executed(syntax).is_some() => Box::pin(execute_named(session, portal, syntax, max_rows)).await,
         ast::Statement::Declare { stmts } => Box::pin(declare(session, portal, stmts)).await,
         syntax if crate::bind::is_plannable(syntax) => {
-            let prepared = Arc::clone(&portal.prepared);
-            let parameters = Arc::clone(&portal.parameters);
-            start_plan(session, portal, &prepared, parameters).await?;
-            advance_plan(session, portal, max_rows).await
+            match point::within_transaction(session, portal, max_rows).await? {
+                Some(advance) => Ok(advance),
+                None => Box::pin(begin_plan(session, portal, max_rows)).await,
+            }
         }
         _ => Box::pin(change_schema(session, portal)).await,
     }
+}
+
+async fn begin_plan(session: &mut Session, portal: &mut Portal, max_rows: usize) -> Result<Advance> {
+    let (prepared, parameters) = (Arc::clone(&portal.prepared), Arc::clone(&portal.parameters));
+    start_plan(session, portal, &prepared, parameters).await?;
+    advance_plan(session, portal, max_rows).await
+}
+
+/// Returns true if cursors or portals of the transaction are half read: they must not see what is written from now on.
+pub(super) fn has_open_cursors(session: &mut Session) -> bool {
+    let has_portals = session.resources.suspended.iter().any(|portal| portal.strong_count() > 0);
+    session.transaction().is_some_and(|transaction| has_portals || !transaction.cursors.is_empty())
 }
 
 /// Makes the portal run the plan of a prepared statement.
@@ -245,8 +258,7 @@ pub(super) async fn start_plan(
     prepared: &Prepared,
     parameters: Arc<[Value]>,
 ) -> Result<()> {
-    let has_portals = session.resources.suspended.iter().any(|portal| portal.strong_count() > 0);
-    if session.transaction().is_some_and(|transaction| has_portals || !transaction.cursors.is_empty()) {
+    if has_open_cursors(session) {
         let planned = Box::pin(current_plan(session, prepared)).await?;
         if planned.statement.writes(Writing::Any).is_some() {
             Box::pin(finish_cursors_on(session, &planned.relations)).await?;
@@ -254,10 +266,7 @@ pub(super) async fn start_plan(
     }
     let pins = session.pins();
     if let Some(pins) = &pins {
-        session.ask(|| {
-            let text = Text::new(&prepared.statement, &prepared.parameters);
-            Request::Start { text, parameters: Arc::clone(&parameters), pins: pins.clone() }
-        });
+        session.ask_start(prepared, &parameters, pins);
     }
     start_pinned(session, portal, prepared, parameters, pins).await?;
     session.answer(|_| Ok(NOTHING))
@@ -356,18 +365,9 @@ pub(super) async fn advance_plan(session: &mut Session, portal: &mut Portal, max
     if let (Some(current), Some(transaction)) = (current, session.transaction()) {
         transaction.txn.resume_statement(current);
     }
-    for warning in session.resources.locks.take_warnings() {
-        let error = SqlError::new(SqlState("01000"), warning);
-        session.notices.raise(Notice { severity: "WARNING", error }, &session.variables.settings);
-    }
+    warn_of_locks(session);
     let (rows, ended) = gathered?;
-    let database = Arc::clone(&session.database);
-    if let Some(transaction) = session.transaction() {
-        transaction.account_writes(&database)?;
-        if ended && database.options.analyze_interval.is_some() && !transaction.txn.is_read_only() {
-            count_changed_rows(&mut transaction.changes.statistics, &database, running);
-        }
-    }
+    account_writes(session, &running.planned.statement, ended.then(|| running.cursor.affected()))?;
     running.portion.rows += rows.len();
     // Where there are rows, those count that this call has brought.
     let counted = match portal.prepared.columns {
@@ -392,11 +392,29 @@ pub(super) async fn advance_plan(session: &mut Session, portal: &mut Portal, max
     }
 }
 
+/// Tells the client what has become of its advisory locks.
+pub(super) fn warn_of_locks(session: &mut Session) {
+    for warning in session.resources.locks.take_warnings() {
+        let error = SqlError::new(SqlState("01000"), warning);
+        session.notices.raise(Notice { severity: "WARNING", error }, &session.variables.settings);
+    }
+}
+
+/// Counts the memory of what a statement has buffered, and once it has ended the rows that it has `affected`.
+pub(super) fn account_writes(session: &mut Session, statement: &plan::Statement, affected: Option<u64>) -> Result<()> {
+    let (State::Implicit(transaction) | State::Open(transaction)) = &mut session.state else { return Ok(()) };
+    transaction.account_writes(&session.database)?;
+    let counts = session.database.options.analyze_interval.is_some() && !transaction.txn.is_read_only();
+    if let Some(rows) = affected.filter(|_| counts) {
+        count_changed_rows(&mut transaction.changes.statistics, &session.database, statement, rows);
+    }
+    Ok(())
+}
+
 /// Notes what a plan has changed, for automatic analyses. How many rows a change within `WITH` had is not known here: as many as the
 /// statement, by a guess.
-fn count_changed_rows(pending: &mut PendingStatistics, database: &Database, running: &Running) {
-    let rows = running.cursor.affected();
-    let query = match &*running.planned.statement {
+fn count_changed_rows(pending: &mut PendingStatistics, database: &Database, statement: &plan::Statement, rows: u64) {
+    let query = match statement {
         plan::Statement::Query(query) => query,
         plan::Statement::Change(change) => {
             pending.add_changed_rows(database, change.target().relation.id, rows);
@@ -473,7 +491,7 @@ async fn gather(
 
 /// Checks that a statement which began at `stamp` and has waited for locks did not wait for a schema change of its tables. The commit
 /// would find that out too, but at READ COMMITTED no 40001 is expected, and now the statement can still be repeated unnoticed.
-async fn check_definitions(txn: &mut Txn, stamp: Stamp) -> Result<()> {
+pub(super) async fn check_definitions(txn: &mut Txn, stamp: Stamp) -> Result<()> {
     if txn.isolation() == Isolation::ReadCommitted
         && (stamp.fence_open || txn.look_at_fences().await?.fence != stamp.fence)
     {

@@ -298,6 +298,7 @@ impl Database {
         let counters = [
             ("statements", totals.calls),
             ("point_reads", self.statistics.point_reads()),
+            ("point_statements", self.statistics.point_statements()),
             ("statement_errors", totals.errors),
             ("statement_retries", totals.retries),
             ("conflicts_avoided", conflicts_avoided),

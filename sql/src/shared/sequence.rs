@@ -22,7 +22,7 @@ use super::{advisory::AdvisoryLocks, signals::Signals, size::Ranges, slots::Slot
 use crate::{
     access,
     catalog::{
-        CatalogView, RelationKind, Sequence, SessionCatalog,
+        CatalogView, RelationKind, Sequence, SessionCatalog, Snapshot,
         store::{self, Counter, SequenceState},
     },
     error::{Result, SqlError, SqlState},
@@ -188,6 +188,12 @@ impl SequenceCache {
     /// The first of `count` consecutive numbers that nobody else gets.
     pub async fn numbers(&self, counter: Counter, count: u64) -> Result<u64> {
         self.numbers_from(counter, count, 0).await
+    }
+
+    /// See [`Sequences::row_ids`].
+    pub async fn row_ids(&self, count: u64, catalog: &Snapshot) -> Result<i64> {
+        let first = self.numbers_from(Counter::Row, count, catalog.database().first_row_id).await?;
+        i64::try_from(first).map_err(|_| SqlError::internal("out of row ids"))
     }
 
     /// As [`SequenceCache::numbers`], none of them below `floor`: a block that was reserved down there is given up.
@@ -473,7 +479,6 @@ impl Sequences for StatementSequences {
     }
 
     async fn row_ids(&self, count: u64) -> Result<i64> {
-        let first = self.cache.numbers_from(Counter::Row, count, self.catalog.snapshot.database().first_row_id).await?;
-        i64::try_from(first).map_err(|_| SqlError::internal("out of row ids"))
+        self.cache.row_ids(count, &self.catalog.snapshot).await
     }
 }

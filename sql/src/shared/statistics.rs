@@ -27,6 +27,7 @@ const FINGERPRINT_BYTES_MAX: usize = 4 << 10;
 pub struct Statistics {
     state: Mutex<State>,
     point_reads: AtomicU64,
+    point_statements: AtomicU64,
 }
 
 /// Who has run a statement, and in which database.
@@ -107,7 +108,16 @@ impl Statistics {
         state.by_caller.entry(caller).or_default().insert(fingerprint.into(), first);
     }
 
-    /// Counts a call that has taken the short path (`session::point`).
+    /// Counts a call that has taken the short path within a transaction (`session::point`).
+    pub fn count_point_statement(&self) {
+        self.point_statements.fetch_add(1, Ordering::Relaxed);
+    }
+
+    pub fn point_statements(&self) -> u64 {
+        self.point_statements.load(Ordering::Relaxed)
+    }
+
+    /// Counts a read that has taken it as a transaction by itself.
     pub fn count_point_read(&self) {
         self.point_reads.fetch_add(1, Ordering::Relaxed);
     }

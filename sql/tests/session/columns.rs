@@ -137,6 +137,24 @@ fn inserts_and_a_growing_window_leave_no_slivers() {
     assert!(inserts.max(window) < quiet * 3 / 2, "{quiet}, {inserts} and {window} bytes");
 }
 
+/// 1.0 and 1.00 are equal, and do not look the same.
+#[test]
+fn rows_from_before_a_column_show_its_default_as_it_was_written() {
+    let cache = cache(64 << 20, false);
+    in_world(&cache.clone(), async move |[mut session, ..]| {
+        for default in ["1.0", "1.00"] {
+            answer(&mut session, &format!("BEGIN; ALTER TABLE t ADD added numeric DEFAULT {default}")).await;
+            let before = cache.stats().rows_scanned;
+            for _ in 0..4 {
+                let lines = answer(&mut session, "SELECT min(added::text) FROM t WHERE s > 0").await;
+                assert!(lines[0].contains(&format!("{default:?}")), "{lines:?}");
+            }
+            assert!(cache.stats().rows_scanned > before);
+            answer(&mut session, "ROLLBACK").await;
+        }
+    });
+}
+
 fn cache(bytes_max: usize, is_faulty: bool) -> Arc<ColumnCache> {
     Arc::new(ColumnCache::new(bytes_max, SegmentLimits { keys_max: 50, bytes_max: 7 << 10 }).ignoring_writes(is_faulty))
 }

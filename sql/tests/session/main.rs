@@ -17,6 +17,7 @@ mod columns;
 mod guessing;
 mod planning;
 mod point;
+mod point_changes;
 mod world;
 
 use std::error::Error;

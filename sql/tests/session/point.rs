@@ -66,7 +66,7 @@ const SETTINGS: [&str; 6] = [
 ];
 
 /// Rows and tag, or the error's state and message.
-type Answer = Result<(Vec<Row>, String), (&'static str, String)>;
+pub type Answer = Result<(Vec<Row>, String), (&'static str, String)>;
 
 #[test]
 fn both_paths_give_the_same_answers() {
@@ -96,7 +96,8 @@ fn both_paths_give_the_same_answers() {
                 });
                 let values: Vec<Value> = values.collect();
                 let alone = execute(&mut reader, prepared, values.clone()).await;
-                run(&mut reader, "BEGIN").await.expect("begin");
+                // Beside an open cursor everything takes the general path.
+                run(&mut reader, "BEGIN; DECLARE open CURSOR FOR SELECT 1").await.expect("begin");
                 let in_block = execute(&mut reader, prepared, values.clone()).await;
                 run(&mut reader, "ROLLBACK").await.expect("rollback");
                 assert_eq!(
@@ -133,7 +134,7 @@ fn a_read_waits_for_a_locked_table_and_can_run_out_of_time() {
     });
 }
 
-fn gateways(seed: u64) -> (World, [Arc<Database>; 2]) {
+pub fn gateways(seed: u64) -> (World, [Arc<Database>; 2]) {
     gateways_with(seed, txn::server::Options { grace: Duration::ZERO, ..Default::default() })
 }
 
@@ -157,18 +158,22 @@ pub fn pick(rng: &mut Rng, texts: &[&'static str]) -> &'static str {
 }
 
 fn point_reads(database: &Database) -> u64 {
-    database.metrics().iter().find(|metric| metric.name == "locus_gateway_point_reads").expect("a counter").value
+    counter(database, "point_reads")
+}
+
+pub fn counter(database: &Database, name: &str) -> u64 {
+    database.metrics().iter().find(|metric| metric.name == format!("locus_gateway_{name}")).expect("a counter").value
 }
 
 /// Prepares a statement in a pipeline of its own.
-async fn prepare(session: &mut Session, text: &str) -> Arc<Prepared> {
+pub async fn prepare(session: &mut Session, text: &str) -> Arc<Prepared> {
     let statement = session.parse(text).expect(text).remove(0);
     let prepared = session.prepare(&statement, &[]).await.expect(text);
     session.sync().await.expect("sync");
     prepared
 }
 
-async fn execute(session: &mut Session, prepared: &Arc<Prepared>, values: Vec<Value>) -> Answer {
+pub async fn execute(session: &mut Session, prepared: &Arc<Prepared>, values: Vec<Value>) -> Answer {
     let mut portal = session.bind(prepared, values).expect("bind");
     match session.execute(&mut portal, 0, Ending::Commit).await {
         Ok(Step::Complete(rows, tag)) => Ok((rows, tag)),

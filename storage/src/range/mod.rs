@@ -24,6 +24,7 @@ pub(crate) mod panics;
 pub mod propose;
 mod raft_node;
 pub mod replica;
+mod rounds;
 pub mod shed;
 pub mod snapshot;
 pub mod staging;

@@ -25,6 +25,7 @@ use crate::{
         log::Log,
         merge::Absorption,
         outbound::cut,
+        rounds::Rounds,
     },
     slog_adapter,
     store::{Options, output::Context},
@@ -37,6 +38,9 @@ const APPLY_BYTES_MAX: u64 = 16 << 20;
 /// Entries proposed and not committed, in bytes; above it proposals are refused.
 const UNCOMMITTED_BYTES_MAX: u64 = 256 << 20;
 const INFLIGHT_MESSAGES_MAX: usize = 256;
+/// So many new entries, or bytes of them, are worth a round of their own.
+const GATHERED_MAX: usize = 64;
+const GATHERED_BYTES_MAX: usize = 64 << 10;
 
 pub(super) struct RaftNode {
     id: RangeId,
@@ -45,6 +49,7 @@ pub(super) struct RaftNode {
     /// Steps whose log records are not durable yet, in order.
     unpersisted: VecDeque<Unpersisted>,
     echo: Echo,
+    rounds: Rounds,
 }
 
 struct Unpersisted {
@@ -69,7 +74,8 @@ impl RaftNode {
         }
         let record = state.and_then(|state| align(&mut log, id, state));
         let raw = raw_node(options, log, state)?;
-        let mut raft = RaftNode { id, node: options.node, raw, unpersisted: VecDeque::new(), echo: Echo::default() };
+        let (unpersisted, echo, rounds) = Default::default();
+        let mut raft = RaftNode { id, node: options.node, raw, unpersisted, echo, rounds };
         if record.is_some() {
             raft.unpersisted.push_back(Unpersisted { sequence, number: 0, messages: Vec::new() });
         }
@@ -311,8 +317,29 @@ impl RaftNode {
         }
     }
 
+    /// Returns true if all that `raft` has ready is a leader's new entries, and these should wait for more (`range::rounds`). That is as if
+    /// the step went on: whatever else comes, such as a heartbeat, takes them along.
+    fn gathers(&mut self, cx: &Context<'_>) -> bool {
+        if !self.is_leader() {
+            self.rounds = Rounds::default();
+            return false;
+        }
+        let (raft, last) = (&self.raw.raft, self.raw.raft.store().last());
+        let (log, new) = (&raft.raft_log, raft.raft_log.unstable_entries());
+        self.rounds.reach(log.committed.min(log.persisted), cx.now);
+        self.rounds.is_gathering(cx.now, cx.options.gather_within)
+            && log.applied == log.committed
+            && (1..GATHERED_MAX).contains(&new.len())
+            && new.iter().map(|entry| entry.data.len()).sum::<usize>() < GATHERED_BYTES_MAX
+            && raft.msgs.iter().all(|message| message.get_msg_type() == MessageType::MsgAppend && message.index >= last)
+    }
+
     /// Sends and logs what `raft` has ready. Returns the newly committed entries, or `None` if nothing was ready.
     pub(super) fn take_ready(&mut self, closed: Option<Closed>, cx: &mut Context<'_>) -> Result<Option<Vec<Entry>>> {
+        if self.gathers(cx) {
+            cx.out.count("rounds_put_off");
+            return Ok(None);
+        }
         if !self.raw.has_ready() {
             return Ok(None);
         }
@@ -335,6 +362,9 @@ impl RaftNode {
         }
         let entries = ready.take_entries();
         let encoded = self.raw.mut_store().append(&entries)?;
+        if let Some(last) = entries.last().filter(|_| self.is_leader()) {
+            self.rounds.begin(last.index, cx.now);
+        }
         let sequence = if ready.must_sync() {
             let first_index = entries.first().map_or(self.log().last() + 1, |entry| entry.index);
             *cx.out.counters.entry("entries_appended").or_default() += entries.len() as u64;

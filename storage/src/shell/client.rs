@@ -18,6 +18,7 @@ use super::{
     clients::{NotBegun, Pending, timeout_ms},
     dial::{self, Caller, Session, Sessions},
     frame::{self, Frame, Role},
+    gather,
     link::{Link, PushError},
     spans,
     stream::Transport,
@@ -211,7 +212,7 @@ impl TcpClient {
             Err(PushError::TooLong) => return done(Ok(ResponseBody::TooLarge(TOO_LONG.into()))),
         }
         // If this fails the link closes, and with it the call.
-        let _ = connection.link.flush();
+        gather::deliver(move || drop(connection.link.flush()));
         Box::pin(async move { call.wait().await.ok_or_else(|| CallError::Lost("the connection broke".into())) })
     }
 }
@@ -273,6 +274,10 @@ impl NodeClient for TcpClient {
         timeout: Duration,
     ) -> BoxFuture<'_, Result<ResponseBody, CallError>> {
         spans::call(node, SpanKind::Client, body, |body, caller| self.send(node, body, timeout, caller))
+    }
+
+    fn together(&self, calls: &mut dyn FnMut()) {
+        gather::together(calls);
     }
 
     fn nodes(&self) -> Option<Arc<BTreeMap<NodeId, String>>> {

@@ -15,7 +15,7 @@ use parking_lot::Mutex;
 
 use super::{
     driver::{Driver, Stepped},
-    frame,
+    frame, gather,
     link::{Link, PushError},
     spans::{self, Served},
 };
@@ -216,7 +216,11 @@ impl NodeHandle {
         }
         let id = self.pending.next_id();
         let request = Request { id, timeout_ms: timeout_ms(timeout), body };
-        let call = match driver.step_request(self.client, request, || self.pending.begin_as(id)) {
+        let stepped = match gather::is_gathering() {
+            true => Stepped::Busy(request),
+            false => driver.step_request(self.client, request, || self.pending.begin_as(id)),
+        };
+        let call = match stepped {
             Stepped::Answered(body) => return done(Ok(body)),
             Stepped::Later(Some(call)) => call,
             Stepped::Later(None) => return done(Err(CallError::Lost(STOPPED.into()))),
@@ -225,7 +229,7 @@ impl NodeHandle {
                 if let Err(refusal) = driver.push_request(self.client, request) {
                     return done(Ok(refusal));
                 }
-                driver.drive();
+                gather::deliver(move || driver.drive());
                 call
             }
         };
@@ -244,6 +248,10 @@ impl NodeClient for NodeHandle {
             return Box::pin(std::future::ready(Err(CallError::Unsent(format!("{node} is not in this process")))));
         }
         spans::call(node, SpanKind::Internal, body, |body, _| self.request(body, timeout))
+    }
+
+    fn together(&self, calls: &mut dyn FnMut()) {
+        gather::together(calls);
     }
 
     fn version(&self) -> crate::Version {

@@ -33,6 +33,7 @@ mod dial;
 mod driver;
 mod founding;
 mod frame;
+mod gather;
 mod gauges;
 mod identity;
 mod jobs;

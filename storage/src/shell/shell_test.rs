@@ -164,6 +164,15 @@ fn writes_share_an_fsync_and_reads_do_not_wait_for_it() {
 }
 
 #[test]
+fn requests_that_are_made_together_share_a_step() {
+    let driver = driver(Core::default(), 1000);
+    let (handle, mut calls) = (NodeHandle::new(NodeId(1), &driver), Vec::new());
+    handle.together(&mut || calls.extend((0..10).map(|_| handle.request(RequestBody::LocalRanges, TIMEOUT))));
+    assert_eq!(driver.counters.rounds.get(), 1);
+    assert!(calls.into_iter().all(|call| matches!(call.now_or_never(), Some(Ok(ResponseBody::Done)))));
+}
+
+#[test]
 fn an_answer_after_the_lease_is_withheld() {
     let driver = driver(Core::default(), 1000);
     let handle = NodeHandle::new(NodeId(1), &driver);

@@ -47,6 +47,8 @@ pub struct Options {
     pub parked_max: usize,
     /// Proposals in flight in one range.
     pub proposals_max: usize,
+    /// New entries may wait for the round before them while rounds are shorter than this (`range::rounds`). Zero: they never do.
+    pub gather_within: Duration,
     pub snapshot_chunk_bytes: usize,
     /// So much of an arriving snapshot gathers in memory; then it goes to the engine's stage.
     pub snapshot_buffer_bytes: usize,
@@ -99,6 +101,7 @@ impl Options {
             log_bytes_max: 64 << 20,
             parked_max: 10_000,
             proposals_max: 4096,
+            gather_within: Duration::from_millis(10),
             snapshot_chunk_bytes: 512 << 10,
             snapshot_buffer_bytes: 4 << 20,
             apply_job_bytes: 16 << 10,

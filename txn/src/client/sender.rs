@@ -1,13 +1,13 @@
 //! Sends commands to the leaders of the ranges they touch: groups by range, one request per range and in parallel, and
 //! groups anew what a changed range did not take.
 
-use std::{pin::pin, sync::atomic::Ordering};
+use std::{future::poll_fn, pin::pin, sync::atomic::Ordering, task::Poll};
 
 use base::{
     Monotonic, Span, Timestamp,
     trace::{self, OpenSpan, SpanKind},
 };
-use futures::future::join_all;
+use futures::{FutureExt, future::join_all};
 use storage::{Route, Stamp};
 
 use crate::{
@@ -162,13 +162,23 @@ impl TxnClient {
             }
             let commands: Vec<Command> = wave.iter().map(|group| make(&group.work)).collect();
             let sends = wave.iter().zip(&commands).map(|(group, command)| self.send(&group.route, command, deadline));
-            let results = Box::pin(join_all(sends)).await;
+            let results = self.together(Box::pin(join_all(sends))).await;
             for (group, result) in wave.into_iter().zip(results) {
                 take(group.work, result);
             }
         }
         stats.consensus_rounds += u64::from(replicated);
         answers
+    }
+
+    /// Awaits requests, which leave in one message for each node.
+    async fn together<T>(&self, mut requests: impl Future<Output = T> + Unpin) -> T {
+        poll_fn(|cx| {
+            let mut polled = Poll::Pending;
+            self.cluster.together(&mut || polled = requests.poll_unpin(cx));
+            polled
+        })
+        .await
     }
 
     /// Has every range do its share of `keys`, whatever splits happen meanwhile. Answers come in no particular order, each

@@ -46,9 +46,11 @@ impl<'r> Versions<'r> {
 
     /// A cursor for all of these keys, in whatever order.
     pub fn over<'k>(reader: &'r dyn Reader, keys: impl Iterator<Item = &'k Key> + Clone) -> Result<Versions<'r>> {
-        let lowest = keys.clone().min().map_or(&[][..], |key| &key[..]);
-        let highest = keys.max().map_or(&[][..], |key| &key[..]);
-        Versions::new(reader, lowest, highest)
+        match keys.clone().min().zip(keys.max()) {
+            Some((lowest, highest)) => Versions::new(reader, lowest, highest),
+            // A cursor over an empty span costs next to nothing.
+            None => Ok(Versions { cursor: reader.cursor(ColumnFamily::Data, &[0], &[0])?, probe: Vec::new() }),
+        }
     }
 
     /// The newest version of `key` at or below `ts`.
@@ -187,11 +189,12 @@ pub enum Standing {
     NothingBefore(Key),
 }
 
+/// Looks at the intents in a span. `own_until` may know, of the key of an own intent, up to where all are the transaction's own.
 pub fn compare_intents(
     reader: &dyn Reader,
     span: &Span,
-    view: &View<'_>,
-    from: Timestamp,
+    (view, from): (&View<'_>, Timestamp),
+    own_until: impl Fn(&[u8]) -> Option<Key>,
     limit: usize,
     meter: &mut Meter,
 ) -> Result<Standing> {
@@ -208,6 +211,10 @@ pub fn compare_intents(
                     return Ok(Standing::NothingBefore(Bytes::copy_from_slice(key)));
                 }
                 meter.version(key, cursor.value());
+                if let Some(end) = own_until(key) {
+                    cursor.seek(&end)?;
+                    continue;
+                }
             }
             Some((txn, Sight::Shown)) => {
                 let committed = view.known.iter().find(|known| known.txn == txn);

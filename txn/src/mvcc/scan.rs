@@ -62,12 +62,8 @@ pub struct Scanned {
     pub is_spent: bool,
 }
 
-pub fn scan(reader: &dyn Reader, request: &Request, sink: Option<&mut (dyn RowSink + '_)>) -> Result<Scanned> {
-    scan_cached(reader, request, sink, None)
-}
-
-/// As [`scan`], with the help of a cache where the program can use one. The page may then exceed its limits by one slice of a segment.
-pub fn scan_cached(
+/// Reads one page. With a cache that the program can use, the page may exceed its limits by one slice of a segment.
+pub fn scan(
     reader: &dyn Reader,
     request: &Request,
     sink: Option<&mut (dyn RowSink + '_)>,

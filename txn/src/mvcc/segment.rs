@@ -8,7 +8,10 @@ use bytes::Bytes;
 use storage::{ColumnFamily, Error, Reader, Result};
 
 use super::{Version, data_end, parse_data_key, put_after_versions, read::skip_to};
-use crate::command::{ColumnSink, Columns};
+use crate::{
+    ByteStrings,
+    command::{ColumnSink, Columns},
+};
 
 /// Where a segment ends at the latest.
 #[derive(Clone, Copy, Debug)]
@@ -55,7 +58,7 @@ impl Segment {
         known: Option<&Segment>,
     ) -> Result<Segment> {
         let mut transposer = sink.transposer(known.map(|known| &*known.columns));
-        let (mut keys, mut newest_ts, mut passed, mut bytes) = (Keys::default(), Timestamp::ZERO, 0, 0);
+        let (mut keys, mut newest_ts, mut passed, mut bytes) = (ByteStrings::default(), Timestamp::ZERO, 0, 0);
         let mut cursor = reader.cursor(ColumnFamily::Data, &span.start, &data_end(&span.end))?;
         let mut probe = Vec::new();
         cursor.seek(&span.start)?;
@@ -81,11 +84,11 @@ impl Segment {
         }
         let columns = transposer.finish().map_err(Error::Refused)?;
         let (row_bytes, fill) = (bytes / keys.len().max(1), limits.fill(passed as u64, bytes as u64));
-        Ok(Segment { span, newest_ts, row_bytes, fill, keys: keys.packed(), columns })
+        Ok(Segment { span, newest_ts, row_bytes, fill, keys: Keys::of(&keys), columns })
     }
 
     pub fn size_bytes(&self) -> usize {
-        self.keys.suffixes.len() + size_of_val(&self.keys.ends[..]) + self.columns.size_bytes()
+        self.keys.suffixes.size_bytes() + self.columns.size_bytes()
     }
 }
 
@@ -93,19 +96,27 @@ impl Segment {
 #[derive(Default)]
 pub(super) struct Keys {
     prefix: Vec<u8>,
-    suffixes: Vec<u8>,
-    ends: Vec<u32>,
+    suffixes: ByteStrings,
 }
 
 impl Keys {
+    fn of(whole: &ByteStrings) -> Keys {
+        let Some(last) = whole.len().checked_sub(1) else { return Keys::default() };
+        let shared = whole.get(0).iter().zip(whole.get(last)).take_while(|(a, b)| a == b).count();
+        let mut suffixes = ByteStrings::default();
+        (0..=last).for_each(|row| suffixes.push(&whole.get(row)[shared..]));
+        suffixes.shrink_to_fit();
+        Keys { prefix: whole.get(0)[..shared].to_vec(), suffixes }
+    }
+
     fn len(&self) -> usize {
-        self.ends.len()
+        self.suffixes.len()
     }
 
     /// Replaces the content of `key` with the key of a row.
     pub fn copy(&self, row: usize, key: &mut Vec<u8>) {
         self.prefix.clone_into(key);
-        key.extend_from_slice(self.suffix(row));
+        key.extend_from_slice(self.suffixes.get(row));
     }
 
     /// Returns the rows whose keys lie in a span.
@@ -120,31 +131,8 @@ impl Keys {
         let mut rows = 0..self.len();
         while !rows.is_empty() {
             let middle = rows.start.midpoint(rows.end);
-            rows = if self.suffix(middle) < bound { middle + 1..rows.end } else { rows.start..middle };
+            rows = if self.suffixes.get(middle) < bound { middle + 1..rows.end } else { rows.start..middle };
         }
         rows.start
-    }
-
-    fn suffix(&self, row: usize) -> &[u8] {
-        let start = row.checked_sub(1).map_or(0, |before| self.ends[before]);
-        &self.suffixes[start as usize..self.ends[row] as usize]
-    }
-
-    fn push(&mut self, suffix: &[u8]) {
-        self.suffixes.extend_from_slice(suffix);
-        self.ends.push(self.suffixes.len() as u32);
-    }
-
-    /// Takes the prefix out of keys that were pushed whole.
-    fn packed(self) -> Keys {
-        let Some(last) = self.len().checked_sub(1) else { return self };
-        let shared = self.suffix(0).iter().zip(self.suffix(last)).take_while(|(a, b)| a == b).count();
-        let mut packed = Keys {
-            prefix: self.suffix(0)[..shared].to_vec(),
-            suffixes: Vec::with_capacity(self.suffixes.len() - shared * self.len()),
-            ends: Vec::with_capacity(self.len()),
-        };
-        (0..=last).for_each(|row| packed.push(&self.suffix(row)[shared..]));
-        packed
     }
 }

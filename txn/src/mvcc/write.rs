@@ -20,6 +20,8 @@
 //! *Final* means that no later copy of the request can be answered better: the client may take the answer as the fate of
 //! this attempt. That is why a new version is never put below a read or another version.
 
+use std::collections::BTreeMap;
+
 use base::{Timestamp, TxnId};
 use bytes::Bytes;
 use storage::{ColumnFamily, Reader, Result, WriteBatch};
@@ -29,6 +31,9 @@ use super::{
     read::{Found, Versions},
 };
 use crate::command::{Blocker, Check, Key, Prewrite};
+
+/// The newest version of some keys, as it is stored; `None`: the key has none.
+pub type Heads = BTreeMap<Key, Option<Found>>;
 
 /// What stands against a prewrite in the stored state.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -74,10 +79,10 @@ impl Clear {
 }
 
 /// Examines the stored state. Transactions that began before `horizon` are over.
-pub fn examine(reader: &dyn Reader, prewrite: &Prewrite, horizon: Timestamp) -> Result<Finding> {
-    let keys = prewrite.writes.iter().map(|write| &write.key);
+pub fn examine(reader: &dyn Reader, heads: &Heads, prewrite: &Prewrite, horizon: Timestamp) -> Result<Finding> {
+    let keys = prewrite.writes.iter().map(|write| &write.key).filter(|key| old_head(heads, key, prewrite).is_none());
     let mut versions = Versions::over(reader, keys.chain(prewrite.checks.iter().map(|check| &check.key)))?;
-    let states = match undecided(reader, &mut versions, prewrite, horizon)? {
+    let states = match undecided(reader, (&mut versions, heads), prewrite, horizon)? {
         Ok(states) => states,
         Err(decided) => return Ok(decided),
     };
@@ -121,7 +126,7 @@ pub fn examine_early(
     horizon: Timestamp,
 ) -> Result<Finding> {
     let mut versions = Versions::over(reader, prewrite.writes.iter().map(|write| &write.key))?;
-    let states = match undecided(reader, &mut versions, prewrite, horizon)? {
+    let states = match undecided(reader, (&mut versions, &Heads::new()), prewrite, horizon)? {
         Ok(states) => states,
         Err(decided) => return Ok(decided),
     };
@@ -154,22 +159,32 @@ pub fn examine_early(
 /// The state of each written key, or what the transaction has come to already.
 fn undecided(
     reader: &dyn Reader,
-    versions: &mut Versions<'_>,
+    (versions, heads): (&mut Versions<'_>, &Heads),
     prewrite: &Prewrite,
     horizon: Timestamp,
 ) -> Result<std::result::Result<Vec<KeyState>, Finding>> {
     let mut states = Vec::with_capacity(prewrite.writes.len());
     for write in &prewrite.writes {
-        let state = KeyState::read(reader, versions, &write.key, prewrite)?;
+        let mut state = match old_head(heads, &write.key, prewrite) {
+            Some(newest) => KeyState::with_newest(newest),
+            None => KeyState::read_versions(versions, &write.key, prewrite)?,
+        };
         if let Some(ts) = state.committed {
             return Ok(Err(Finding::Committed(ts)));
         }
+        state.read_intent(reader, &write.key, prewrite.txn)?;
         states.push(state);
     }
     if prewrite.begin_ts < horizon || states.iter().any(|state| state.marked) {
         return Ok(Err(Finding::Aborted));
     }
     Ok(Ok(states))
+}
+
+/// The newest version of a key, if it is known and tells all: no version of the transaction can be it, or lie below it.
+fn old_head(heads: &Heads, key: &Key, prewrite: &Prewrite) -> Option<Option<Found>> {
+    let is_old = |found: Found| found.ts < prewrite.begin_ts && found.writer != prewrite.txn;
+    heads.get(key).copied().filter(|head| head.is_none_or(is_old))
 }
 
 /// A key that was locked and not written: as of the write timestamp it must be as it was seen, or at least be there.
@@ -216,7 +231,11 @@ struct KeyState {
 }
 
 impl KeyState {
-    fn read(reader: &dyn Reader, versions: &mut Versions<'_>, key: &Key, prewrite: &Prewrite) -> Result<KeyState> {
+    fn with_newest(newest: Option<Found>) -> KeyState {
+        KeyState { has_value: newest.is_some_and(|newest| newest.has_value), newest, ..KeyState::default() }
+    }
+
+    fn read_versions(versions: &mut Versions<'_>, key: &Key, prewrite: &Prewrite) -> Result<KeyState> {
         let mut state = KeyState::default();
         let mut next = versions.seek(key, Timestamp::MAX)?;
         state.has_value = next.is_some_and(|newest| newest.has_value);
@@ -233,15 +252,19 @@ impl KeyState {
             }
             next = versions.older(key)?;
         }
-        state.marked = is_marked(reader, key, prewrite.txn)?;
-        match get_intent(reader, key)? {
-            Some(intent) if intent.txn == prewrite.txn => {
-                (state.own_intent, state.own_chunk) = (Some(intent.write_ts), intent.early);
-                state.has_value = intent.value.is_some();
-            }
-            intent => state.foreign_intent = intent,
-        }
         Ok(state)
+    }
+
+    fn read_intent(&mut self, reader: &dyn Reader, key: &Key, txn: TxnId) -> Result<()> {
+        self.marked = is_marked(reader, key, txn)?;
+        match get_intent(reader, key)? {
+            Some(intent) if intent.txn == txn => {
+                (self.own_intent, self.own_chunk) = (Some(intent.write_ts), intent.early);
+                self.has_value = intent.value.is_some();
+            }
+            intent => self.foreign_intent = intent,
+        }
+        Ok(())
     }
 }
 

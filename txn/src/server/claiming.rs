@@ -9,7 +9,7 @@ use storage::{Outcome, Reader, Result, Token};
 use super::{
     Evaluator, answer,
     lock::Acquired,
-    locking::{Intents, intents_on, newest},
+    locking::{Intents, intents_on},
 };
 use crate::command::{Key, Lock, LockMode, LockReply, WaitPolicy};
 
@@ -21,7 +21,7 @@ impl Evaluator {
         if !blockers.is_empty() {
             return Ok(self.lock_blocked(token, lock, blockers));
         }
-        let mut found = newest(reader, &lock.keys, &own)?;
+        let mut found = self.newest(reader, &lock.keys, &own)?;
         let present = lock.keys.iter().zip(&found).filter(|(_, found)| found.value.is_some());
         let taken: BTreeSet<&Key> = present.map(|(key, _)| key).collect();
         let looks_only = lock.wait == WaitPolicy::Look;

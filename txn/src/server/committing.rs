@@ -34,10 +34,14 @@ impl Evaluator {
         reader: &dyn Reader,
     ) -> Result<Outcome> {
         let txn = prewrite.txn;
+        // Nobody asks whether a transaction is alive that leaves no intent.
+        if mode == Mode::Prewrite {
+            self.liveness.hear(txn, self.now);
+        }
         if let Some(outcome) = self.begin_writing(token, prewrite)? {
             return Ok(outcome);
         }
-        let finding = match write::examine(reader, &self.as_seen(prewrite), self.horizon())? {
+        let finding = match write::examine(reader, self.remembered.heads(), &self.as_seen(prewrite), self.horizon())? {
             Finding::Present if mode == Mode::OneRange => Finding::Clear(Clear::all_present(prewrite)),
             finding => finding,
         };
@@ -70,7 +74,7 @@ impl Evaluator {
 
     /// Looks at the request itself; an answer is the end of it.
     pub(super) fn begin_writing(&mut self, token: Token, prewrite: &Prewrite) -> Result<Option<Outcome>> {
-        self.hear(prewrite.txn);
+        self.locks.hear(prewrite.txn, self.now);
         self.learn(prewrite.write_ts)?;
         if prewrite.begin_ts > prewrite.write_ts {
             return Err(Error::Refused("a transaction cannot write before it began".into()));

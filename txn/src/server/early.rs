@@ -75,6 +75,7 @@ impl Evaluator {
         reader: &dyn Reader,
     ) -> Result<Outcome> {
         let txn = prewrite.txn;
+        self.liveness.hear(txn, self.now);
         if let Some(outcome) = self.begin_writing(token, prewrite)? {
             return Ok(outcome);
         }

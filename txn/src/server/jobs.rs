@@ -14,6 +14,9 @@ use crate::{
     mvcc::{bulk, gc, meter::Meter},
 };
 
+/// Steps over deleted intents that it is worth to know that a span has none.
+const VACANCY_STEPS_MAX: usize = 64;
+
 /// What a job is computing.
 #[derive(Debug)]
 pub(super) enum Computing {
@@ -59,7 +62,7 @@ impl Evaluator {
             }
             Some(_) => {}
         }
-        self.written.note(&computed.batch);
+        self.note(&computed.batch);
         Ok(computed.into())
     }
 
@@ -80,13 +83,16 @@ impl Evaluator {
         let span = run.writes.span();
         let is_unchanged = self.written.newest_in(&span) <= run.read_ts;
         let is_locked = self.locks.holders_in(&span).any(|(_, holder, _)| holder != run.txn);
-        if is_locked || !self.span_opponents(run.txn, iter::once(span), (SpanMode::RowExclusive, 0), reader)?.is_empty()
+        if is_locked
+            || !self.span_opponents(run.txn, iter::once(span.clone()), (SpanMode::RowExclusive, 0), reader)?.is_empty()
         {
             return Ok(answer(&BulkReply::Declined));
         }
         if self.options.faults.ignore_conflicts {
             run.read_ts = Timestamp::MAX;
         }
+        let intents = reader.few_entries(ColumnFamily::Intent, &span, VACANCY_STEPS_MAX)?;
+        self.remembered.learn_run(&span, run.txn, intents.is_some_and(|intents| intents.is_empty()));
         // Above every read of these keys: the latches keep further ones out.
         let write_ts = self.newest_ts.next();
         Ok(self.compute(token, Computing::Intents { begin_ts: run.begin_ts }, move |reader| {

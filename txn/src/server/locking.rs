@@ -177,7 +177,7 @@ impl Evaluator {
         own: &OwnWrites,
         skipped: &BTreeSet<&Key>,
     ) -> Result<Outcome> {
-        let mut found = newest(reader, &lock.keys, own)?;
+        let mut found = self.newest(reader, &lock.keys, own)?;
         for (key, found) in lock.keys.iter().zip(&mut found) {
             match skipped.contains(key) {
                 true => *found = Locked::default(),
@@ -185,6 +185,27 @@ impl Evaluator {
             }
         }
         self.tell_found(lock, found)
+    }
+
+    /// What is there now: the newest committed versions, or what the transaction has written itself. Nothing is granted yet.
+    pub(super) fn newest(&mut self, reader: &dyn Reader, keys: &[Key], own: &OwnWrites) -> Result<Vec<Locked>> {
+        let mut versions = Versions::over(reader, keys.iter())?;
+        let mut found = Vec::with_capacity(keys.len());
+        for key in keys {
+            let newest = versions.seek(key, Timestamp::MAX)?;
+            self.remembered.learn_head(key, newest);
+            let mut locked = match newest {
+                Some(Found { ts, writer, .. }) => {
+                    Locked { value: versions.value()?, version_ts: ts, writer: Some(writer), ..Locked::default() }
+                }
+                None => Locked::default(),
+            };
+            if let Some(value) = own.get(key) {
+                (locked.value, locked.own) = (value.clone(), true);
+            }
+            found.push(locked);
+        }
+        Ok(found)
     }
 
     /// Answers with what is under the keys. See [`Lock::snapshot`].
@@ -223,25 +244,6 @@ pub(super) fn intents_on<'k>(
             Some(intent) if intent.early.is_some() => drop(found.own.insert(key.clone(), intent.value)),
             _ => {}
         }
-    }
-    Ok(found)
-}
-
-/// What is there now: the newest committed versions, or what the transaction has written itself. Nothing is granted yet.
-pub(super) fn newest(reader: &dyn Reader, keys: &[Key], own: &OwnWrites) -> Result<Vec<Locked>> {
-    let mut versions = Versions::over(reader, keys.iter())?;
-    let mut found = Vec::with_capacity(keys.len());
-    for key in keys {
-        let mut locked = match versions.seek(key, Timestamp::MAX)? {
-            Some(Found { ts, writer, .. }) => {
-                Locked { value: versions.value()?, version_ts: ts, writer: Some(writer), ..Locked::default() }
-            }
-            None => Locked::default(),
-        };
-        if let Some(value) = own.get(key) {
-            (locked.value, locked.own) = (value.clone(), true);
-        }
-        found.push(locked);
     }
     Ok(found)
 }

@@ -31,6 +31,7 @@ pub mod locking;
 pub mod reading;
 mod recent;
 pub mod record;
+mod remembered;
 mod runs;
 mod scanning;
 mod span_lock;
@@ -49,7 +50,7 @@ use storage::{
 
 use self::{
     cache::TimestampCache, deadlock::Detector, early::Told, grace::Grace, jobs::Computing, lock::LockTable,
-    record::Liveness, runs::Prefetched, span_lock::SpanLocks, wait::Waits, written::Written,
+    record::Liveness, remembered::Remembered, runs::Prefetched, span_lock::SpanLocks, wait::Waits, written::Written,
 };
 use crate::{
     command::{self, Command, Key, Pushdown},
@@ -145,6 +146,8 @@ pub struct Faults {
     pub decide_below_reads: bool,
     /// Locks are released by a request that the transaction had sent before it took them.
     pub obey_late_unlocks: bool,
+    /// What a leader has looked up still counts after a write.
+    pub remember_too_long: bool,
 }
 
 /// The volatile state of one leader of one range, and how it evaluates.
@@ -154,6 +157,7 @@ pub struct Evaluator {
     cache: TimestampCache,
     told: Told,
     written: Written,
+    remembered: Remembered,
     locks: LockTable,
     grace: Grace,
     spans: SpanLocks,
@@ -189,6 +193,7 @@ impl Evaluator {
         Evaluator {
             cache: new_cache(&options, Timestamp::ZERO, start),
             written: Written::new(Timestamp::MAX),
+            remembered: Remembered::default(),
             told: Told::new(Timestamp::ZERO, start),
             locks: LockTable::new(options.place_ttl, options.owner_ttl),
             grace: Grace::new(options.grace),
@@ -284,9 +289,17 @@ impl Evaluator {
     }
 
     fn propose<T: Serialize>(&mut self, token: Token, batch: WriteBatch, reply: &T, proposed: Proposed) -> Outcome {
-        self.written.note(&batch);
+        self.note(&batch);
         self.proposed.insert(token, proposed);
         Outcome::Propose { batch, reply: command::encode(reply) }
+    }
+
+    /// Every batch passes here before it is proposed.
+    fn note(&mut self, batch: &WriteBatch) {
+        self.written.note(batch);
+        if !self.options.faults.remember_too_long {
+            self.remembered.note(batch);
+        }
     }
 
     fn apply_effects(&mut self, proposed: Proposed) {
@@ -366,6 +379,7 @@ impl Evaluate for Evaluator {
         self.detector.tick(self.now);
         self.cache.tick(self.now);
         self.told.tick(self.now);
+        self.remembered.tick(self.now);
         self.tick_spans();
         self.waits.tick(self.now);
     }
@@ -393,6 +407,7 @@ impl Evaluate for Evaluator {
             options: self.options.clone(),
             cache: self.cache.split(&at),
             written: self.written.clone(),
+            remembered: Remembered::default(),
             told: self.told.split(&at),
             locks: self.locks.split(&at, self.now),
             grace: self.grace,

@@ -165,7 +165,8 @@ impl Evaluator {
             if !covered.is_empty() {
                 // Measured by itself: what the versions have left would not suffice for a step.
                 let mut meter = Meter::start(self.options.limits);
-                match read::compare_intents(reader, &covered, view, from, BLOCKERS_MAX, &mut meter)? {
+                let own_until = |key: &[u8]| self.remembered.end_of_run(key, view.txn).cloned();
+                match read::compare_intents(reader, &covered, (view, from), own_until, BLOCKERS_MAX, &mut meter)? {
                     Standing::Nothing => {}
                     Standing::Changed(key, other) => return Ok(Compared::Changed { key, other }),
                     Standing::Unclear(blockers) => unclear.extend(blockers),

@@ -11,26 +11,31 @@ const EARLY_FACTOR: u32 = 3;
 
 #[derive(Clone, Debug)]
 pub struct Liveness {
-    heard: BTreeMap<TxnId, Monotonic>,
+    /// Those heard since `turned`, and those of the period before. A period is as long as the longest silence.
+    heard: [BTreeMap<TxnId, Monotonic>; 2],
+    turned: Monotonic,
     since: Monotonic,
     silence_max: Duration,
 }
 
 impl Liveness {
     pub fn new(now: Monotonic, silence_max: Duration) -> Liveness {
-        Liveness { heard: BTreeMap::new(), since: now, silence_max }
+        Liveness { heard: Default::default(), turned: now, since: now, silence_max }
     }
 
     pub fn hear(&mut self, txn: TxnId, now: Monotonic) {
-        self.heard.insert(txn, now);
+        self.heard[0].insert(txn, now);
     }
 
     pub fn is_alive(&self, txn: TxnId, early: bool, now: Monotonic) -> bool {
-        let last = self.heard.get(&txn).map_or(self.since, |heard| *heard);
+        let last = self.heard.iter().find_map(|heard| heard.get(&txn)).map_or(self.since, |heard| *heard);
         now.since(last) < if early { self.silence_max * EARLY_FACTOR } else { self.silence_max }
     }
 
     pub fn tick(&mut self, now: Monotonic) {
-        self.heard.retain(|_, heard| now.since(*heard) < self.silence_max * EARLY_FACTOR);
+        if now.since(self.turned) >= self.silence_max * EARLY_FACTOR {
+            self.heard = [BTreeMap::new(), std::mem::take(&mut self.heard[0])];
+            self.turned = now;
+        }
     }
 }

@@ -126,8 +126,8 @@ impl Scanner {
         let cache = (place == Place::Outside).then_some(&*self.columns);
         // Not `map`: a closure would shorten the life of the trait object.
         match &mut sink {
-            Some(sink) => scan::scan_cached(reader, &request, Some(&mut **sink), cache),
-            None => scan::scan(reader, &request, None),
+            Some(sink) => scan::scan(reader, &request, Some(&mut **sink), cache),
+            None => scan::scan(reader, &request, None, None),
         }
     }
 }

@@ -125,7 +125,7 @@ proptest! {
                 txn: READER, read_ts: Timestamp(ts), known: Vec::new(), span: span.clone(), reverse, rows_max, bytes_max,
                 limits: Limits { versions_max, ..Limits::default() }, is_trial: false,
             };
-            let scanned = scan(&engine, &request, None).unwrap();
+            let scanned = scan(&engine, &request, None, None).unwrap();
             let Some(covered) = scanned.covered else {
                 prop_assert!(scanned.page.rows.is_empty());
                 let keys = scanned.blockers.iter().map(|blocker| blocker.key.clone());
@@ -178,7 +178,7 @@ proptest! {
                 txn: if own { WRITER } else { READER }, read_ts: Timestamp(ts), known: known.clone(), span: span.clone(), reverse,
                 rows_max, bytes_max: 1000, limits: Limits { versions_max, ..Limits::default() }, is_trial: false,
             };
-            let scanned = scan(&engine, &request, None).unwrap();
+            let scanned = scan(&engine, &request, None, None).unwrap();
             prop_assert!(scanned.covered.is_some());
             prop_assert!(scanned.page.rows.len() as u64 <= rows_max);
             prop_assert!(scanned.page.resume.as_ref() != Some(&span), "no progress");

@@ -179,6 +179,7 @@ impl Runner {
                     Some("resolve_orphan_as_committed") => faults.resolve_orphan_as_committed = true,
                     Some("decide_below_reads") => faults.decide_below_reads = true,
                     Some("ignore_conflicts") => faults.ignore_conflicts = true,
+                    Some("remember_too_long") => faults.remember_too_long = true,
                     Some(other) => return Err(format!("unknown fault {other}").into()),
                 }
                 self.ranges = Ranges::new(options);

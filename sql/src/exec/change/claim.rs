@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 
 use base::Timestamp;
 use bytes::Bytes;
-use txn::{Isolation, LockMode, LockedRow, WaitPolicy};
+use txn::{Isolation, LockMode, LockedRow, Txn, WaitPolicy};
 
 use super::write::entry_key;
 use crate::{
@@ -183,9 +183,9 @@ impl Claimed {
     }
 
     /// The client is about to learn that the key is taken.
-    pub fn tell_taken(&self, key: &Key, run: &mut Run<'_>) {
+    pub fn tell_taken(&self, key: &Key, txn: &mut Txn) {
         if let Some(claim) = self.keys.get(key).filter(|claim| claim.lock == Held::No) {
-            run.txn.rely_on_presence(key, claim.version);
+            txn.rely_on_presence(key, claim.version);
         }
     }
 
@@ -201,10 +201,15 @@ impl Claimed {
 
 /// ON CONFLICT acts on what is there; at REPEATABLE READ the transaction must see it, too.
 fn must_be_visible(key: &Key, found: &LockedRow, run: &Run<'_>) -> Result<()> {
-    if found.newer && run.txn.isolation() == Isolation::RepeatableRead {
+    if is_unseen(found, run.txn) {
         return Err(SqlError::concurrent_change(key.clone()));
     }
     Ok(())
+}
+
+/// Returns true for a row that is newer than the snapshot of a transaction at REPEATABLE READ.
+pub(super) fn is_unseen(found: &LockedRow, txn: &Txn) -> bool {
+    found.newer && txn.isolation() == Isolation::RepeatableRead
 }
 
 /// Whether a row has this entry in an index.

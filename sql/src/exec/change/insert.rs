@@ -133,7 +133,7 @@ impl Inserting<'_> {
                 self.conflict(taken, row, &keys, &mut claimed, run).await?;
                 continue;
             }
-            store(target, &row, &mut claimed, run)?;
+            store(target, &row, &mut claimed, run.txn)?;
             self.outcome.pending.written(target, None, &row).await?;
             if insert.on_conflict.is_some() {
                 self.touched.add(target.layouts[0].encode_key(&row)?)?;
@@ -168,11 +168,11 @@ impl Inserting<'_> {
             key.map(|key| (key, &on_conflict.action))
         });
         let Some(((arbiter, key), action)) = excused else {
-            claimed.tell_taken(&taken.1, run);
+            claimed.tell_taken(&taken.1, run.txn);
             return Err(duplicate(target, taken.0, &new, run.eval));
         };
         let ConflictAction::Update { assignments, filter, subplan } = action else {
-            claimed.tell_taken(key, run);
+            claimed.tell_taken(key, run.txn);
             return Ok(());
         };
         let value = claimed.value(key).cloned().unwrap_or_default();
@@ -215,8 +215,8 @@ impl Inserting<'_> {
         let wanted = changed.wanted(target)?;
         hold_for_removal(target, std::slice::from_ref(&changed), run).await?;
         claimed.claim(wanted, IfTaken::Fail, target, run).await?;
-        changed.vacate(target, claimed, run)?;
-        changed.settle(target, claimed, run)?;
+        changed.vacate(target, claimed, run.txn)?;
+        changed.settle(target, claimed, run.txn, run.eval)?;
         self.outcome.pending.written(target, Some(&changed.old), &changed.new).await?;
         self.touched.add(changed.new_key)?;
         self.outcome.count(insert.returning.as_ref(), &changed.new, run).await

@@ -10,6 +10,7 @@
 //! | `write` | which keys a row has, the puts and deletes |
 //! | `streaming` | when many rows are written without locks |
 //! | `insert`, `update`, `merge` | one statement; DELETE is in `update` |
+//! | `point` | a change of one row that needs little of the rest |
 //! | `foreign`, `unique` | foreign keys and deferrable unique keys, when all rows are written |
 //! | `deferred` | what of that waits until the transaction ends |
 //! | `trigger` | what else is to be done with a row, before and after |
@@ -20,6 +21,7 @@ pub mod exclusion;
 mod foreign;
 mod insert;
 mod merge;
+pub(super) mod point;
 pub(super) mod reference;
 mod row;
 mod source;

@@ -19,16 +19,12 @@ pub(super) async fn validate(target: &Target, row: &mut Row, run: &mut Run<'_>) 
         run.check_domain(checks, &row[*slot]).await?;
     }
     let relation = &*target.relation;
-    for (column, value) in relation.columns().iter().zip(row) {
-        if column.not_null && value.is_null() {
-            let message = format!(
-                "null value in column \"{}\" of relation \"{}\" violates not-null constraint",
-                column.name, relation.name
-            );
-            return Err(failing_row(SqlError::new(SqlState::NOT_NULL_VIOLATION, message), relation, row, run.eval)
-                .table(&relation.schema, &relation.name)
-                .column(&column.name));
-        }
+    if let Some(column) = forbidden_null(relation, row) {
+        let message =
+            format!("null value in column \"{column}\" of relation \"{}\" violates not-null constraint", relation.name);
+        return Err(failing_row(SqlError::new(SqlState::NOT_NULL_VIOLATION, message), relation, row, run.eval)
+            .table(&relation.schema, &relation.name)
+            .column(column));
     }
     for (name, check) in &target.checks {
         // NULL passes.
@@ -40,6 +36,12 @@ pub(super) async fn validate(target: &Target, row: &mut Row, run: &mut Run<'_>) 
         }
     }
     Ok(())
+}
+
+/// The name of the first column that is NULL and must not be.
+pub(super) fn forbidden_null<'r>(relation: &'r Relation, row: &Row) -> Option<&'r str> {
+    let mut columns = relation.columns().iter().zip(row);
+    columns.find(|(column, value)| column.not_null && value.is_null()).map(|(column, _)| column.name.as_str())
 }
 
 /// 44000 for a row that a view WITH CHECK OPTION does not show.

@@ -154,9 +154,13 @@ async fn count(
 }
 
 pub(super) fn changes_unique_key(update: &Update) -> bool {
-    let mut unique = update.target.layouts.iter().filter(|layout| layout.is_unique());
+    assigns_unique_key(&update.target, &update.assignments)
+}
+
+pub(super) fn assigns_unique_key(target: &Target, assignments: &[(usize, Expr)]) -> bool {
+    let mut unique = target.layouts.iter().filter(|layout| layout.is_unique());
     // What a computed key or a generated column depends on is not looked into.
-    let assigned = || update.assignments.iter().chain(&update.target.generated);
+    let assigned = || assignments.iter().chain(&target.generated);
     unique.any(|layout| {
         layout.is_computed() || layout.columns().iter().any(|column| assigned().any(|(slot, _)| *slot == column.slot))
     })
@@ -179,7 +183,7 @@ async fn vacate(target: &Target, changes: &[ChangedRow], run: &mut Run<'_>) -> R
     let mut nothing_claimed = Claimed::default();
     for change in changes {
         run.step().await?;
-        change.vacate(target, &mut nothing_claimed, run)?;
+        change.vacate(target, &mut nothing_claimed, run.txn)?;
     }
     Ok(())
 }
@@ -195,7 +199,7 @@ async fn settle(target: &Target, changes: &[ChangedRow], pending: &mut Pending, 
     claimed.claim(wanted, IfTaken::Fail, target, run).await?;
     for change in changes {
         run.step().await?;
-        change.settle(target, &mut claimed, run)?;
+        change.settle(target, &mut claimed, run.txn, run.eval)?;
         pending.written(target, Some(&change.old), &change.new).await?;
     }
     Ok(())

@@ -5,6 +5,7 @@
 //! unique indexes: the row lock covers them.
 
 use serde::{Deserialize, Serialize};
+use txn::Txn;
 
 use super::{
     claim::{Claimed, Key, UniqueKey},
@@ -14,6 +15,7 @@ use crate::{
     encode::IndexLayout,
     error::Result,
     exec::{Run, spill::Item},
+    expr::EvalContext,
     plan::Target,
     types::{Row, Value, row_bytes},
 };
@@ -37,10 +39,10 @@ fn must_be_free(target: &Target, position: usize, row: &Row) -> Result<bool> {
 }
 
 /// Stores a row whose unique keys are claimed and free.
-pub(super) fn store(target: &Target, row: &Row, claimed: &mut Claimed, run: &mut Run<'_>) -> Result<()> {
+pub(super) fn store(target: &Target, row: &Row, claimed: &mut Claimed, txn: &mut Txn) -> Result<()> {
     for (position, layout) in target.layouts.iter().enumerate() {
         for key in layout.entry_keys(row)? {
-            put_entry(target, (position, key), row, claimed, run)?;
+            put_entry(target, (position, key), row, claimed, txn)?;
         }
     }
     Ok(())
@@ -51,14 +53,14 @@ fn put_entry(
     (position, key): (usize, Key),
     row: &Row,
     claimed: &mut Claimed,
-    run: &mut Run<'_>,
+    txn: &mut Txn,
 ) -> Result<()> {
     let value = target.layouts[position].encode_value(row)?;
     if must_be_free(target, position, row)? {
         claimed.set(key.clone(), value.clone());
-        run.txn.put(key, value)?;
+        txn.put(key, value)?;
     } else {
-        run.txn.put_blind(key, value)?;
+        txn.put_blind(key, value)?;
     }
     Ok(())
 }
@@ -66,12 +68,17 @@ fn put_entry(
 /// Removes a row that is locked, with its entries.
 pub(super) async fn remove(target: &Target, mut row: Row, key: &Key, run: &mut Run<'_>) -> Result<()> {
     run.complete(target, &mut row).await?;
+    erase(target, &row, key, run.txn)
+}
+
+/// As [`remove`], for a row that is complete.
+pub(super) fn erase(target: &Target, row: &Row, key: &Key, txn: &mut Txn) -> Result<()> {
     for layout in target.layouts.iter().skip(1) {
-        for entry in layout.entry_keys(&row)? {
-            run.txn.delete(entry, true)?;
+        for entry in layout.entry_keys(row)? {
+            txn.delete(entry, true)?;
         }
     }
-    run.txn.delete(key.clone(), false)?;
+    txn.delete(key.clone(), false)?;
     Ok(())
 }
 
@@ -141,45 +148,45 @@ impl ChangedRow {
     }
 
     /// Takes the old row's keys away where the new one has others.
-    pub fn vacate(&self, target: &Target, claimed: &mut Claimed, run: &mut Run<'_>) -> Result<()> {
+    pub fn vacate(&self, target: &Target, claimed: &mut Claimed, txn: &mut Txn) -> Result<()> {
         for layout in target.layouts.iter().skip(1) {
             let new = layout.entry_keys(&self.new)?;
             for old in layout.entry_keys(&self.old)?.into_iter().filter(|old| new.binary_search(old).is_err()) {
                 claimed.release(&old);
-                run.txn.delete(old, true)?;
+                txn.delete(old, true)?;
             }
         }
         if self.moved() {
             claimed.release(&self.old_key);
-            run.txn.delete(self.old_key.clone(), false)?;
+            txn.delete(self.old_key.clone(), false)?;
         }
         Ok(())
     }
 
     /// Writes the new row and those of its entries that differ. Its wanted keys are claimed; all rows have vacated.
-    pub fn settle(&self, target: &Target, claimed: &mut Claimed, run: &mut Run<'_>) -> Result<()> {
+    pub fn settle(&self, target: &Target, claimed: &mut Claimed, txn: &mut Txn, eval: &EvalContext) -> Result<()> {
         if (target.layouts.len() > 1 || self.moved())
             && let Some((index, key)) = claimed.taken(&self.wanted(target)?)
         {
-            claimed.tell_taken(key, run);
-            return Err(duplicate(target, *index, &self.new, run.eval));
+            claimed.tell_taken(key, txn);
+            return Err(duplicate(target, *index, &self.new, eval));
         }
         let value = target.layouts[0].encode_value(&self.new)?;
         if self.moved() {
             claimed.set(self.new_key.clone(), value.clone());
         }
-        run.txn.put(self.new_key.clone(), value)?;
+        txn.put(self.new_key.clone(), value)?;
         for (position, layout) in target.layouts.iter().enumerate().skip(1) {
             let old = layout.entry_keys(&self.old)?;
             for key in layout.entry_keys(&self.new)? {
                 if old.binary_search(&key).is_err() {
-                    put_entry(target, (position, key), &self.new, claimed, run)?;
+                    put_entry(target, (position, key), &self.new, claimed, txn)?;
                     continue;
                 }
                 // The entry stays under its key, perhaps with other INCLUDEd columns: it was never claimed.
                 let value = layout.encode_value(&self.new)?;
                 if value != layout.encode_value(&self.old)? {
-                    run.txn.put_blind(key, value)?;
+                    txn.put_blind(key, value)?;
                 }
             }
         }

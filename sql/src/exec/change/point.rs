@@ -1,0 +1,243 @@
+//! A change of one row, without operators: the key, one request for its lock, the new row into the transaction's buffer.
+//!
+//! It does all of the statement or writes nothing. A row that breaks a constraint, a key that is taken, an error of an expression and a
+//! large row are left to the general path, which takes the same locks again. So errors are worded in one place.
+
+use std::{collections::BTreeSet, slice};
+
+use bytes::Bytes;
+use txn::{LockMode, Txn};
+
+use super::{
+    claim::{Claimed, is_unseen},
+    row::forbidden_null,
+    update::assigns_unique_key,
+    write::{ChangedRow, erase, store, unique_keys},
+};
+use crate::{
+    error::Result,
+    exec::{
+        mismatch,
+        pairs::key,
+        point::{Answer, ROW_BYTES_MAX},
+        rows,
+    },
+    expr::{EvalContext, Expr},
+    plan::{Access, Change, ConflictAction, Insert, OnConflict, Plan, Target},
+    types::{Row, Value, row_bytes},
+};
+
+type Assignments = [(usize, Expr)];
+
+/// Returns true if [`run`] can do the change: it is about one row, and nothing but that row's own keys follows from it.
+pub(crate) fn is_point(change: &Change) -> bool {
+    let target = change.target();
+    let width = target.relation.columns().len();
+    let returns_plainly = change.returning().is_none_or(|returning| {
+        returning.subplan.is_none()
+            && returning.checked.is_empty()
+            && returning.expressions.iter().all(|expr| is_repeatable(expr, width))
+    });
+    has_plain_rows(target)
+        && returns_plainly
+        && match change {
+            Change::Insert(insert) => is_one_row(&insert.source) && target.outgoing.is_empty() && is_plain(insert),
+            Change::Update(update) => {
+                update.locked && is_by_key(&update.source, width) && keeps_keys(target, &update.assignments, width)
+            }
+            Change::Delete(delete) => delete.locked && is_by_key(&delete.source, width) && target.incoming.is_empty(),
+            Change::Merge(_) => false,
+        }
+}
+
+/// Returns true if a row needs nothing but its columns, NOT NULL and CHECK.
+fn has_plain_rows(target: &Target) -> bool {
+    target.triggers.is_empty()
+        && target.domains.is_empty()
+        && target.generated.is_empty()
+        && target.computed.is_empty()
+        && target.checks.iter().all(|(_, check)| is_repeatable(check, target.relation.columns().len()))
+        && target.relation.table().map(|table| &table.details).is_some_and(|details| {
+            details.deferrable.is_empty() && details.exclusions.is_empty() && details.full_matches.is_empty()
+        })
+}
+
+/// Returns true for an expression over the first `width` columns that the general path could evaluate again unnoticed.
+fn is_repeatable(expr: &Expr, width: usize) -> bool {
+    !expr.is_volatile() && !expr.calls_routine() && expr.columns().into_iter().all(|slot| slot < width)
+}
+
+fn is_one_row(source: &Plan) -> bool {
+    let are_repeatable = |exprs: &[Expr]| exprs.iter().all(|expr| is_repeatable(expr, usize::MAX));
+    match source {
+        Plan::Values { rows, .. } => matches!(&rows[..], [row] if are_repeatable(row)),
+        Plan::Project { input, expressions } => are_repeatable(expressions) && is_one_row(input),
+        _ => false,
+    }
+}
+
+/// Returns true for an insert that fails on a conflict, or updates the row under the table's only unique key.
+fn is_plain(insert: &Insert) -> bool {
+    let target = &insert.target;
+    match &insert.on_conflict {
+        None => true,
+        Some(OnConflict {
+            index: Some(0),
+            action: ConflictAction::Update { assignments, filter: None, subplan: None },
+        }) => {
+            target.layouts.iter().skip(1).all(|layout| !layout.is_unique())
+                && keeps_keys(target, assignments, 2 * target.relation.columns().len())
+        }
+        Some(_) => false,
+    }
+}
+
+/// Returns true if the assignments, which are over `width` columns, leave unique and foreign keys as they are.
+fn keeps_keys(target: &Target, assignments: &Assignments, width: usize) -> bool {
+    let referring = target.outgoing.iter().flat_map(|outgoing| &outgoing.slots);
+    let referenced = target.incoming.iter().flat_map(|incoming| &incoming.referenced_slots);
+    let in_keys: BTreeSet<&usize> = referring.chain(referenced).collect();
+    !assigns_unique_key(target, assignments)
+        && assignments.iter().all(|(slot, value)| !in_keys.contains(slot) && is_repeatable(value, width))
+}
+
+/// Returns true for a source that reads one row, with all its `width` columns, by its primary key.
+fn is_by_key(source: &Plan, width: usize) -> bool {
+    let Plan::Scan(scan) = source else { return false };
+    let Access::Points(keys) = &scan.access else { return false };
+    (scan.index, keys.len()) == (0, 1)
+        && scan.limit.is_none()
+        && scan.columns.iter().copied().eq(0..width)
+        && keys[0].iter().chain(&scan.filter).all(|expr| is_repeatable(expr, width))
+}
+
+/// Makes a change for which [`is_point`] holds. `row_id`: for a new row of a table without a primary key. `None`: it is for the general
+/// path, and nothing is written.
+pub(crate) async fn run(
+    change: &Change,
+    row_id: Option<i64>,
+    txn: &mut Txn,
+    eval: &EvalContext,
+) -> Result<Option<Answer>> {
+    let mut point = Point { change, target: change.target(), txn, eval };
+    let assignments = match change {
+        Change::Insert(insert) => return point.insert(insert, row_id).await,
+        Change::Update(update) => Some(&update.assignments[..]),
+        Change::Delete(_) => None,
+        Change::Merge(_) => return Err(mismatch()),
+    };
+    point.change_row(assignments).await
+}
+
+struct Point<'a> {
+    change: &'a Change,
+    target: &'a Target,
+    txn: &'a mut Txn,
+    eval: &'a EvalContext,
+}
+
+impl Point<'_> {
+    /// Updates the row that the source names; deletes it where there are no assignments.
+    async fn change_row(&mut self, assignments: Option<&Assignments>) -> Result<Option<Answer>> {
+        let Plan::Scan(scan) = self.change.source() else { return Err(mismatch()) };
+        let (Access::Points(keys), Some((mode, wait))) = (&scan.access, scan.lock) else { return Err(mismatch()) };
+        let Ok(Some(values)) = key(keys.iter().flatten(), &[], self.eval) else { return Ok(None) };
+        let Ok(key) = self.target.layouts[0].prefix_key(&values).map(Bytes::from) else { return Ok(None) };
+        let locked = self.txn.lock(slice::from_ref(&key), mode, wait).await?.pop();
+        let Some(value) = locked.and_then(|locked| locked.value) else { return Ok(Some(Answer::default())) };
+        let Some(old) = self.stored(&key, &value) else { return Ok(None) };
+        match scan.filter.as_ref().map_or(Ok(true), |filter| filter.eval_filter(&old, self.eval)) {
+            Ok(true) => {}
+            Ok(false) => return Ok(Some(Answer::default())),
+            Err(_) => return Ok(None),
+        }
+        if let Some(assignments) = assignments {
+            let new = self.assigned(old.clone(), assignments, &old);
+            return new.map_or(Ok(None), |new| self.replace(key, old, new));
+        }
+        let Some(answer) = self.answer(&old) else { return Ok(None) };
+        erase(self.target, &old, &key, self.txn)?;
+        Ok(Some(answer))
+    }
+
+    async fn insert(&mut self, insert: &Insert, row_id: Option<i64>) -> Result<Option<Answer>> {
+        let Some(mut row) = self.values(&insert.source).filter(|row| self.is_valid(row)) else { return Ok(None) };
+        row.extend(row_id.map(Value::Int8));
+        let Ok(keys) = unique_keys(self.target, &row) else { return Ok(None) };
+        let mut keys: Vec<Bytes> = keys.into_iter().map(|(_, key)| key).collect();
+        if let Some(OnConflict { action: ConflictAction::Update { assignments, .. }, .. }) = &insert.on_conflict {
+            let found = self.txn.claim_or_lock(&keys, LockMode::NoKeyUpdate).await?.pop().ok_or_else(mismatch)?;
+            if let Some(value) = &found.value {
+                let key = keys.swap_remove(0);
+                let Some(old) = self.stored(&key, value).filter(|_| !is_unseen(&found, self.txn)) else {
+                    return Ok(None);
+                };
+                let new = self.assigned(old.clone(), assignments, &[&old[..], &row].concat());
+                return new.map_or(Ok(None), |new| self.replace(key, old, new));
+            }
+        } else if keys.is_empty() {
+            self.txn.make_room().await?;
+        } else if self.txn.claim(&keys).await?.iter().any(|found| found.value.is_some()) {
+            return Ok(None);
+        }
+        let Some(answer) = self.answer(&row) else { return Ok(None) };
+        store(self.target, &row, &mut Claimed::default(), self.txn)?;
+        if row_id.is_some() {
+            self.txn.show_writes(&self.target.layouts[0].span()).await?;
+        }
+        Ok(Some(answer))
+    }
+
+    fn replace(&mut self, key: Bytes, old: Row, new: Row) -> Result<Option<Answer>> {
+        let Some(answer) = self.answer(&new) else { return Ok(None) };
+        let (changed, mut claimed) = (ChangedRow { old, old_key: key.clone(), new, new_key: key }, Claimed::default());
+        changed.vacate(self.target, &mut claimed, self.txn)?;
+        changed.settle(self.target, &mut claimed, self.txn, self.eval)?;
+        Ok(Some(answer))
+    }
+
+    fn stored(&self, key: &[u8], value: &[u8]) -> Option<Row> {
+        (value.len() <= ROW_BYTES_MAX).then(|| rows::storage_row(&self.target.layouts, key, value).ok())?
+    }
+
+    /// The row of a source for which [`is_one_row`] holds.
+    fn values(&self, source: &Plan) -> Option<Row> {
+        match source {
+            Plan::Values { rows, .. } => self.evaluate(rows.first()?, &[]),
+            Plan::Project { input, expressions } => self.evaluate(expressions, &self.values(input)?),
+            _ => None,
+        }
+    }
+
+    fn evaluate(&self, exprs: &[Expr], row: &[Value]) -> Option<Row> {
+        exprs.iter().map(|expr| self.value(expr, row)).collect()
+    }
+
+    fn value(&self, expr: &Expr, row: &[Value]) -> Option<Value> {
+        expr.eval(row, self.eval).ok().filter(|value| value.size_bytes() <= ROW_BYTES_MAX)
+    }
+
+    /// A valid row: `row` with the assignments, which look at `source`.
+    fn assigned(&self, mut row: Row, assignments: &Assignments, source: &[Value]) -> Option<Row> {
+        for (slot, expr) in assignments {
+            row[*slot] = self.value(expr, source)?;
+        }
+        self.is_valid(&row).then_some(row)
+    }
+
+    fn is_valid(&self, row: &Row) -> bool {
+        let passes = |check| matches!(self.value(check, row), Some(Value::Bool(true) | Value::Null));
+        row_bytes(row) <= ROW_BYTES_MAX
+            && forbidden_null(&self.target.relation, row).is_none()
+            && self.target.checks.iter().all(|(_, check)| passes(check))
+    }
+
+    /// The answer for one row that is written or removed.
+    fn answer(&self, row: &Row) -> Option<Answer> {
+        let rows = match self.change.returning().filter(|returning| !returning.expressions.is_empty()) {
+            Some(returning) => vec![self.evaluate(&returning.expressions, row)?],
+            None => Vec::new(),
+        };
+        Some(Answer { rows, affected: 1 })
+    }
+}

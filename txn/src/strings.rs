@@ -1,0 +1,46 @@
+//! Many short byte strings in one allocation.
+
+/// A list of byte strings, of less than 4 GiB together.
+#[derive(Debug, Default)]
+pub struct ByteStrings {
+    bytes: Vec<u8>,
+    ends: Vec<u32>,
+}
+
+impl ByteStrings {
+    pub fn len(&self) -> usize {
+        self.ends.len()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.ends.is_empty()
+    }
+
+    /// Panics beyond the end.
+    #[inline]
+    pub fn get(&self, position: usize) -> &[u8] {
+        let start = position.checked_sub(1).map_or(0, |before| self.ends[before]);
+        &self.bytes[start as usize..self.ends[position] as usize]
+    }
+
+    #[inline]
+    pub fn push(&mut self, string: &[u8]) {
+        self.push_with(|bytes| bytes.extend_from_slice(string));
+    }
+
+    /// Adds the string that `append` appends to a buffer.
+    pub fn push_with<T>(&mut self, append: impl FnOnce(&mut Vec<u8>) -> T) -> T {
+        let outcome = append(&mut self.bytes);
+        self.ends.push(self.bytes.len() as u32);
+        outcome
+    }
+
+    pub fn shrink_to_fit(&mut self) {
+        self.bytes.shrink_to_fit();
+        self.ends.shrink_to_fit();
+    }
+
+    pub fn size_bytes(&self) -> usize {
+        self.bytes.len() + size_of_val(&self.ends[..])
+    }
+}
