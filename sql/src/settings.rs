@@ -97,6 +97,14 @@ pub struct Settings {
     generation: u64,
 }
 
+/// All that decides what the settings show. Unlike their generation it can come back.
+pub(crate) struct Basis {
+    startup: Overrides,
+    current: Overrides,
+    identity: Identity,
+    characteristics: Characteristics,
+}
+
 /// What a transaction is like. It belongs to the transaction; the settings show it under the names that PostgreSQL gives it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Characteristics {
@@ -306,6 +314,19 @@ impl Settings {
             self.identities.current = self.identities.session;
             self.generation += 1;
         }
+    }
+
+    pub(crate) fn basis(&self) -> Basis {
+        let (startup, current) = (Arc::clone(&self.startup), Arc::clone(&self.current));
+        Basis { startup, current, identity: self.identity(), characteristics: self.characteristics }
+    }
+
+    /// Returns true if all settings show what they did when `basis` was taken.
+    pub(crate) fn has_basis(&self, basis: &Basis) -> bool {
+        let is_same = |now: &Overrides, then: &Overrides| Arc::ptr_eq(now, then) || now.iter().eq(then.iter());
+        (self.identity(), self.characteristics) == (basis.identity, basis.characteristics)
+            && is_same(&self.current, &basis.current)
+            && is_same(&self.startup, &basis.startup)
     }
 
     pub fn generation(&self) -> u64 {

@@ -11,7 +11,7 @@ use crate::{
     catalog::{RoleSet, SessionCatalog, Snapshot, snapshot::TEMPORARY, system::is_system_schema},
     error::{Result, SqlError, SqlState},
     expr::Seeded,
-    settings::{Characteristics, Identity, Settings},
+    settings::{Basis, Characteristics, Identity, Settings},
     settings::{PendingSetting, SettingChanges},
     shared::{Database, activity::Activity},
     types::{FormatOptions, SessionView},
@@ -19,6 +19,8 @@ use crate::{
 };
 
 const INVALID_AUTHORIZATION: SqlState = SqlState("28000");
+/// Enough for blocks of two kinds, and the statements between them.
+const RECENT_VIEWS_MAX: usize = 3;
 
 pub(super) struct Variables {
     database: Arc<Database>,
@@ -31,6 +33,9 @@ pub(super) struct Variables {
     /// The name of the role that the session began as, and that RESET ROLE returns to.
     first_role: Option<String>,
     view: Option<View>,
+    /// The last views that were made, the newest last. Plans go by whether the view is the same one, and should outlast a
+    /// `BEGIN READ ONLY` or a `SET LOCAL` that comes with every transaction.
+    recent: Vec<(Basis, Arc<SessionView>)>,
     /// The result of `format_options` for this `view`, and the generation of the settings that it was made from.
     formats: Mutex<Option<(u64, Arc<FormatOptions>)>>,
 }
@@ -60,6 +65,7 @@ impl Variables {
             temporary_schema: None,
             first_role: None,
             view: None,
+            recent: Vec::new(),
             formats: Mutex::default(),
         };
         variables.reset_identity();
@@ -74,6 +80,7 @@ impl Variables {
     pub(super) fn set_temporary_schema(&mut self, schema: Option<String>) {
         self.temporary_schema = schema;
         self.view = None;
+        self.recent.clear();
         *self.formats.get_mut() = None;
     }
 
@@ -131,10 +138,29 @@ impl Variables {
                 generation,
                 snapshot,
                 search_path: search_path.as_slice().into(),
-                view: Arc::new(SessionView { search_path, ..self.bare_view() }),
+                view: self.view_with(search_path),
             },
         };
         Ok(self.view.insert(view))
+    }
+
+    fn view_with(&mut self, search_path: Vec<String>) -> Arc<SessionView> {
+        if let Some(view) = self.recent_view().filter(|view| view.search_path == search_path) {
+            return Arc::clone(view);
+        }
+        let view = Arc::new(SessionView { search_path, ..self.bare_view() });
+        if self.recent.len() == RECENT_VIEWS_MAX {
+            self.recent.remove(0);
+        }
+        self.recent.push((self.settings.basis(), Arc::clone(&view)));
+        view
+    }
+
+    /// A view that was made for such settings as there are now. Not one from before a function has changed any: to
+    /// [`SettingChanges::value`] it would look out of date.
+    fn recent_view(&self) -> Option<&Arc<SessionView>> {
+        let (_, view) = self.recent.iter().rfind(|(basis, _)| self.settings.has_basis(basis))?;
+        self.changes.lock().after_call.as_ref().is_none_or(|later| later.generation <= view.generation).then_some(view)
     }
 
     /// The schemas of the setting `search_path` that exist and that the acting role may use.
@@ -168,7 +194,8 @@ impl Variables {
         let options = before.unwrap_or_else(|| {
             // After a change of the catalog alone the view is still true, and much cheaper than a new one.
             let fresh = self.view.as_ref().filter(|view| view.generation == generation);
-            let session = fresh.map_or_else(|| Arc::new(self.bare_view()), |view| Arc::clone(&view.view));
+            let fresh = fresh.map(|view| &view.view).or_else(|| self.recent_view());
+            let session = fresh.map_or_else(|| Arc::new(self.bare_view()), Arc::clone);
             let mut options = FormatOptions::from_session(&session);
             if let Some(view) = &self.view {
                 let (snapshot, search_path) = (Arc::clone(&view.snapshot), Arc::clone(&view.search_path));

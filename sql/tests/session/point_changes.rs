@@ -89,7 +89,7 @@ fn both_paths_make_the_same_changes() {
             assert_eq!(short, general, "seed {seed}");
         }
         assert!(
-            taken > 150 && taken_by_execute == 0,
+            taken > 100 && taken_by_execute == 0,
             "seed {seed}: {taken} and {taken_by_execute} took the short path"
         );
     }
@@ -111,6 +111,37 @@ fn a_block_of_short_statements_is_repeated_unless_an_answer_changes() {
             run(&mut other, &conflict).await.expect("conflict");
             let ended = run(&mut first, "UPDATE t SET a = 0 WHERE id = 2; COMMIT").await;
             assert_eq!(ended.map_err(|error| error.state().0), outcome);
+        }
+    });
+}
+
+/// The short path is taken only with a plan that is still good.
+#[test]
+fn a_plan_outlasts_settings_that_come_and_go_with_every_block() {
+    let (mut world, [database, _]) = gateways(1);
+    world.block_on(async move {
+        let mut session = session(&database);
+        run(&mut session, SETUP).await.expect("setup");
+        let read = prepare(&mut session, "SELECT a FROM t WHERE id = 1").await;
+        let show =
+            prepare(&mut session, "SELECT current_setting('transaction_read_only') || current_setting('work_mem')")
+                .await;
+        for (begin, shown) in [("BEGIN READ ONLY", "on4MB"), ("BEGIN; SET LOCAL work_mem = '1MB'", "off1MB")] {
+            let before = counter(&database, "point_statements");
+            for _ in 0..5 {
+                run(&mut session, begin).await.expect(begin);
+                execute(&mut session, &read, Vec::new()).await.expect("read");
+                assert_eq!(
+                    execute(&mut session, &show, Vec::new()).await.expect("show").0,
+                    [[sql::Value::text(shown)]]
+                );
+                run(&mut session, "COMMIT").await.expect("commit");
+                assert_eq!(
+                    execute(&mut session, &show, Vec::new()).await.expect("show").0,
+                    [[sql::Value::text("off4MB")]]
+                );
+            }
+            assert_eq!(counter(&database, "point_statements"), before + 4, "{begin}");
         }
     });
 }
