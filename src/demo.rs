@@ -130,6 +130,10 @@ async fn start(arguments: StartArgs, mut stop: StopSignal) -> Result<()> {
     // Held until this process ends: two at once would start everything twice.
     let _lock = lock(&directory)?;
     let mut plan = Plan::load_or_new(&directory)?;
+    for killed in plan.processes.iter().filter_map(|process| process.process).filter(|process| process.is_killed()) {
+        // Until then it would pass for running, and hold its directory and its port.
+        killed.ended_within(READY_TIMEOUT).await;
+    }
     plan.shape(&directory, arguments.nodes, arguments.gateways)?;
     plan.insecure |= arguments.insecure;
     // Whoever wants any free port for SQL wants no fixed one for the page.

@@ -145,6 +145,14 @@ impl ProcessId {
         ProcessId::of(self.pid) == Some(self)
     }
 
+    /// Returns true once it has been sent SIGKILL. On a busy machine it may be alive for a good while after that.
+    pub fn is_killed(self) -> bool {
+        let status = fs::read_to_string(format!("/proc/{}/status", self.pid)).unwrap_or_default();
+        let pending =
+            status.lines().find_map(|line| u64::from_str_radix(line.strip_prefix("ShdPnd:")?.trim(), 16).ok());
+        pending.is_some_and(|pending| pending & (1 << (Signal::KILL.as_raw() - 1)) != 0)
+    }
+
     fn send(self, signal: Signal) {
         let pid = i32::try_from(self.pid).ok().and_then(Pid::from_raw);
         if let (Some(pid), true) = (pid, self.is_alive()) {

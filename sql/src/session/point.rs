@@ -99,7 +99,7 @@ async fn run(
     pins: Option<&Pins>,
 ) -> Result<Option<Answer>> {
     let snapshot = session.snapshot().await?;
-    let is_current = session.variables.current_view(&snapshot).is_some_and(|view| planned.is_for(&snapshot, view));
+    let is_current = session.variables.view(&snapshot).is_ok_and(|(view, _)| planned.is_for(&snapshot, &view));
     let forbidden = session.transaction().and_then(|transaction| transaction.forbidden_writes());
     let may_run = is_current && forbidden.is_none_or(|scope| planned.statement.writes(scope).is_none());
     let Some(point) = planned.point.as_ref().filter(|_| may_run) else { return Ok(None) };
