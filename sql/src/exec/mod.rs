@@ -88,7 +88,7 @@ pub use self::{
 pub(crate) use self::{
     indexed::IndexedRows,
     memory::Reservation,
-    point::{Answer, Point, PointRead},
+    point::{Answer, Getter, Point, PointRead},
     sorter::{Sorted, Sorter},
     spill::{FileBudget, Item},
     spool::Spool,

@@ -4,7 +4,7 @@
 use std::slice;
 
 use bytes::Bytes;
-use txn::Txn;
+use txn::{Glance, Txn};
 
 use super::{basic::row_count, change, mismatch, pairs::key, rows};
 use crate::{
@@ -53,7 +53,8 @@ impl Point {
     ) -> Result<Option<Answer>> {
         match (self, statement) {
             (Point::Read(read), _) => {
-                let rows = read.run(txn, eval).await?;
+                let Ok(Some(key)) = read.key(eval) else { return Ok(None) };
+                let rows = read.find(key, txn, eval).await?;
                 Ok(rows.map(|rows| Answer { affected: rows.len() as u64, rows }))
             }
             (Point::Change, Statement::Change(change)) => change::point::run(change, row_id, txn, eval).await,
@@ -123,16 +124,6 @@ impl PointRead {
         })
     }
 
-    async fn run(&self, txn: &mut Txn, eval: &EvalContext) -> Result<Option<Vec<Row>>> {
-        let Ok(Some(mut key)) = self.key(eval) else { return Ok(None) };
-        let mut found = txn.get(slice::from_ref(&key)).await?.pop().flatten();
-        if let Some(primary) = found.as_ref().map(|entry| self.primary_key(&key, entry)).transpose()?.flatten() {
-            key = primary;
-            found = txn.get(slice::from_ref(&key)).await?.pop().flatten();
-        }
-        Ok(self.rows(&key, found.as_deref(), eval))
-    }
-
     /// The key to ask for first; `None` where no row is wanted or none can match.
     pub fn key(&self, eval: &EvalContext) -> Result<Option<Bytes>> {
         for limit in &self.limits {
@@ -144,15 +135,24 @@ impl PointRead {
         values.map(|values| Ok(self.layouts[self.index].prefix_key(&values)?.into())).transpose()
     }
 
-    /// The key of the row behind what was found under [`PointRead::key`]; `None` if that tells enough.
-    pub fn primary_key(&self, key: &[u8], value: &[u8]) -> Result<Option<Bytes>> {
-        (self.index != self.source).then(|| rows::primary_key(&self.layouts, self.index, key, value)).transpose()
-    }
-
-    /// The output for what is under the key that tells enough; `None`: it is for the general path.
-    pub fn rows(&self, key: &[u8], value: Option<&[u8]>, eval: &EvalContext) -> Option<Vec<Row>> {
-        let Some(value) = value else { return Some(Vec::new()) };
-        (value.len() <= ROW_BYTES_MAX).then(|| self.row(key, value, eval).ok().map(Vec::from_iter))?
+    /// Goes from [`PointRead::key`] to the row, by way of an index entry where that does not tell enough. Returns the output; `None`:
+    /// it is for the general path.
+    pub async fn find(&self, mut key: Bytes, getter: &mut impl Getter, eval: &EvalContext) -> Result<Option<Vec<Row>>> {
+        let mut found = getter.glance(&key).await?;
+        if self.index != self.source
+            && let Glance::Value(entry) = &found
+        {
+            let Ok(primary) = rows::primary_key(&self.layouts, self.index, &key, entry) else { return Ok(None) };
+            key = primary;
+            found = getter.glance(&key).await?;
+        }
+        Ok(match found {
+            Glance::Absent => Some(Vec::new()),
+            Glance::Value(value) if value.len() <= ROW_BYTES_MAX => {
+                self.row(&key, &value, eval).ok().map(Vec::from_iter)
+            }
+            Glance::Value(_) | Glance::Unclear => None,
+        })
     }
 
     fn row(&self, key: &[u8], value: &[u8], eval: &EvalContext) -> Result<Option<Row>> {
@@ -161,6 +161,17 @@ impl PointRead {
         layout.decode(key, value, &mut row, Some(&self.needed))?;
         let passes = self.filter.as_ref().map_or(Ok(true), |filter| filter.eval_filter(&row, eval))?;
         Ok(passes.then(|| self.slots.iter().map(|slot| row[*slot].clone()).collect()))
+    }
+}
+
+/// Reads single keys, all at one timestamp.
+pub(crate) trait Getter: Send {
+    fn glance(&mut self, key: &Bytes) -> impl Future<Output = Result<Glance>> + Send;
+}
+
+impl Getter for Txn {
+    async fn glance(&mut self, key: &Bytes) -> Result<Glance> {
+        Ok(self.get(slice::from_ref(key)).await?.pop().flatten().map_or(Glance::Absent, Glance::Value))
     }
 }
 

@@ -11,7 +11,8 @@
 
 use std::{pin::pin, sync::Arc};
 
-use txn::{Glance, PointReader, Stamp};
+use bytes::Bytes;
+use txn::{Glance, PointReader, Stamp, TxnClient};
 
 use super::{
     Ending, Portal, Session, Step,
@@ -23,7 +24,7 @@ use super::{
 };
 use crate::{
     error::Result,
-    exec::{Answer, Point, PointRead},
+    exec::{Answer, Getter, Point, PointRead},
     expr::EvalContext,
     plan::{Change, Statement},
     types::{Row, Value},
@@ -133,25 +134,24 @@ async fn find(
     point: &PointRead,
     eval: &EvalContext,
 ) -> Result<Option<Vec<Row>>> {
-    let Ok(Some(mut key)) = point.key(eval) else { return Ok(None) };
+    let Ok(Some(key)) = point.key(eval) else { return Ok(None) };
     let reader = PointReader::begin(&session.database.client).await?;
     if !is_true_at(planned, reader.stamp(), session) {
         return Ok(None);
     }
-    let client = &session.database.client;
-    let mut found = reader.get(client, &key).await?;
-    if let Glance::Value(entry) = &found {
-        let Ok(primary) = point.primary_key(&key, entry) else { return Ok(None) };
-        if let Some(primary) = primary {
-            key = primary;
-            found = reader.get(client, &key).await?;
-        }
+    point.find(key, &mut Alone { reader, client: &session.database.client }, eval).await
+}
+
+/// The reader of a statement that is a transaction by itself.
+struct Alone<'a> {
+    reader: PointReader,
+    client: &'a TxnClient,
+}
+
+impl Getter for Alone<'_> {
+    async fn glance(&mut self, key: &Bytes) -> Result<Glance> {
+        Ok(self.reader.get(self.client, key).await?)
     }
-    Ok(match found {
-        Glance::Absent => Some(Vec::new()),
-        Glance::Value(value) => point.rows(&key, Some(&value), eval),
-        Glance::Unclear => None,
-    })
 }
 
 /// Returns true if the general path would take this very plan for a transaction with this stamp.
