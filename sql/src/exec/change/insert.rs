@@ -6,6 +6,7 @@ use bytes::Bytes;
 
 use super::{
     Outcome,
+    assign::assign,
     claim::{Claimed, IfTaken, UniqueKey},
     exclusion::Exclusion,
     row::{duplicate, validate},
@@ -199,10 +200,7 @@ impl Inserting<'_> {
         {
             return Ok(());
         }
-        let mut updated = old.clone();
-        for (slot, expr) in assignments {
-            updated[*slot] = run.value(expr, &both).await?;
-        }
+        let updated = assign(&old, assignments, &both, run).await?;
         let assigned = &self.outcome.pending.assigned;
         let updated = trigger::before_row(target, Event::Update, Some(&old), Some(updated), assigned, run).await?;
         let Some(mut updated) = updated else { return Ok(()) };

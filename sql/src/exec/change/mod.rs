@@ -5,6 +5,7 @@
 //! | file | decides |
 //! |---|---|
 //! | `source` | which rows, a portion at a time; the statement must not see what it writes |
+//! | `assign` | what SET makes of a row |
 //! | `row` | whether a row may be stored: NOT NULL, CHECK, and the words for it when not |
 //! | `claim` | which unique keys are free, and whom to wait for |
 //! | `write` | which keys a row has, the puts and deletes |
@@ -15,6 +16,7 @@
 //! | `deferred` | what of that waits until the transaction ends |
 //! | `trigger` | what else is to be done with a row, before and after |
 
+mod assign;
 mod claim;
 pub mod deferred;
 pub mod exclusion;

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use txn::{LockMode, Txn};
 
 use super::{
+    assign::{Assignments, Evaluator, assign},
     claim::{Claimed, is_unseen},
     row::forbidden_null,
     update::assigns_unique_key,
@@ -26,8 +27,6 @@ use crate::{
     plan::{Access, Change, ConflictAction, Insert, OnConflict, Plan, Target},
     types::{Row, Value, row_bytes},
 };
-
-type Assignments = [(usize, Expr)];
 
 /// Returns true if [`run`] can do the change: it is about one row, and nothing but that row's own keys follows from it.
 pub(crate) fn is_point(change: &Change) -> bool {
@@ -119,24 +118,24 @@ pub(crate) async fn run(
     txn: &mut Txn,
     eval: &EvalContext,
 ) -> Result<Option<Answer>> {
-    let mut point = Point { change, target: change.target(), txn, eval };
+    let mut one = RowChange { change, target: change.target(), txn, eval };
     let assignments = match change {
-        Change::Insert(insert) => return point.insert(insert, row_id).await,
+        Change::Insert(insert) => return one.insert(insert, row_id).await,
         Change::Update(update) => Some(&update.assignments[..]),
         Change::Delete(_) => None,
         Change::Merge(_) => return Err(mismatch()),
     };
-    point.change_row(assignments).await
+    one.change_row(assignments).await
 }
 
-struct Point<'a> {
+struct RowChange<'a> {
     change: &'a Change,
     target: &'a Target,
     txn: &'a mut Txn,
     eval: &'a EvalContext,
 }
 
-impl Point<'_> {
+impl RowChange<'_> {
     /// Updates the row that the source names; deletes it where there are no assignments.
     async fn change_row(&mut self, assignments: Option<&Assignments>) -> Result<Option<Answer>> {
         let Plan::Scan(scan) = self.change.source() else { return Err(mismatch()) };
@@ -152,7 +151,7 @@ impl Point<'_> {
             Err(_) => return Ok(None),
         }
         if let Some(assignments) = assignments {
-            let new = self.assigned(old.clone(), assignments, &old);
+            let new = self.assigned(&old, assignments, &old).await;
             return new.map_or(Ok(None), |new| self.replace(key, old, new));
         }
         let Some(answer) = self.answer(&old) else { return Ok(None) };
@@ -172,7 +171,7 @@ impl Point<'_> {
                 let Some(old) = self.stored(&key, value).filter(|_| !is_unseen(&found, self.txn)) else {
                     return Ok(None);
                 };
-                let new = self.assigned(old.clone(), assignments, &[&old[..], &row].concat());
+                let new = self.assigned(&old, assignments, &[&old[..], &row].concat()).await;
                 return new.map_or(Ok(None), |new| self.replace(key, old, new));
             }
         } else if keys.is_empty() {
@@ -217,12 +216,9 @@ impl Point<'_> {
         expr.eval(row, self.eval).ok().filter(|value| value.size_bytes() <= ROW_BYTES_MAX)
     }
 
-    /// A valid row: `row` with the assignments, which look at `source`.
-    fn assigned(&self, mut row: Row, assignments: &Assignments, source: &[Value]) -> Option<Row> {
-        for (slot, expr) in assignments {
-            row[*slot] = self.value(expr, source)?;
-        }
-        self.is_valid(&row).then_some(row)
+    /// A valid row: `old` with the assignments, which look at `source`.
+    async fn assigned(&mut self, old: &[Value], assignments: &Assignments, source: &[Value]) -> Option<Row> {
+        assign(old, assignments, source, self).await.ok().filter(|new| self.is_valid(new))
     }
 
     fn is_valid(&self, row: &Row) -> bool {
@@ -239,5 +235,14 @@ impl Point<'_> {
             None => Vec::new(),
         };
         Some(Answer { rows, affected: 1 })
+    }
+}
+
+impl Evaluator for RowChange<'_> {
+    /// The general path finds out what it was.
+    type Failure = ();
+
+    async fn value_to_assign(&mut self, expr: &Expr, source: &[Value]) -> std::result::Result<Value, ()> {
+        self.value(expr, source).ok_or(())
     }
 }

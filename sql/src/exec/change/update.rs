@@ -5,6 +5,7 @@ use txn::{Isolation, LockMode, WaitPolicy};
 
 use super::{
     Outcome,
+    assign::{Assignments, assign},
     claim::{Claimed, IfTaken},
     foreign::Pending,
     row::validate,
@@ -116,10 +117,7 @@ async fn changed(
         run.step().await?;
         let key = key_of(&row, target)?;
         let old = rows::with_row_id(&target.layouts, &row[..width], &key)?;
-        let mut new = old.clone();
-        for (slot, expr) in &update.assignments {
-            new[*slot] = run.value(expr, &row).await?;
-        }
+        let new = assign(&old, &update.assignments, &row, run).await?;
         let assigned = &outcome.pending.assigned;
         let new = trigger::before_row(target, Event::Update, Some(&old), Some(new), assigned, run).await?;
         let Some(mut new) = new else { continue };
@@ -157,7 +155,7 @@ pub(super) fn changes_unique_key(update: &Update) -> bool {
     assigns_unique_key(&update.target, &update.assignments)
 }
 
-pub(super) fn assigns_unique_key(target: &Target, assignments: &[(usize, Expr)]) -> bool {
+pub(super) fn assigns_unique_key(target: &Target, assignments: &Assignments) -> bool {
     let mut unique = target.layouts.iter().filter(|layout| layout.is_unique());
     // What a computed key or a generated column depends on is not looked into.
     let assigned = || assignments.iter().chain(&target.generated);
@@ -271,7 +269,7 @@ impl<'p> Found<'p> {
     async fn new(
         change: &'p Change,
         mark: Mark,
-        assigned: &[(usize, Expr)],
+        assigned: &Assignments,
         mode: Option<LockMode>,
         run: &mut Run<'_>,
     ) -> Result<Found<'p>> {

@@ -1,6 +1,6 @@
 //! Changes of a view: each row goes to its triggers INSTEAD OF, and nothing is written here.
 
-use super::{Outcome, trigger};
+use super::{Outcome, assign::assign, trigger};
 use crate::{
     catalog::routine::Event,
     error::Result,
@@ -26,10 +26,7 @@ pub(super) async fn change(change: &Change, outcome: &mut Outcome, run: &mut Run
             Change::Merge(_) => return Err(mismatch()),
             Change::Delete(_) => (Event::Delete, Some(shown), None),
             Change::Update(update) => {
-                let mut new = shown.clone();
-                for (slot, expr) in &update.assignments {
-                    new[*slot] = run.value(expr, &row).await?;
-                }
+                let new = assign(&shown, &update.assignments, &row, run).await?;
                 (Event::Update, Some(shown), Some(new))
             }
         };
