@@ -95,12 +95,8 @@ impl Sorted {
 /// Returns true if the operator `=` says of the two what their order does. It does not of records, which may be equal by NULL, nor of
 /// times of different types.
 fn are_alike(a: &Value, b: &Value) -> bool {
-    let is_integer = |value: &Value| matches!(value, Value::Int2(_) | Value::Int4(_) | Value::Int8(_));
-    let is_plain = matches!(
-        a,
-        Value::Text(_) | Value::Uuid(_) | Value::Bytea(_) | Value::Numeric(_) | Value::Date(_) | Value::Oid(_)
-    );
-    is_integer(a) && is_integer(b) || is_plain && discriminant(a) == discriminant(b)
+    let is_plain = matches!(a, Value::Text(_) | Value::Uuid(_) | Value::Bytea(_) | Value::Numeric(_) | Value::Date(_));
+    a.as_integer().and(b.as_integer()).is_some() || is_plain && discriminant(a) == discriminant(b)
 }
 
 impl<T> Deref for Searched<T> {

@@ -61,9 +61,10 @@ fn has_plain_rows(target: &Target) -> bool {
         })
 }
 
-/// Returns true for an expression over the first `width` columns that the general path could evaluate again unnoticed.
+/// Returns true for an expression over the first `width` columns that the general path could evaluate again unnoticed. A
+/// function of a user counts as volatile, whatever it declares.
 fn is_repeatable(expr: &Expr, width: usize) -> bool {
-    !expr.is_volatile() && !expr.calls_routine() && expr.columns().into_iter().all(|slot| slot < width)
+    !expr.is_volatile() && expr.columns().into_iter().all(|slot| slot < width)
 }
 
 fn is_one_row(source: &Plan) -> bool {
