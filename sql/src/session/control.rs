@@ -3,7 +3,7 @@
 use sqlparser::ast::Statement as Ast;
 
 use super::{
-    Session,
+    Ending, Session,
     constraints::set_constraints,
     modes::{apply_modes, mirror_characteristics, set_default_modes, set_transaction},
     repeat::{begin_attempts, recover},
@@ -17,7 +17,11 @@ use crate::{
     parse::{Body, Mode, OwnStatement, TransactionStatement},
 };
 
-async fn transaction_statement(session: &mut Session, statement: &TransactionStatement) -> Result<String> {
+async fn transaction_statement(
+    session: &mut Session,
+    statement: &TransactionStatement,
+    ending: Ending,
+) -> Result<String> {
     if let TransactionStatement::Begin { start, modes } = statement {
         return begin_block(session, *start, modes).await;
     }
@@ -25,7 +29,7 @@ async fn transaction_statement(session: &mut Session, statement: &TransactionSta
         return Err(failed_block());
     }
     match statement {
-        TransactionStatement::Set(modes) => set_transaction(session, modes).await?,
+        TransactionStatement::Set(modes) => set_transaction(session, modes, ending).await?,
         TransactionStatement::SetDefaults(modes) => set_default_modes(session, modes)?,
         TransactionStatement::Constraints { names, deferred } => {
             set_constraints(session, names.as_deref(), *deferred).await?;
@@ -77,14 +81,14 @@ fn open_block(session: &mut Session, mut transaction: Box<Transaction>) {
 }
 
 /// Runs a statement of `Class::Control`; the tag.
-pub(super) async fn control(session: &mut Session, body: &Body) -> Result<String> {
+pub(super) async fn control(session: &mut Session, body: &Body, ending: Ending) -> Result<String> {
     let syntax = match body {
         Body::Sql(syntax) => &**syntax,
         Body::Own(own) => {
             let OwnStatement::Transaction(statement) = &**own else {
                 return Err(SqlError::internal("not a statement of transaction control"));
             };
-            return transaction_statement(session, statement).await;
+            return transaction_statement(session, statement, ending).await;
         }
         Body::SplitAt { .. } | Body::Empty => {
             return Err(SqlError::internal("not a statement of transaction control"));

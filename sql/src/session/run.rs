@@ -87,7 +87,7 @@ pub(super) async fn execute_portal(
     match (utility::classify(&parsed.body), &parsed.body) {
         (Class::Control, body) => {
             portal.run = Run::Done;
-            let tag = Box::pin(control(session, body)).await?;
+            let tag = Box::pin(control(session, body, ending)).await?;
             Ok(Step::Complete(Vec::new(), tag))
         }
         _ if matches!(session.state, State::Failed(_)) => Err(failed_block()),
