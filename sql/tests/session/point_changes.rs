@@ -115,6 +115,29 @@ fn a_block_of_short_statements_is_repeated_unless_an_answer_changes() {
     });
 }
 
+/// Of these, the changes of `kv` take the short path.
+#[test]
+fn a_given_value_must_fit_its_column_even_if_no_row_matches() {
+    let (mut world, [database, _]) = gateways(1);
+    world.block_on(async move {
+        let mut session = session(&database);
+        run(&mut session, SETUP).await.expect("setup");
+        for (text, value, outcome) in [
+            ("UPDATE t SET b = $1 WHERE id = 100", "123", Err("22001")),
+            ("UPDATE t SET b = $1 WHERE id = 100", "12", Ok("UPDATE 0")),
+            ("UPDATE t SET b = '12' || '3' WHERE id > $1", "100", Err("22001")),
+            ("UPDATE t SET b = b || $1 WHERE id = 100", "123", Ok("UPDATE 0")),
+            ("UPDATE kv SET v = $1::int WHERE k = 100", "40000", Err("22003")),
+            ("UPDATE kv SET v = $1::int WHERE k = 100", "4", Ok("UPDATE 0")),
+        ] {
+            let prepared = prepare(&mut session, text).await;
+            let answer = bound(&mut session, &prepared, [value, "NULL"]).await;
+            let answer = answer.as_ref().map(|(_, tag)| tag.as_str()).map_err(|(state, _)| *state);
+            assert_eq!(answer, outcome, "{text} with {value}");
+        }
+    });
+}
+
 /// The short path is taken only with a plan that is still good.
 #[test]
 fn a_plan_outlasts_settings_that_come_and_go_with_every_block() {

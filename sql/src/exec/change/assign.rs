@@ -3,7 +3,7 @@
 use crate::{
     error::{Result, SqlError},
     exec::Run,
-    expr::Expr,
+    expr::{EvalContext, Expr, function::Volatility},
     types::{Row, Value},
 };
 
@@ -41,4 +41,20 @@ pub(super) async fn assign<E: Evaluator>(
         new[*slot] = evaluator.value_to_assign(expr, source).await?;
     }
     Ok(new)
+}
+
+/// For an UPDATE that has found no row: fails if a constant or a parameter does not fit its column. PostgreSQL converts these when it
+/// plans, whether rows come or not.
+pub(super) fn check_given_values(assignments: &Assignments, eval: &EvalContext) -> Result<()> {
+    let mut is_computed =
+        |part: &Expr| !matches!(part, Expr::Cast { .. } | Expr::Const { .. } | Expr::Parameter { .. });
+    for (_, expr) in assignments {
+        if matches!(expr, Expr::Cast { .. })
+            && !expr.any(&mut is_computed)
+            && expr.volatility() == Volatility::Immutable
+        {
+            expr.eval(&[], eval)?;
+        }
+    }
+    Ok(())
 }

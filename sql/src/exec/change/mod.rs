@@ -103,6 +103,9 @@ impl Running {
                     Change::Delete(delete) => update::delete(change, delete, &mut outcome, run).await?,
                     Change::Merge(merge) => Box::pin(merge::merge(merge, &mut outcome, run)).await?,
                 }
+                if let (Change::Update(update), 0) = (change, outcome.affected) {
+                    assign::check_given_values(&update.assignments, run.eval)?;
+                }
                 if self.is_part {
                     outcome.streaming.finish(change.target(), run).await?;
                     if let Some(journal) = outcome.pending.journal.take() {

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use txn::{LockMode, Txn};
 
 use super::{
-    assign::{Assignments, Evaluator, assign},
+    assign::{Assignments, Evaluator, assign, check_given_values},
     claim::{Claimed, is_unseen},
     row::forbidden_null,
     update::assigns_unique_key,
@@ -144,11 +144,11 @@ impl RowChange<'_> {
         let Ok(Some(values)) = key(keys.iter().flatten(), &[], self.eval) else { return Ok(None) };
         let Ok(key) = self.target.layouts[0].prefix_key(&values).map(Bytes::from) else { return Ok(None) };
         let locked = self.txn.lock(slice::from_ref(&key), mode, wait).await?.pop();
-        let Some(value) = locked.and_then(|locked| locked.value) else { return Ok(Some(Answer::default())) };
+        let Some(value) = locked.and_then(|locked| locked.value) else { return Ok(self.no_row(assignments)) };
         let Some(old) = self.stored(&key, &value) else { return Ok(None) };
         match scan.filter.as_ref().map_or(Ok(true), |filter| filter.eval_filter(&old, self.eval)) {
             Ok(true) => {}
-            Ok(false) => return Ok(Some(Answer::default())),
+            Ok(false) => return Ok(self.no_row(assignments)),
             Err(_) => return Ok(None),
         }
         if let Some(assignments) = assignments {
@@ -227,6 +227,11 @@ impl RowChange<'_> {
         row_bytes(row) <= ROW_BYTES_MAX
             && forbidden_null(&self.target.relation, row).is_none()
             && self.target.checks.iter().all(|(_, check)| passes(check))
+    }
+
+    /// The answer where no row matches.
+    fn no_row(&self, assignments: Option<&Assignments>) -> Option<Answer> {
+        check_given_values(assignments.unwrap_or_default(), self.eval).is_ok().then(Answer::default)
     }
 
     /// The answer for one row that is written or removed.
