@@ -21,21 +21,26 @@ use crate::{
     types::{Row, Value},
 };
 
+/// For each locked table the key that a row comes from.
+type Keys = Vec<Option<Bytes>>;
+
 /// Locks the rows of its input. What is gone or, with SKIP LOCKED, held by somebody else is left out.
 pub(crate) struct Lock {
     input: Box<Input>,
     /// Of the last batch, whose memory is kept with them.
     pending: VecDeque<Row>,
     memory: Option<Reservation>,
-    /// When they were read.
-    read_at: Timestamp,
+    /// When the input began to read. A later batch may be as old, though a lock has moved the transaction forward since.
+    read_at: Option<Timestamp>,
+    /// The keys for which the input was run again. That gave all their rows, also those of later batches.
+    rechecked: BTreeSet<Keys>,
     /// Rows still wanted (`None`: all), once known.
     left: Option<Option<u64>>,
 }
 
 impl Lock {
     pub fn new(input: Box<Input>) -> Lock {
-        Lock { input, pending: VecDeque::new(), memory: None, read_at: Timestamp::default(), left: None }
+        Lock { input, pending: VecDeque::new(), memory: None, read_at: None, rechecked: BTreeSet::new(), left: None }
     }
 }
 
@@ -51,7 +56,7 @@ impl Operator for Lock {
         while output.is_empty() && left != Some(0) {
             if self.pending.is_empty() {
                 self.memory = None;
-                self.read_at = run.txn.stamp().await?.timestamp;
+                self.read_at.get_or_insert(run.txn.stamp().await?.timestamp);
                 // Also a serializable transaction does not depend on rows that it leaves to others.
                 run.txn.read_in_passing(rows.iter().all(|row| row.wait == WaitPolicy::SkipLocked));
                 let batch = self.input.batch(input, run).await;
@@ -61,7 +66,7 @@ impl Operator for Lock {
             }
             let take = left.map_or(usize::MAX, |left| usize::try_from(left).unwrap_or(usize::MAX));
             let chunk: Vec<Row> = self.pending.drain(..take.min(self.pending.len())).collect();
-            output = lock(input, rows, chunk, self.read_at, run).await?;
+            output = lock(input, rows, chunk, self.read_at.unwrap_or_default(), &mut self.rechecked, run).await?;
             if let Some(left) = &mut left {
                 *left = left.saturating_sub(output.len() as u64);
             }
@@ -77,6 +82,7 @@ async fn lock(
     locks: &[RowLock],
     batch: Vec<Row>,
     read_at: Timestamp,
+    rechecked: &mut BTreeSet<Keys>,
     run: &mut Run<'_>,
 ) -> Result<Vec<Row>> {
     let mut locked: BTreeMap<Bytes, LockedRow> = BTreeMap::new();
@@ -88,9 +94,8 @@ async fn lock(
         locked.extend(keys.into_iter().zip(rows));
     }
     let mut output = Vec::with_capacity(batch.len());
-    let mut rechecked = BTreeSet::new();
     for row in batch {
-        let keys: Vec<Option<Bytes>> = locks.iter().map(|lock| key_at(&row, lock.slot)).collect();
+        let keys: Keys = locks.iter().map(|lock| key_at(&row, lock.slot)).collect();
         let mut states = keys.iter().flatten().filter_map(|key| locked.get(key));
         if states.clone().any(|state| !state.granted || state.value.is_none()) {
             continue;

@@ -45,7 +45,16 @@ fn reach(plan: &mut Plan, most: &Expr, arrange: Arrange) {
         Plan::Project { input, .. } | Plan::Sequence { input, .. } | Plan::Apply { input, .. } => {
             reach(input, most, arrange)
         }
-        Plan::Sort { limit, .. } | Plan::Lock { limit, .. } => *limit = Some(most.clone()),
+        Plan::Sort { limit, .. } => *limit = Some(most.clone()),
+        Plan::Lock { input, limit, .. } => {
+            *limit = Some(most.clone());
+            // A lock may drop rows, so its sort keeps them all. But subqueries need run only for those that it asks for.
+            if let Plan::Sort { input: unsorted, keys, limit: None } = &mut **input
+                && sort_before_subqueries(unsorted, keys)
+            {
+                **input = std::mem::replace(unsorted, Plan::one_row());
+            }
+        }
         Plan::Scan(scan) if matches!(scan.access, Access::Range { .. }) && scan.limit.is_none() => {
             scan.limit = Some(most.clone())
         }
