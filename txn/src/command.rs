@@ -36,6 +36,7 @@ pub use self::{
     pushdown::{ColumnSink, Columns, Pushdown, RowSink, Transposer, Verdict},
     span::{LockSpans, SpanMode, SpanPurpose, SpanReply},
 };
+use crate::rows::Rows;
 
 /// A key of the user key space. Complete keys are prefix-free (`base::keycode`).
 pub type Key = Bytes;
@@ -209,7 +210,7 @@ pub enum ReadReply {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Page {
-    pub rows: Vec<(Key, Bytes)>,
+    pub rows: Rows,
     /// What the pushdown made of the rows it swallowed (partial aggregates).
     pub pushed: Option<Bytes>,
     /// Where to go on: the part of the span not yet read; `None` when the range's part of the span is exhausted.

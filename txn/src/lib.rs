@@ -21,6 +21,7 @@ pub mod client;
 pub mod command;
 pub mod error;
 pub mod mvcc;
+mod rows;
 pub mod server;
 mod strings;
 pub mod testing;
@@ -35,6 +36,7 @@ pub use command::{
 };
 pub use error::{Error, Result, RetryReason};
 pub use mvcc::{column_cache::ColumnCache, segment::SegmentLimits};
+pub use rows::{Rows, RowsLeft};
 /// And what it needs to show and change who holds the ranges.
 pub use storage::MemberChange;
 /// The bound for the keys of [`Cluster::split`].

@@ -1,7 +1,7 @@
 //! Many short byte strings in one allocation.
 
 /// A list of byte strings, of less than 4 GiB together.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ByteStrings {
     bytes: Vec<u8>,
     ends: Vec<u32>,
@@ -35,9 +35,27 @@ impl ByteStrings {
         outcome
     }
 
+    /// Adds all strings of another list.
+    pub fn append(&mut self, other: &ByteStrings) {
+        let offset = self.bytes.len() as u32;
+        self.bytes.extend_from_slice(&other.bytes);
+        self.ends.extend(other.ends.iter().map(|end| offset + end));
+    }
+
+    /// Keeps the first `len` strings.
+    pub fn truncate(&mut self, len: usize) {
+        self.ends.truncate(len);
+        self.bytes.truncate(self.ends.last().map_or(0, |end| *end as usize));
+    }
+
     pub fn shrink_to_fit(&mut self) {
         self.bytes.shrink_to_fit();
         self.ends.shrink_to_fit();
+    }
+
+    /// Returns the length of all strings together.
+    pub fn data_bytes(&self) -> usize {
+        self.bytes.len()
     }
 
     pub fn size_bytes(&self) -> usize {

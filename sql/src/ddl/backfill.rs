@@ -322,9 +322,9 @@ async fn read_page(txn: &mut Txn, layout: &IndexLayout, span: Span) -> Result<(V
     txn.read_for_good(false);
     let page = page?;
     let mut rows = Vec::with_capacity(page.rows.len());
-    for (key, value) in page.rows {
+    for (key, value) in page.rows.iter() {
         let mut row = layout.empty_row();
-        layout.decode(&key, &value, &mut row, None)?;
+        layout.decode(key, value, &mut row, None)?;
         rows.push(row);
     }
     Ok((rows, page.resume))

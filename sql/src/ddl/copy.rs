@@ -125,7 +125,7 @@ async fn copy_rows(
         let page = change.txn.scan(&ScanRequest { span, ..ScanRequest::default() }).await;
         change.txn.read_for_good(false);
         let page = page?;
-        for (key, value) in &page.rows {
+        for (key, value) in page.rows.iter() {
             destination.put(key, value)?;
         }
         destination.stream.make_room(change.txn).await?;

@@ -104,9 +104,10 @@ impl<'p> Pass<'p> {
         let slots = (0..source.width()).filter(|slot| self.needed[*slot]).collect();
         let page = read_columns(reader, source, (span, limit_rows), slots, self.eval).await?;
         let (mut row, mut pace) = (source.empty_row(), Pace::default());
-        for entries in page.rows.chunks(ROWS_AT_ONCE) {
+        let mut entries = page.rows.iter();
+        while entries.len() > 0 {
             let mut referring = Vec::new();
-            for (key, value) in entries {
+            for (key, value) in entries.by_ref().take(ROWS_AT_ONCE) {
                 pace.step(runtime).await;
                 source.decode(key, value, &mut row, Some(&self.needed))?;
                 if !self.computed.is_empty() {

@@ -5,7 +5,7 @@ use std::ops;
 use async_trait::async_trait;
 use base::Span;
 use bytes::Bytes;
-use txn::ScanRequest;
+use txn::{RowsLeft, ScanRequest};
 
 use super::{
     BATCH_ROWS, Run,
@@ -66,7 +66,7 @@ struct Running {
 
 /// Entries that have come and were not looked at yet, and the memory of all that came with them.
 struct PageRows {
-    entries: std::vec::IntoIter<(Bytes, Bytes)>,
+    entries: RowsLeft,
     memory: Reservation,
 }
 
@@ -153,7 +153,7 @@ fn start(scan: &Scan, mut key_filters: KeyFilters, run: &mut Run<'_>) -> Result<
     let needed = if needs_key { vec![true; layout.width()] } else { wanted };
     let limit_rows = scan.first_rows.map_or(0, |rows| rows as u64);
     let request = Some(ScanRequest { span, reverse: scan.reverse, limit_rows, pushdown: program });
-    let page = PageRows { entries: Vec::new().into_iter(), memory: run.reservation() };
+    let page = PageRows { entries: RowsLeft::default(), memory: run.reservation() };
     Ok(Some(Running { request, page, left, filter, needed, row: layout.empty_row(), incomplete }))
 }
 
@@ -183,7 +183,7 @@ impl Running {
         for pushed in &page.pushed {
             decode_pushed(pushed)?;
         }
-        self.page.memory.add_bytes(page.rows.iter().map(|(key, value)| key.len() + value.len() + ENTRY_BYTES).sum())?;
+        self.page.memory.add_bytes(page.rows.size_bytes())?;
         self.page.entries = page.rows.into_iter();
         let limit_rows =
             Some(request.limit_rows).filter(|rows| *rows < BATCH_ROWS as u64).map_or(0, |rows| rows * PAGE_GROWTH);
@@ -196,8 +196,10 @@ impl Running {
         let layout = &scan.layouts[scan.index];
         if self.incomplete {
             let mut keys = Vec::new();
-            for (key, value) in self.page.entries.by_ref().take(BATCH_ROWS) {
-                keys.push(rows::primary_key(&scan.layouts, scan.index, &key, &value)?);
+            while keys.len() < BATCH_ROWS
+                && let Some((key, value)) = self.page.entries.next_borrowed()
+            {
+                keys.push(rows::primary_key(&scan.layouts, scan.index, key, value)?);
             }
             for (row, key) in fetch(&scan.layouts, keys, Read::Plain, run).await? {
                 run.step().await?;
@@ -207,14 +209,14 @@ impl Running {
             return Ok(());
         }
         while !output.is_full()
-            && let Some((key, value)) = self.page.entries.next()
+            && let Some((key, value)) = self.page.entries.next_borrowed()
         {
             run.step().await?;
-            layout.decode(&key, &value, &mut self.row, Some(&self.needed))?;
+            layout.decode(key, value, &mut self.row, Some(&self.needed))?;
             let key = match scan.index {
-                0 => key,
-                _ if scan.with_key => scan.layouts[0].encode_key(&self.row)?,
-                _ => Bytes::new(),
+                _ if !scan.with_key => Bytes::new(),
+                0 => Bytes::copy_from_slice(key),
+                _ => scan.layouts[0].encode_key(&self.row)?,
             };
             self.emit(scan, key, output, run)?;
         }
@@ -316,14 +318,14 @@ impl PrefixScan {
         }
         self.request = page.resume.map(|span| ScanRequest { span, ..request });
         if self.index != 0 {
-            let primary = |(key, value): &(Bytes, Bytes)| rows::primary_key(layouts, self.index, key, value);
+            let primary = |(key, value)| rows::primary_key(layouts, self.index, key, value);
             let keys = page.rows.iter().map(primary).collect::<Result<Vec<Bytes>>>()?;
             return fetch(layouts, keys, if self.latest { Read::Latest } else { Read::Plain }, run).await.map(Some);
         }
         let mut found = Vec::with_capacity(page.rows.len());
-        for (key, value) in page.rows {
+        for (key, value) in page.rows.iter() {
             run.step().await?;
-            found.push((rows::storage_row(layouts, &key, &value)?, key));
+            found.push((rows::storage_row(layouts, key, value)?, Bytes::copy_from_slice(key)));
         }
         Ok(Some(found))
     }

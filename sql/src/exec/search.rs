@@ -198,7 +198,7 @@ async fn named_in(
         run.step().await?;
         let page = run.txn.scan(&ScanRequest { span, ..ScanRequest::default() }).await?;
         run.state.scanned += page.scanned;
-        for (key, value) in &page.rows {
+        for (key, value) in page.rows.iter() {
             run.step().await?;
             memory.add_bytes(key.len() + size_of::<Bytes>())?;
             keys.push(rows::primary_key(&scan.layouts, index, key, value)?);

@@ -102,7 +102,7 @@ async fn rows_bytes(span: Span, txn: &mut Txn) -> Result<u64> {
         let page = txn.scan(&ScanRequest { span, ..ScanRequest::default() }).await;
         txn.read_in_passing(false);
         let page = page?;
-        bytes += page.rows.iter().map(|(key, value)| (key.len() + value.len()) as u64).sum::<u64>();
+        bytes += page.rows.data_bytes() as u64;
         rest = page.resume;
     }
     Ok(bytes)

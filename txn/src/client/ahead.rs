@@ -82,6 +82,5 @@ fn continued(mut command: Command, rest: &Span) -> Option<Command> {
 }
 
 fn size_bytes(page: &Page) -> usize {
-    let rows = page.rows.iter().map(|(key, value)| key.len() + value.len() + size_of::<(Bytes, Bytes)>());
-    size_of::<Page>() + rows.sum::<usize>() + page.pushed.as_ref().map_or(0, Bytes::len)
+    size_of::<Page>() + page.rows.size_bytes() + page.pushed.as_ref().map_or(0, Bytes::len)
 }

@@ -43,6 +43,7 @@ use crate::{
     },
     command::{Key, LockMode, SpanMode, WaitPolicy},
     error::{Error, Result},
+    rows::Rows,
 };
 
 mod ahead;
@@ -580,7 +581,7 @@ pub struct CommitInfo {
 /// One page of a scan over several ranges.
 #[derive(Clone, Debug, Default)]
 pub struct ScanPage {
-    pub rows: Vec<(Key, Bytes)>,
+    pub rows: Rows,
     pub pushed: Vec<Bytes>,
     pub resume: Option<Span>,
     pub scanned: u64,

@@ -5,9 +5,10 @@ use base::Span;
 use bytes::Bytes;
 
 use crate::{
-    client::write_buffer::WriteBuffer,
+    client::write_buffer::{Buffered, WriteBuffer},
     command::{Key, Page},
     error::{Error, Result},
+    rows::Rows,
 };
 
 /// A scan as it grows.
@@ -18,14 +19,13 @@ pub(crate) struct Assembly<'a> {
     limit_rows: u64,
     /// What has not been read yet; `None` when everything has been.
     rest: Option<Span>,
-    rows: Vec<(Key, Bytes)>,
-    size_bytes: usize,
+    rows: Rows,
 }
 
 impl<'a> Assembly<'a> {
     pub(crate) fn new(span: &Span, reverse: bool, limit_rows: u64, writes: &'a WriteBuffer) -> Assembly<'a> {
         let rest = (!span.is_empty()).then(|| span.clone());
-        Assembly { writes, reverse, limit_rows, rest, rows: Vec::new(), size_bytes: 0 }
+        Assembly { writes, reverse, limit_rows, rest, rows: Rows::default() }
     }
 
     /// The part still to be read.
@@ -34,7 +34,7 @@ impl<'a> Assembly<'a> {
     }
 
     pub(crate) fn size_bytes(&self) -> usize {
-        self.size_bytes
+        self.rows.data_bytes()
     }
 
     /// Rows still wanted (0: any number); `None` when there are enough.
@@ -59,15 +59,13 @@ impl<'a> Assembly<'a> {
         };
         self.rest = left;
         let Some(covered) = covered else { return Ok(()) };
-        let before = self.rows.len();
         self.merge(page.rows, &covered);
-        self.size_bytes += self.rows[before..].iter().map(|(key, value)| key.len() + value.len()).sum::<usize>();
         self.cut(&rest);
         Ok(())
     }
 
     /// The rows, and where to go on.
-    pub(crate) fn finish(self) -> (Vec<(Key, Bytes)>, Option<Span>) {
+    pub(crate) fn finish(self) -> (Rows, Option<Span>) {
         (self.rows, self.rest)
     }
 
@@ -81,7 +79,7 @@ impl<'a> Assembly<'a> {
     }
 
     /// Appends the rows of `covered`, own writes first.
-    fn merge(&mut self, rows: Vec<(Key, Bytes)>, covered: &Span) {
+    fn merge(&mut self, rows: Rows, covered: &Span) {
         let writes = self.writes;
         if self.reverse {
             self.merge_ordered(rows, writes.range(covered).rev(), |a, b| a > b);
@@ -92,45 +90,46 @@ impl<'a> Assembly<'a> {
 
     fn merge_ordered<'w>(
         &mut self,
-        rows: Vec<(Key, Bytes)>,
-        writes: impl Iterator<Item = (&'w Key, &'w crate::client::write_buffer::Buffered)>,
-        before: impl Fn(&Key, &Key) -> bool,
+        rows: Rows,
+        writes: impl Iterator<Item = (&'w Key, &'w Buffered)>,
+        before: impl Fn(&[u8], &[u8]) -> bool,
     ) {
         let mut writes = writes.peekable();
-        if self.rows.is_empty() && writes.peek().is_none() {
-            self.rows = rows;
-            return;
+        if writes.peek().is_none() {
+            return self.rows.append(rows);
         }
-        let own = |(key, write): (&Key, &crate::client::write_buffer::Buffered)| {
-            write.value.as_ref().map(|value| (key.clone(), value.clone()))
-        };
-        for row in rows {
-            let mut hidden = false;
-            while let Some((key, _)) = writes.peek()
-                && !before(&row.0, key)
-            {
-                hidden |= row.0 == *key;
-                self.rows.extend(writes.next().and_then(own));
+        let mut rows = rows.iter().peekable();
+        for (key, write) in writes {
+            while let Some((earlier, value)) = rows.next_if(|(other, _)| before(other, key)) {
+                self.rows.push(earlier, value);
             }
-            if !hidden {
-                self.rows.push(row);
+            let _hidden = rows.next_if(|(other, _)| **other == key[..]);
+            if let Some(value) = &write.value {
+                self.rows.push(key, value);
+            }
+            // The rest would be copied only to be cut off.
+            if self.has_surplus() {
+                return;
             }
         }
-        self.rows.extend(writes.filter_map(own));
+        rows.for_each(|(key, value)| self.rows.push(key, value));
+    }
+
+    fn has_surplus(&self) -> bool {
+        self.limit_rows != 0 && self.rows.len() as u64 > self.limit_rows
     }
 
     /// Own writes may have brought in more rows than wanted: the surplus is read again by the next page.
     fn cut(&mut self, rest: &Span) {
-        let limit = usize::try_from(self.limit_rows).unwrap_or(usize::MAX);
-        if limit == 0 || self.rows.len() <= limit {
+        if !self.has_surplus() {
             return;
         }
-        self.rows.truncate(limit);
-        if let Some((last, _)) = self.rows.last() {
+        self.rows.truncate(self.limit_rows as usize);
+        if let Some(last) = self.rows.iter().next_back().map(|(key, _)| Bytes::copy_from_slice(key)) {
             self.rest = if self.reverse {
-                Some(Span { start: rest.start.clone(), end: last.clone() })
+                Some(Span { start: rest.start.clone(), end: last })
             } else {
-                Some(Span { start: Span::point(last.clone()).end, end: rest.end.clone() })
+                Some(Span { start: Span::point(last).end, end: rest.end.clone() })
             };
         }
     }

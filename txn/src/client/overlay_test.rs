@@ -31,7 +31,7 @@ fn page(store: &BTreeMap<Key, Bytes>, asked: &Span, reverse: bool, limit: u64, p
         (true, _) => Span { start: asked.start.clone(), end: rows[cut - 1].0.clone() },
     });
     rows.truncate(cut);
-    Page { rows, pushed: None, resume, scanned: 0 }
+    Page { rows: Rows::from_iter(rows), pushed: None, resume, scanned: 0 }
 }
 
 /// The piece of the rest that lies in its nearest range.
@@ -107,7 +107,7 @@ fn a_page_that_covers_nothing_changes_nothing() {
         let page = Page { resume: Some(span.clone()), ..Page::default() };
         assembly.accept(&span, page).unwrap();
         assert_eq!(assembly.rest(), Some(&span));
-        assert_eq!(assembly.finish().0, []);
+        assert!(assembly.finish().0.is_empty());
     }
 }
 

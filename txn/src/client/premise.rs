@@ -15,6 +15,7 @@ use crate::{
     client::{ScanRequest, Txn, read_set::ReadSet, write_buffer::WriteBuffer},
     command::Key,
     error::{Error, Result, RetryReason},
+    rows::Rows,
 };
 
 /// Answers of more rows than this are not kept: what was read must not change at all then.
@@ -54,13 +55,13 @@ impl Premises {
     }
 
     /// False: there are too many already.
-    pub(crate) fn add_scan(&mut self, request: ScanRequest, rows: &[(Key, Bytes)], writes: &WriteBuffer) -> bool {
+    pub(crate) fn add_scan(&mut self, request: ScanRequest, rows: &Rows, writes: &WriteBuffer) -> bool {
         let own: BTreeSet<Key> = writes.range(&request.span).take(KEYS_MAX).map(|(key, _)| key.clone()).collect();
         let fits = self.keys + rows.len() + own.len() < KEYS_MAX && self.scans.len() < KEYS_MAX;
         if fits {
             self.asked += 1;
             self.keys += rows.len() + own.len();
-            let keys = rows.iter().map(|(key, _)| key.clone()).collect();
+            let keys = rows.iter().map(|(key, _)| Key::copy_from_slice(key)).collect();
             self.scans.push(Scanned { number: self.asked, request, keys, own });
         }
         fits
@@ -124,7 +125,7 @@ impl Txn {
             let mut found = BTreeSet::new();
             loop {
                 let page = self.assemble(&request, at, &WriteBuffer::default(), deadline).await?;
-                found.extend(page.rows.into_iter().map(|(key, _)| key));
+                found.extend(page.rows.iter().map(|(key, _)| Key::copy_from_slice(key)));
                 match page.resume {
                     Some(rest) => request.span = rest,
                     None => break,

@@ -327,7 +327,7 @@ impl Txn {
                     if let Some(next) = page.resume.as_ref().filter(|_| scan.reads_ahead) {
                         self.ahead.start(&self.client, scan.route.clone(), request(next), 0);
                     }
-                    size_bytes += page.rows.iter().map(|(key, value)| key.len() + value.len()).sum::<usize>();
+                    size_bytes += page.rows.data_bytes();
                     // Aggregation may leave as much as there was.
                     size_bytes += pushed_bytes(&page.pushed);
                     let progress = page.resume.as_ref() != Some(&span);

@@ -69,7 +69,7 @@ pub fn scan(
     sink: Option<&mut (dyn RowSink + '_)>,
     cache: Option<&ColumnCache>,
 ) -> Result<Scanned> {
-    let mut output = Output { page: Page::default(), bytes: 0, meter: Meter::start(request.limits), sink, request };
+    let mut output = Output { page: Page::default(), meter: Meter::start(request.limits), sink, request };
     // Below the key of one zero byte there is only the empty key, which nobody has.
     let stop = match (request.span.is_empty() || request.span.end[..] == [0], request.reverse) {
         (true, _) => None,
@@ -123,7 +123,6 @@ impl Stop {
 /// Collects the page.
 struct Output<'a, 's> {
     page: Page,
-    bytes: u64,
     meter: Meter,
     sink: Option<&'a mut (dyn RowSink + 's)>,
     request: &'a Request,
@@ -144,13 +143,12 @@ impl Output<'_, '_> {
     }
 
     fn put(&mut self, key: &[u8], value: &[u8], verdict: Verdict) {
-        let value = match verdict {
-            Verdict::Keep => Bytes::copy_from_slice(value),
-            Verdict::Replace(value) => value,
+        let value = match &verdict {
+            Verdict::Keep => value,
+            Verdict::Replace(value) => &value[..],
             Verdict::Drop => return,
         };
-        self.bytes += (key.len() + value.len()) as u64;
-        self.page.rows.push((Bytes::copy_from_slice(key), value));
+        self.page.rows.push(key, value);
     }
 
     fn column_sink(&mut self) -> Option<&mut dyn ColumnSink> {
@@ -173,7 +171,7 @@ impl Output<'_, '_> {
 
     fn is_full(&mut self) -> bool {
         self.page.rows.len() as u64 >= self.request.rows_max
-            || self.bytes >= self.request.bytes_max
+            || self.page.rows.data_bytes() as u64 >= self.request.bytes_max
             || self.meter.is_over()
     }
 

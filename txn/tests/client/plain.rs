@@ -38,7 +38,7 @@ fn the_past_stays_as_it_was() {
     let (values, rows, locked) = world.block_on(async move {
         let values = txn.get(&[key("a"), key("b")]).await.unwrap();
         let rows = txn.scan(&ScanRequest { span: Span::new("a", "z"), ..ScanRequest::default() }).await.unwrap();
-        (values, rows.rows, txn.lock(&[key("a")], LockMode::Update, WaitPolicy::Wait).await)
+        (values, Vec::from_iter(rows.rows), txn.lock(&[key("a")], LockMode::Update, WaitPolicy::Wait).await)
     });
     assert_eq!(values, [Some(key("1")), None]);
     assert_eq!(rows, [(key("a"), key("1"))]);

@@ -154,7 +154,7 @@ impl Story {
                     client.begin().scan(&ScanRequest { span: Span::new("!", ""), ..ScanRequest::default() }).await
                 })?;
                 self.world.kill(group);
-                return Ok(show_rows(&rows.rows));
+                return Ok(show_rows(rows.rows));
             }
             "options" => self.set_options(command)?,
             other => return Err(format!("unknown command {other}").into()),
@@ -241,7 +241,7 @@ fn operation(command: &Command, rounds: bool) -> Result<Operation, Box<dyn Error
                     let page = if name == "scan" { txn.scan(&request).await } else { txn.scan_latest(&request).await };
                     page.map(|page| {
                         let more = page.resume.map_or(String::new(), |resume| format!(" ... {resume:?}"));
-                        show_rows(&page.rows) + &more
+                        show_rows(page.rows) + &more
                     })
                 }
                 "lock" => {
@@ -365,8 +365,8 @@ fn show(key: &Bytes, value: Option<&Bytes>) -> String {
     format!("{}={}", text(key), value.map_or("none".into(), text))
 }
 
-fn show_rows(rows: &[(Bytes, Bytes)]) -> String {
-    let rows: Vec<String> = rows.iter().map(|(key, value)| show(key, Some(value))).collect();
+fn show_rows(rows: txn::Rows) -> String {
+    let rows: Vec<String> = rows.into_iter().map(|(key, value)| show(&key, Some(&value))).collect();
     if rows.is_empty() { "nothing".into() } else { rows.join(" ") }
 }
 

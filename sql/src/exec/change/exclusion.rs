@@ -7,7 +7,6 @@
 
 use std::collections::BTreeSet;
 
-use bytes::Bytes;
 use txn::ScanRequest;
 
 use super::{row::keys_shown, write::values_at};
@@ -98,7 +97,7 @@ impl<'t> Exclusion<'t> {
             let program = Program::new(self.layout().with_computed_keys(), Some(filter), Output::Rows, run.eval);
             request.pushdown = program.is_pushable().then(|| program.encode()).transpose()?;
         }
-        Ok(Entries { request: Some(request), page: Vec::new().into_iter(), memory: run.reservation() })
+        Ok(Entries { request: Some(request), page: txn::RowsLeft::default(), memory: run.reservation() })
     }
 
     /// Two keys that conflict, in the order of the index.
@@ -162,7 +161,7 @@ pub async fn verify_exclusion(target: &Target, index: usize, context: &mut Conte
 struct Entries {
     /// Of the next page; `None`: there is none.
     request: Option<ScanRequest>,
-    page: std::vec::IntoIter<(Bytes, Bytes)>,
+    page: txn::RowsLeft,
     memory: Reservation,
 }
 
@@ -171,8 +170,8 @@ impl Entries {
     async fn next(&mut self, layout: &IndexLayout, run: &mut Run<'_>) -> Result<Option<Row>> {
         loop {
             run.step().await?;
-            if let Some((key, _)) = self.page.next() {
-                let values = layout.decode_columns(&key)?;
+            if let Some((key, _)) = self.page.next_borrowed() {
+                let values = layout.decode_columns(key)?;
                 if values.iter().any(Value::is_null) {
                     continue;
                 }
@@ -182,7 +181,7 @@ impl Entries {
             let page = run.txn.scan_latest(&request).await?;
             run.state.scanned += page.scanned;
             page.pushed.iter().try_for_each(|pushed| decode_pushed(pushed).map(drop))?;
-            self.memory.resize(page.rows.iter().map(|(key, value)| key.len() + value.len()).sum())?;
+            self.memory.resize(page.rows.data_bytes())?;
             self.request = page.resume.map(|span| ScanRequest { span, ..request });
             self.page = page.rows.into_iter();
         }
