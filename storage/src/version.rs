@@ -58,11 +58,13 @@ impl Version {
     pub const FIRST: Version = Version(6);
     /// A replacement swaps two voters at once: [`Swap`](crate::range::Swap) in orders, entries and descriptors.
     pub const JOINT_CONSENSUS: Version = Version(7);
+    /// A leader names the keys at which a long scan is divided: the command `Cuts` of `txn`.
+    pub const DIVIDED_SCANS: Version = Version(8);
 }
 
 impl Versions {
     /// What this binary speaks.
-    pub const BINARY: Versions = Versions { oldest: Version::FIRST, newest: Version::JOINT_CONSENSUS };
+    pub const BINARY: Versions = Versions { oldest: Version::FIRST, newest: Version::DIVIDED_SCANS };
 
     /// Returns, in one line for people, why a binary of these versions cannot work with `what`, which is at `version`.
     pub fn objection(self, what: impl fmt::Display, version: Version) -> Option<String> {

@@ -31,7 +31,7 @@ use serde::{Deserialize, Serialize};
 use storage::Duplicate;
 
 pub use self::{
-    bulk::{BulkReply, BulkWrite, EarlyRun, Expected, IntentList},
+    bulk::{BulkReply, BulkWrite, Cuts, EarlyRun, Expected, IntentList},
     history::{Change, HistoryPage, HistoryScan},
     pushdown::{ColumnSink, Columns, Pushdown, RowSink, Transposer, Verdict},
     span::{LockSpans, SpanMode, SpanPurpose, SpanReply},
@@ -152,6 +152,12 @@ pub enum Command {
     WriteRun(EarlyRun),
     /// Takes locks again that a crash may have lost. Answers false if somebody else may have had one of them in between.
     Reclaim(Reclaim),
+    /// Asks for keys that cut a part of the range into pieces of about `piece_bytes`, as the engine counts them. Answers [`Cuts`].
+    /// Needs [`storage::Version::DIVIDED_SCANS`].
+    Cuts {
+        span: Span,
+        piece_bytes: u64,
+    },
 }
 
 /// What a reader knows of a transaction with early intents: then they are not in its way.
@@ -563,6 +569,7 @@ impl Reply for TxnStatus {}
 impl Reply for WaitReply {}
 impl Reply for BulkReply {}
 impl Reply for CollectReply {}
+impl Reply for Cuts {}
 impl Reply for IntentList {}
 
 /// Replies of the commands that have nothing to say (`Unlock`, `Resolve`, `Heartbeat`) are empty; `Abort` and

@@ -136,6 +136,7 @@ impl Cluster {
             early_write_bytes,
             stream_rows_min: 2,
             run_bytes: RUN_BYTES,
+            piece_bytes: RUN_BYTES as u64,
             ..txn::client::Options::default()
         };
         if let Some(retention) = self.retention {

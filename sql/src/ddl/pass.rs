@@ -193,7 +193,7 @@ async fn read_columns(
     eval: &EvalContext,
 ) -> Result<ScanPage> {
     let pushdown = Some(Program::new(layout.clone(), None, Output::Columns(slots), eval).encode()?);
-    let page = reader.scan(&ScanRequest { span, limit_rows, pushdown, reverse: false }).await?;
+    let page = reader.scan_divided(&ScanRequest { span, limit_rows, pushdown, reverse: false }).await?;
     page.pushed.iter().try_for_each(|pushed| decode_pushed(pushed).map(drop))?;
     Ok(page)
 }

@@ -168,6 +168,20 @@ pub trait Reader: Send + Sync {
         collect_few(&mut *self.cursor(cf, &span.start, &span.end)?, &span.start, steps_max)
     }
 
+    /// Returns a key that has about `bytes` of the span before it; `None` if there is no more than that, or the engine cannot tell.
+    /// Only an [`Engine::snapshot`] may have a better way than to read them.
+    fn key_after(&self, cf: ColumnFamily, span: &Span, bytes: u64) -> Result<Option<Bytes>> {
+        let (mut cursor, mut passed) = (self.cursor(cf, &span.start, &span.end)?, 0);
+        cursor.seek(&span.start)?;
+        while passed < bytes
+            && let Some(key) = cursor.key()
+        {
+            passed += (key.len() + cursor.value().len()) as u64;
+            cursor.next()?;
+        }
+        Ok(cursor.key().map(Bytes::copy_from_slice))
+    }
+
     /// Returns the last write to a span of [`ColumnFamily::Data`]. Two views that have both seen the same one have the same entries there.
     /// Only an [`Engine::snapshot`] can tell.
     fn last_write(&self, _span: &Span) -> Option<LastWrite> {

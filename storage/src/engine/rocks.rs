@@ -4,6 +4,7 @@
 //! the same point (so that the applied indexes in `meta` tell the truth about `data` and `intent`).
 
 mod purge;
+mod sizes;
 mod stage;
 
 use std::{
@@ -22,7 +23,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use rocksdb::{
     BlockBasedOptions, Cache, ColumnFamilyDescriptor, DB, DBCompressionType, DBRawIterator, ErrorKind, FlushOptions,
-    IngestExternalFileOptions, Options, Range, ReadOptions, Snapshot, SstFileWriter, WriteOptions,
+    IngestExternalFileOptions, Options, ReadOptions, Snapshot, SstFileWriter, WriteOptions,
 };
 use rustix::process::{Resource, getrlimit};
 use self_cell::self_cell;
@@ -347,14 +348,7 @@ impl Engine for RocksEngine {
     }
 
     fn approximate_bytes(&self, cf: ColumnFamily, start: &[u8], end: &[u8]) -> Result<u64> {
-        // Above every key there is: user keys begin with a small table tag.
-        const AFTER_ALL: &[u8] = &[0xff; 32];
-        let end = if end.is_empty() { AFTER_ALL } else { end };
-        if start >= end {
-            return Ok(0);
-        }
-        let sizes = self.db.get_approximate_sizes_cf(family(&self.db, cf)?, &[Range::new(start, end)]);
-        Ok(sizes.first().copied().unwrap_or(0))
+        sizes::bytes_between(&self.db, cf, start, end)
     }
 
     fn sizes(&self) -> Vec<(&'static str, u64)> {
@@ -400,6 +394,10 @@ impl Reader for View {
 
     fn few_entries(&self, cf: ColumnFamily, span: &Span, steps_max: usize) -> Result<Option<Vec<(Bytes, Bytes)>>> {
         few_entries(self.snapshot.borrow_owner(), cf, span, steps_max, Some(self.snapshot.borrow_dependent()))
+    }
+
+    fn key_after(&self, cf: ColumnFamily, span: &Span, bytes: u64) -> Result<Option<Bytes>> {
+        sizes::key_after(self, cf, span, bytes)
     }
 
     fn last_write(&self, span: &Span) -> Option<LastWrite> {

@@ -9,11 +9,11 @@ use parking_lot::Mutex;
 use storage::Route;
 
 use crate::{
-    client::TxnClient,
+    client::{TxnClient, cuts::Pieces},
     command::{Command, Page, Read, ReadBody, ReadReply},
 };
 
-/// Ranges that are read beyond the one that a scan is in.
+/// Ranges, or pieces of a divided scan, that are read beyond the one that a scan is in.
 pub(super) const RANGES: usize = 2;
 /// Each of them stops when it has brought so much.
 pub(super) const RANGE_BYTES: usize = 4 << 20;
@@ -24,6 +24,7 @@ const STREAMS_MAX: usize = 2 * (RANGES + 1);
 pub(super) struct ReadAhead {
     /// The rest of the last scan whose page one range has filled. A wave of ranges would work on it for nothing.
     pub dense: Option<Span>,
+    pub pieces: Pieces,
     streams: Mutex<Vec<Stream>>,
 }
 

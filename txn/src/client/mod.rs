@@ -50,6 +50,7 @@ mod ahead;
 mod background;
 mod batch;
 mod commit;
+mod cuts;
 mod early;
 mod end;
 mod heartbeat;
@@ -341,12 +342,12 @@ impl Txn {
     /// One page of a scan, over as many ranges as it takes. `Page::resume` tells where to go on. With a pushdown that
     /// aggregates there may be several partial results: one `pushed` a page of a range, in the order of the ranges.
     pub fn scan<'a>(&'a mut self, request: &'a ScanRequest) -> BoxFuture<'a, Result<ScanPage>> {
-        Box::pin(self.read_page(request, At::Snapshot))
+        Box::pin(self.read_page(request, At::Snapshot, read::Reach::Unknown))
     }
 
     /// As [`Txn::scan`], in the way of [`Txn::get_latest`].
     pub fn scan_latest<'a>(&'a mut self, request: &'a ScanRequest) -> BoxFuture<'a, Result<ScanPage>> {
-        Box::pin(self.read_page(request, At::Latest))
+        Box::pin(self.read_page(request, At::Latest, read::Reach::Unknown))
     }
 
     /// Whether writes have left the buffer before the commit.

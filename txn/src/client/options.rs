@@ -14,6 +14,8 @@ pub struct Options {
     pub stream_rows_min: usize,
     /// Size of the sorted runs in which a stream leaves. It holds 32 times as much of writes that come out of order.
     pub run_bytes: usize,
+    /// Size of the pieces of a divided scan, as the leader's engine counts: compressed ([`crate::Txn::scan_divided`]).
+    pub piece_bytes: u64,
     /// A commit over several ranges lists at most so many keys in its primary; with more it writes them first, as if early.
     pub staged_keys_max: usize,
     /// An open transaction that holds locks or intents says so this often. Well below the leaders' patience.
@@ -52,6 +54,7 @@ impl Default for Options {
             early_write_bytes: 4 << 20,
             stream_rows_min: 500,
             run_bytes: 2 << 20,
+            piece_bytes: 1 << 20,
             staged_keys_max: 1024,
             heartbeat_interval: Duration::from_secs(1),
             orphan_grace: Duration::from_secs(1),

@@ -12,7 +12,7 @@ use base::{Span, Timestamp};
 use bytes::Bytes;
 
 use crate::{
-    client::{ScanRequest, Txn, read_set::ReadSet, write_buffer::WriteBuffer},
+    client::{ScanRequest, Txn, read::Reach, read_set::ReadSet, write_buffer::WriteBuffer},
     command::Key,
     error::{Error, Result, RetryReason},
     rows::Rows,
@@ -124,7 +124,7 @@ impl Txn {
             let mut request = request.clone();
             let mut found = BTreeSet::new();
             loop {
-                let page = self.assemble(&request, at, &WriteBuffer::default(), deadline).await?;
+                let page = self.assemble(&request, at, &WriteBuffer::default(), Reach::Unknown, deadline).await?;
                 found.extend(page.rows.iter().map(|(key, _)| Key::copy_from_slice(key)));
                 match page.resume {
                     Some(rest) => request.span = rest,

@@ -24,6 +24,14 @@ const PAGE_BYTES: usize = 256 << 10;
 /// Ranges that work on a pushed-down scan at the same time.
 const WAVE_RANGES: usize = 8;
 
+/// How far a scan will go.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Reach {
+    Unknown,
+    /// To the end of its span, forward: it is divided where it is long (`cuts`).
+    End,
+}
+
 impl Txn {
     /// Opens a view of what the transaction has written so far.
     pub fn open_view(&mut self) -> View {
@@ -177,7 +185,7 @@ impl Txn {
         }
     }
 
-    pub(super) async fn read_page(&mut self, request: &ScanRequest, at: At) -> Result<ScanPage> {
+    pub(super) async fn read_page(&mut self, request: &ScanRequest, at: At, reach: Reach) -> Result<ScanPage> {
         let view = self.view.clone().filter(|_| at == At::Snapshot);
         let at = self.at(at);
         self.make_room().await?;
@@ -189,7 +197,7 @@ impl Txn {
             Some(view) => Arc::new(self.writes.seen_through(&view, &request.span)),
             None => Arc::clone(&self.writes),
         };
-        let page = self.assemble(request, read_ts, &writes, deadline).await?;
+        let page = self.assemble(request, read_ts, &writes, reach, deadline).await?;
         let covered = match &page.resume {
             Some(rest) => overlay::without(&request.span, rest, request.reverse),
             None => Some(request.span.clone()),
@@ -210,23 +218,30 @@ impl Txn {
         request: &ScanRequest,
         read_ts: Timestamp,
         writes: &super::write_buffer::WriteBuffer,
+        reach: Reach,
         deadline: Monotonic,
     ) -> Result<ScanPage> {
         let mut assembly = Assembly::new(&request.span, request.reverse, request.limit_rows, writes);
         let mut whole = ScanPage::default();
         // Where the leaders swallow most rows, ranges work at the same time; else one page fills up from the first.
         let parallel = request.pushdown.is_some() && request.limit_rows == 0;
+        let is_divided = reach == Reach::End;
         let mut is_dense = self.ahead.dense.take().is_some_and(|rest| rest == request.span);
+        // Other scans may have come between two pages.
+        is_dense |= is_divided && self.ahead.pieces.hold(&request.span.start);
         while let (Some(rest), Some(wanted)) = (assembly.rest().cloned(), assembly.wanted_rows()) {
             if assembly.size_bytes() + pushed_bytes(&whole.pushed) >= PAGE_BYTES {
                 break;
             }
             let count = match (parallel, is_dense) {
                 (true, false) => WAVE_RANGES,
-                (true, true) => 1 + ahead::RANGES,
-                (false, _) => 1,
+                (_, true) if parallel || is_divided => 1 + ahead::RANGES,
+                _ => 1,
             };
-            let routes = self.nearest_ranges(&rest, request.reverse, count, deadline).await?;
+            let mut routes = self.nearest_ranges(&rest, request.reverse, count, deadline).await?;
+            if is_divided && is_dense {
+                routes = Box::pin(self.nearest_pieces(routes, count, deadline)).await?;
+            }
             let scans = routes.into_iter().map(|(route, span)| RangeScan {
                 route,
                 reads_ahead: is_dense && wanted == 0,
@@ -247,7 +262,8 @@ impl Txn {
             }
             let answers = self.scan_wave(scans, read_ts, deadline).await?;
             let last_of_first = answers.first().and_then(|(_, pages)| pages.last());
-            is_dense = is_dense && parallel || last_of_first.is_some_and(|(_, page)| page.resume.is_some());
+            is_dense =
+                is_dense && (parallel || is_divided) || last_of_first.is_some_and(|(_, page)| page.resume.is_some());
             for (asked, pages) in answers {
                 // After a page that ended early the others are not next any more.
                 if assembly.rest().is_none_or(|rest| !begins(rest, &asked, request.reverse)) {

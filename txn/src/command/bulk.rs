@@ -1,4 +1,4 @@
-//! Requests and replies that are about sorted runs of keys.
+//! Requests and replies that are about many keys: sorted runs, and the pieces of a span.
 
 use base::{Span, Timestamp, TxnId};
 use serde::{Deserialize, Serialize};
@@ -60,4 +60,13 @@ pub struct IntentList {
     /// From the first intent that was found to the last.
     pub found: Option<Span>,
     pub resume: Option<Span>,
+}
+
+/// The answer to [`Command::Cuts`](super::Command). It is advice: there may be no keys, and pieces of any size.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Cuts {
+    /// Whole keys, ascending.
+    pub keys: Vec<Key>,
+    /// What lies behind the last one was not looked at.
+    pub has_more: bool,
 }

@@ -6,7 +6,7 @@ impl Command {
     /// Returns the name of its span.
     pub fn name(&self) -> &'static str {
         match self {
-            Command::Read(_) => "txn.read",
+            Command::Read(_) | Command::Cuts { .. } => "txn.read",
             Command::Lock(_) | Command::LockSpans(_) | Command::Reclaim(_) => "txn.lock",
             Command::Unlock(_) => "txn.unlock",
             Command::Wait { .. } => "txn.wait",

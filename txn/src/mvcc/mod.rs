@@ -48,6 +48,7 @@
 
 pub mod bulk;
 pub mod column_cache;
+pub mod cuts;
 pub mod gc;
 pub mod history;
 pub mod meter;

@@ -21,6 +21,7 @@ pub fn of(command: &Command) -> Vec<Access> {
         // For the sake of the route.
         Command::Reclaim(reclaim) => points(reclaim.locks.iter().map(|(key, _)| key), false),
         Command::LockSpans(lock) => points([&lock.at], false),
+        Command::Cuts { span, .. } => points([&span.start], false),
         Command::Refresh { spans, .. } => {
             spans.iter().map(|span| Access { span: span.clone(), exclusive: false }).collect()
         }

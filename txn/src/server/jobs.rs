@@ -11,7 +11,7 @@ use storage::{ColumnFamily, Computed, Error, Outcome, Reader, Result, Token, Wri
 use super::{Evaluator, Proposed, answer};
 use crate::{
     command::{self, BulkReply, BulkWrite, CollectReply, EarlyRun, SpanMode},
-    mvcc::{bulk, gc, meter::Meter},
+    mvcc::{bulk, cuts, gc, meter::Meter},
 };
 
 /// Steps over deleted intents that it is worth to know that a span has none.
@@ -153,6 +153,11 @@ impl Evaluator {
             Ok((reply, batch))
         })
     }
+}
+
+pub(super) fn find_cuts(span: &Span, piece_bytes: u64, range: &Span) -> Result<Outcome> {
+    let span = within(span, range)?;
+    Ok(Outcome::Read(Box::new(move |reader| cuts::find(reader, &span, piece_bytes).map(|cuts| command::encode(&cuts)))))
 }
 
 fn within(span: &Span, range: &Span) -> Result<Span> {

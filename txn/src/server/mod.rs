@@ -254,6 +254,7 @@ impl Evaluator {
             Command::ListIntents { txn, span } => self.list_intents(txn, &span, &context.descriptor.span),
             Command::ResolveSpan { txn, span, commit_ts } => Ok(self.resolve_span(token, txn, span, commit_ts)),
             Command::WriteRun(run) => self.write_run(token, run, reader),
+            Command::Cuts { span, piece_bytes } => jobs::find_cuts(&span, piece_bytes, &context.descriptor.span),
             Command::Reclaim(reclaim) => {
                 let is_grace = !self.grace.left(self.now).is_zero();
                 Ok(answer(&self.locks.reclaim(&reclaim, is_grace, self.now)))

@@ -157,6 +157,10 @@ impl Cluster for Gateway {
         Box::pin(async { Ok(()) })
     }
 
+    fn version(&self) -> storage::Version {
+        storage::Versions::BINARY.newest
+    }
+
     /// There is one node, and changes are not remembered.
     fn members(&self, change: Option<MemberChange>, _deadline: Monotonic) -> BoxFuture<'_, Result<Members>> {
         let members = Members::founding(&[NodeId(1)], &BTreeMap::from([(NodeId(1), "memory".to_owned())]));

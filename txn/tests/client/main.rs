@@ -3,6 +3,7 @@
 
 mod collecting;
 mod crash;
+mod divided;
 mod history;
 mod plain;
 mod programs;

@@ -1,0 +1,105 @@
+//! Divided scans. One thread of a leader works on a page, and the next page begins where that one ends: so a range is read no faster
+//! than by one thread. Who wants all rows of a long span asks the leader for keys that cut it into pieces, and has the next pieces read
+//! ahead as if they were ranges (`ahead`). Cuts only say where one request ends and the next begins.
+
+use std::collections::VecDeque;
+
+use base::{BoxFuture, Monotonic, Span};
+use storage::{Route, Version};
+
+use crate::{
+    client::{ScanPage, ScanRequest, Txn, read::Reach, times::At},
+    command::{Command, Cuts, Key},
+    error::Result,
+};
+
+/// The pieces that lie before the last divided scan, the nearest first.
+#[derive(Default)]
+pub(super) struct Pieces(VecDeque<Span>);
+
+impl Txn {
+    /// As [`Txn::scan`], for who will go on to the end of the span and is worth several threads of a leader. Only a scan that goes
+    /// forward and has no limit is divided, and only once it has turned out to be long.
+    pub fn scan_divided<'a>(&'a mut self, request: &'a ScanRequest) -> BoxFuture<'a, Result<ScanPage>> {
+        let can_divide =
+            !request.reverse && request.limit_rows == 0 && self.client.cluster.version() >= Version::DIVIDED_SCANS;
+        Box::pin(self.read_page(request, At::Snapshot, if can_divide { Reach::End } else { Reach::Unknown }))
+    }
+
+    /// Returns the first `count` pieces of spans that follow each other, each of which lies in the range of its route.
+    pub(super) async fn nearest_pieces(
+        &mut self,
+        ranges: Vec<(Route, Span)>,
+        count: usize,
+        deadline: Monotonic,
+    ) -> Result<Vec<(Route, Span)>> {
+        if let Some((_, nearest)) = ranges.first() {
+            self.ahead.pieces.pass_to(&nearest.start);
+        }
+        let mut found = Vec::with_capacity(count);
+        for (route, mut rest) in ranges {
+            while found.len() < count {
+                if !self.ahead.pieces.hold(&rest.start) {
+                    let Some(cuts) = self.ask_for_cuts(&route, &rest, deadline).await? else {
+                        // The scan will learn of the change too, and the next page has the new routes.
+                        found.push((route, rest));
+                        return Ok(found);
+                    };
+                    self.ahead.pieces.add(&rest, cuts);
+                }
+                let piece = self.ahead.pieces.first_of(&rest);
+                let is_last = piece.end == rest.end;
+                rest.start = piece.end.clone();
+                found.push((route.clone(), piece));
+                if is_last {
+                    break;
+                }
+            }
+        }
+        Ok(found)
+    }
+
+    /// `None`: the range has changed.
+    async fn ask_for_cuts(&mut self, route: &Route, span: &Span, deadline: Monotonic) -> Result<Option<Cuts>> {
+        self.stats.round_trips += 1;
+        self.stats.range_requests += 1;
+        let command = Command::Cuts { span: span.clone(), piece_bytes: self.client.options.piece_bytes };
+        match self.client.send::<Cuts>(route, &command, deadline).await {
+            Ok((cuts, _)) => Ok(Some(cuts)),
+            Err(storage::Error::RangeChanged(_)) => Ok(None),
+            Err(error) => Err(error.into()),
+        }
+    }
+}
+
+impl Pieces {
+    /// Returns true if one of them holds the key.
+    pub(super) fn hold(&self, key: &Key) -> bool {
+        self.0.iter().any(|piece| piece.contains(key))
+    }
+
+    /// Forgets those before the one that holds the key; all, if none does.
+    fn pass_to(&mut self, key: &Key) {
+        let passed = self.0.iter().take_while(|piece| !piece.contains(key)).count();
+        self.0.drain(..passed);
+    }
+
+    /// Adds the pieces of a span, at least one. Cuts that are outside of it or out of order are left out.
+    fn add(&mut self, span: &Span, cuts: Cuts) {
+        let mut rest = span.clone();
+        for cut in cuts.keys {
+            if cut > rest.start && rest.contains(&cut) {
+                self.0.push_back(Span::new(std::mem::replace(&mut rest.start, cut.clone()), cut));
+            }
+        }
+        if !cuts.has_more || rest == *span {
+            self.0.push_back(rest);
+        }
+    }
+
+    /// Returns a span up to its first cut.
+    fn first_of(&self, span: &Span) -> Span {
+        let piece = self.0.iter().find(|piece| piece.contains(&span.start));
+        piece.and_then(|piece| piece.intersect(span)).unwrap_or_else(|| span.clone())
+    }
+}
