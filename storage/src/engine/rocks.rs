@@ -4,6 +4,7 @@
 //! the same point (so that the applied indexes in `meta` tell the truth about `data` and `intent`).
 
 mod purge;
+mod run_files;
 mod sizes;
 mod stage;
 
@@ -23,7 +24,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use rocksdb::{
     BlockBasedOptions, Cache, ColumnFamilyDescriptor, DB, DBCompressionType, DBRawIterator, ErrorKind, FlushOptions,
-    IngestExternalFileOptions, Options, ReadOptions, Snapshot, SstFileWriter, WriteOptions,
+    IngestExternalFileOptions, Options, ReadOptions, Snapshot, WriteOptions,
 };
 use rustix::process::{Resource, getrlimit};
 use self_cell::self_cell;
@@ -148,7 +149,7 @@ impl RocksEngine {
         Ok(last)
     }
 
-    /// Writes a run as a file and ingests it. Returns false where memtables are the better way: for a small run, while compaction
+    /// Writes a run as files and ingests them. Returns false where memtables are the better way: for a small run, while compaction
     /// lags behind, and where they would have to be flushed first, for which all writers would wait.
     fn ingest(&self, put: &PutRun) -> Result<bool> {
         if put.run.size_bytes() < INGEST_BYTES_MIN
@@ -156,23 +157,21 @@ impl RocksEngine {
         {
             return Ok(false);
         }
-        let path = self.staging_path();
-        let mut writer = SstFileWriter::create(&self.families[put.cf as usize]);
-        writer.open(&path).map_err(failed)?;
-        put.try_for_each(|key, value| writer.put(key, value)).map_err(failed)?;
-        writer.finish().map_err(failed)?;
+        let (paths, sizes): (Vec<PathBuf>, Vec<u64>) = run_files::write(self, put)?.into_iter().unzip();
         let mut options = IngestExternalFileOptions::default();
         options.set_move_files(true);
         options.set_allow_blocking_flush(false);
-        match self.db.ingest_external_file_cf_opts(family(&self.db, put.cf)?, &options, vec![&path]) {
+        match self.db.ingest_external_file_cf_opts(family(&self.db, put.cf)?, &options, paths.iter().collect()) {
             Ok(()) => {
-                self.ingested_bytes.fetch_add(writer.file_size(), Ordering::Relaxed);
+                self.ingested_bytes.fetch_add(sizes.iter().sum(), Ordering::Relaxed);
                 Ok(true)
             }
             // "External file requires flush"
-            Err(error) if error.kind() == ErrorKind::InvalidArgument => {
-                fs::remove_file(&path).map(|()| false).map_err(|error| Error::of_disk(STAGING, error))
-            }
+            Err(error) if error.kind() == ErrorKind::InvalidArgument => paths
+                .iter()
+                .try_for_each(fs::remove_file)
+                .map(|()| false)
+                .map_err(|error| Error::of_disk(STAGING, error)),
             Err(error) => Err(failed(error)),
         }
     }
