@@ -79,6 +79,13 @@ impl Loader {
         Ok(())
     }
 
+    /// Removes a row of a table that has one index only.
+    #[inline]
+    pub fn remove_key(&mut self, key: &[u8]) {
+        assert_eq!(self.layouts.len(), 1, "the entries of other indexes are found by the row");
+        self.stream.delete(0, key);
+    }
+
     /// Replaces a row that keeps `key` in the first index, and all of its other unique keys.
     pub fn replace(&mut self, old: &[Value], new: &[Value], key: &[u8]) -> Result<()> {
         self.layouts[0].write_value(new, &mut self.value)?;

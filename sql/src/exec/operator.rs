@@ -24,6 +24,11 @@ pub(crate) trait Operator: Send {
     fn source(&mut self, _plan: &Plan, _slot: usize) -> Option<Source<'_>> {
         None
     }
+
+    /// Returns how far it has come, if it is a plain scan of a span that is under way.
+    fn running_scan(&mut self) -> Option<&mut scan::Running> {
+        None
+    }
 }
 
 /// Rows (at least one), and the memory that they take.
@@ -139,6 +144,11 @@ impl Input {
         let mut has_effects = false;
         plan.for_each_own_expr(&mut |expr| has_effects |= expr.is_volatile());
         self.operator.source(plan, slot).filter(|_| !has_effects)
+    }
+
+    /// See [`Operator::running_scan`]. The rows at hand come before what it has left.
+    pub fn running_scan(&mut self) -> Option<&mut scan::Running> {
+        self.operator.running_scan()
     }
 
     /// Whether another row should be taken for this output: there is room, and what it holds does not wait for a new batch.

@@ -48,7 +48,7 @@ enum State {
 }
 
 /// What is worked out once, and how far the scan has come.
-struct Running {
+pub(crate) struct Running {
     /// Of the next page; `None`: there is none.
     request: Option<ScanRequest>,
     page: PageRows,
@@ -62,6 +62,8 @@ struct Running {
     row: Row,
     /// Whether the rows themselves must be fetched.
     incomplete: bool,
+    /// See [`Running::divide`].
+    is_divided: bool,
 }
 
 /// Entries that have come and were not looked at yet, and the memory of all that came with them.
@@ -107,6 +109,10 @@ impl Operator for RangeScan {
     fn source(&mut self, plan: &Plan, slot: usize) -> Option<Source<'_>> {
         let (Plan::Scan(scan), State::Unstarted) = (plan, &self.state) else { return None };
         Source::of(scan, slot, &mut self.key_filters)
+    }
+
+    fn running_scan(&mut self) -> Option<&mut Running> {
+        if let State::Running(running) = &mut self.state { Some(running) } else { None }
     }
 }
 
@@ -154,7 +160,7 @@ fn start(scan: &Scan, mut key_filters: KeyFilters, run: &mut Run<'_>) -> Result<
     let limit_rows = scan.first_rows.map_or(0, |rows| rows as u64);
     let request = Some(ScanRequest { span, reverse: scan.reverse, limit_rows, pushdown: program });
     let page = PageRows { entries: RowsLeft::default(), memory: run.reservation() };
-    Ok(Some(Running { request, page, left, filter, needed, row: layout.empty_row(), incomplete }))
+    Ok(Some(Running { request, page, left, filter, needed, row: layout.empty_row(), incomplete, is_divided: false }))
 }
 
 /// Returns the span of a scan and its frozen filter; `None` where these show that no row can match.
@@ -167,6 +173,21 @@ fn extent(scan: &Scan, eval: &EvalContext) -> Result<Option<(Span, Option<Expr>)
 }
 
 impl Running {
+    /// Says that all of the rest will be read, and is worth several threads of a leader ([`txn::Txn::scan_divided`]).
+    pub fn divide(&mut self) {
+        self.is_divided = true;
+    }
+
+    /// Returns true if each entry that comes is a row of the scan, under the key of that row.
+    pub fn gives_rows_by_key(&self, scan: &Scan) -> bool {
+        scan.index == 0 && self.filter.is_none() && self.left.is_none()
+    }
+
+    /// Returns the entries that come next, as they are. Those that the caller takes do not become rows.
+    pub async fn entries(&mut self, run: &mut Run<'_>) -> Result<Option<&mut RowsLeft>> {
+        Ok(self.page(run).await?.then_some(&mut self.page.entries))
+    }
+
     /// Fetches the next page when all of the last one was looked at; false when that was all.
     async fn page(&mut self, run: &mut Run<'_>) -> Result<bool> {
         run.step().await?;
@@ -178,7 +199,7 @@ impl Running {
             request.limit_rows = left;
         }
         self.page.memory.clear();
-        let page = run.txn.scan(&request).await?;
+        let page = if self.is_divided { run.txn.scan_divided(&request) } else { run.txn.scan(&request) }.await?;
         run.state.scanned += page.scanned;
         for pushed in &page.pushed {
             decode_pushed(pushed)?;

@@ -11,6 +11,7 @@ mod own_writes;
 mod planning;
 mod schema;
 mod spilling;
+mod streamed_delete;
 mod world;
 
 use std::error::Error;

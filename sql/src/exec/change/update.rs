@@ -17,14 +17,14 @@ use crate::{
     catalog::routine::Event,
     error::Result,
     exec::{
-        Run,
-        operator::Batch,
+        Run, mismatch,
+        operator::{Batch, Input},
         recheck::{self, Pins},
         rows,
         spool::Spool,
     },
     expr::Expr,
-    plan::{Change, Delete, Mark, Target, Update},
+    plan::{Change, Delete, Mark, Plan, Target, Update},
     types::{Row, row_bytes},
 };
 
@@ -239,6 +239,41 @@ pub(super) async fn delete(change: &Change, delete: &Delete, outcome: &mut Outco
             }
             delete_row(delete, &row, outcome, run).await?;
         }
+        if let (Some(_), Source::Plan(input, Plan::Scan(scan))) = (outcome.streaming.loader(), &mut found.source)
+            && let Some(running) = input.running_scan()
+        {
+            running.divide();
+            if needs_only_keys(delete) && running.gives_rows_by_key(scan) {
+                return Box::pin(delete_keys(change, input, outcome, run)).await;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Returns true if nobody asks what a streamed DELETE has removed. One that has triggers, or notes its rows, is not streamed.
+fn needs_only_keys(delete: &Delete) -> bool {
+    delete.returning.is_none() && delete.target.layouts.len() == 1 && delete.target.incoming.is_empty()
+}
+
+/// Streams a tombstone for each key that a scan of the table has left, and makes no more rows.
+async fn delete_keys(change: &Change, input: &mut Input, outcome: &mut Outcome, run: &mut Run<'_>) -> Result<()> {
+    // In key order, or the stream would have to sort.
+    while input.has_rows_at_hand()
+        && let Some(row) = input.row(change.source(), run).await?
+    {
+        outcome.streaming.loader().ok_or_else(mismatch)?.remove_key(&key_of(&row, change.target())?);
+        outcome.affected += 1;
+    }
+    let running = input.running_scan().ok_or_else(mismatch)?;
+    while let Some(entries) = running.entries(run).await? {
+        let (rows, loader) = (entries.len(), outcome.streaming.loader().ok_or_else(mismatch)?);
+        while let Some((key, _)) = entries.next_borrowed() {
+            run.step().await?;
+            loader.remove_key(key);
+        }
+        outcome.affected += rows as u64;
+        outcome.streaming.next_portion(change, rows, run).await?;
     }
     Ok(())
 }
