@@ -8,7 +8,7 @@ use serde::{
     de::{SeqAccess, Visitor},
 };
 
-use crate::strings::ByteStrings;
+use crate::strings::{ByteStrings, Whole};
 
 /// Keys with their values, in one buffer. Encoded as a `Vec<(Bytes, Bytes)>` is.
 #[derive(Clone, Default, PartialEq, Eq)]
@@ -147,15 +147,6 @@ impl<'de> Visitor<'de> for Rows {
             self.push(key, value);
         }
         Ok(self)
-    }
-}
-
-/// A plain slice would be encoded byte by byte.
-struct Whole<'a>(&'a [u8]);
-
-impl Serialize for Whole<'_> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_bytes(self.0)
     }
 }
 

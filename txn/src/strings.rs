@@ -1,5 +1,7 @@
 //! Many short byte strings in one allocation.
 
+use serde::{Serialize, Serializer};
+
 /// A list of byte strings, of less than 4 GiB together.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ByteStrings {
@@ -60,5 +62,14 @@ impl ByteStrings {
 
     pub fn size_bytes(&self) -> usize {
         self.bytes.len() + size_of_val(&self.ends[..])
+    }
+}
+
+/// Serde would take a slice for a sequence, and write it byte by byte.
+pub(crate) struct Whole<'a>(pub &'a [u8]);
+
+impl Serialize for Whole<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> std::result::Result<S::Ok, S::Error> {
+        serializer.serialize_bytes(self.0)
     }
 }

@@ -63,7 +63,10 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize, Serializer};
 use storage::{ColumnFamily, Error, Reader, Result};
 
-use crate::command::{Blocker, Key};
+use crate::{
+    command::{Blocker, Key},
+    strings::Whole,
+};
 
 const TIMESTAMP_BYTES: usize = 8;
 
@@ -201,14 +204,7 @@ struct EarlyTail<'a> {
     keeps_key: bool,
 }
 
-/// Serde would take a slice for a sequence, and write it byte by byte.
 fn serialize_value<S: Serializer>(value: &Option<&[u8]>, serializer: S) -> std::result::Result<S::Ok, S::Error> {
-    struct Whole<'a>(&'a [u8]);
-    impl Serialize for Whole<'_> {
-        fn serialize<S: Serializer>(&self, serializer: S) -> std::result::Result<S::Ok, S::Error> {
-            serializer.serialize_bytes(self.0)
-        }
-    }
     value.map(Whole).serialize(serializer)
 }
 

@@ -6,6 +6,7 @@ use std::{
         Arc,
         atomic::{AtomicUsize, Ordering},
     },
+    time::Duration,
 };
 
 use base::{BoxFuture, Monotonic, NodeId, RangeId, Span};
@@ -90,6 +91,8 @@ fn world(version: Version, answer: Option<Cuts>) -> (World, TxnClient, Arc<Cutti
     let mut txn = plain.begin();
     stored().into_iter().for_each(|(key, value)| txn.put_blind(key, value).unwrap());
     world.block_on(txn.commit()).unwrap();
+    // Until the intents are resolved.
+    world.run_for(Duration::from_secs(2));
     let cluster = Arc::new(Cutting { cluster: plain.cluster.clone(), version, answer, asked: AtomicUsize::new(0) });
     let options = Options { piece_bytes: 4 * ROW_BYTES as u64, ..Options::default() };
     (world, TxnClient::new(cluster.clone(), plain.runtime.clone(), options), cluster)
