@@ -1,7 +1,9 @@
 //! Many short byte strings in one allocation.
 
+use serde::{Serialize, Serializer};
+
 /// A list of byte strings, of less than 4 GiB together.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ByteStrings {
     bytes: Vec<u8>,
     ends: Vec<u32>,
@@ -35,12 +37,39 @@ impl ByteStrings {
         outcome
     }
 
+    /// Adds all strings of another list.
+    pub fn append(&mut self, other: &ByteStrings) {
+        let offset = self.bytes.len() as u32;
+        self.bytes.extend_from_slice(&other.bytes);
+        self.ends.extend(other.ends.iter().map(|end| offset + end));
+    }
+
+    /// Keeps the first `len` strings.
+    pub fn truncate(&mut self, len: usize) {
+        self.ends.truncate(len);
+        self.bytes.truncate(self.ends.last().map_or(0, |end| *end as usize));
+    }
+
     pub fn shrink_to_fit(&mut self) {
         self.bytes.shrink_to_fit();
         self.ends.shrink_to_fit();
     }
 
+    /// Returns the length of all strings together.
+    pub fn data_bytes(&self) -> usize {
+        self.bytes.len()
+    }
+
     pub fn size_bytes(&self) -> usize {
         self.bytes.len() + size_of_val(&self.ends[..])
+    }
+}
+
+/// Serde would take a slice for a sequence, and write it byte by byte.
+pub(crate) struct Whole<'a>(pub &'a [u8]);
+
+impl Serialize for Whole<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> std::result::Result<S::Ok, S::Error> {
+        serializer.serialize_bytes(self.0)
     }
 }

@@ -104,9 +104,10 @@ impl<'p> Pass<'p> {
         let slots = (0..source.width()).filter(|slot| self.needed[*slot]).collect();
         let page = read_columns(reader, source, (span, limit_rows), slots, self.eval).await?;
         let (mut row, mut pace) = (source.empty_row(), Pace::default());
-        for entries in page.rows.chunks(ROWS_AT_ONCE) {
+        let mut entries = page.rows.iter();
+        while entries.len() > 0 {
             let mut referring = Vec::new();
-            for (key, value) in entries {
+            for (key, value) in entries.by_ref().take(ROWS_AT_ONCE) {
                 pace.step(runtime).await;
                 source.decode(key, value, &mut row, Some(&self.needed))?;
                 if !self.computed.is_empty() {
@@ -192,7 +193,7 @@ async fn read_columns(
     eval: &EvalContext,
 ) -> Result<ScanPage> {
     let pushdown = Some(Program::new(layout.clone(), None, Output::Columns(slots), eval).encode()?);
-    let page = reader.scan(&ScanRequest { span, limit_rows, pushdown, reverse: false }).await?;
+    let page = reader.scan_divided(&ScanRequest { span, limit_rows, pushdown, reverse: false }).await?;
     page.pushed.iter().try_for_each(|pushed| decode_pushed(pushed).map(drop))?;
     Ok(page)
 }

@@ -4,6 +4,8 @@
 //! the same point (so that the applied indexes in `meta` tell the truth about `data` and `intent`).
 
 mod purge;
+mod run_files;
+mod sizes;
 mod stage;
 
 use std::{
@@ -22,7 +24,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use rocksdb::{
     BlockBasedOptions, Cache, ColumnFamilyDescriptor, DB, DBCompressionType, DBRawIterator, ErrorKind, FlushOptions,
-    IngestExternalFileOptions, Options, Range, ReadOptions, Snapshot, SstFileWriter, WriteOptions,
+    IngestExternalFileOptions, Options, ReadOptions, Snapshot, WriteOptions,
 };
 use rustix::process::{Resource, getrlimit};
 use self_cell::self_cell;
@@ -147,7 +149,7 @@ impl RocksEngine {
         Ok(last)
     }
 
-    /// Writes a run as a file and ingests it. Returns false where memtables are the better way: for a small run, while compaction
+    /// Writes a run as files and ingests them. Returns false where memtables are the better way: for a small run, while compaction
     /// lags behind, and where they would have to be flushed first, for which all writers would wait.
     fn ingest(&self, put: &PutRun) -> Result<bool> {
         if put.run.size_bytes() < INGEST_BYTES_MIN
@@ -155,23 +157,21 @@ impl RocksEngine {
         {
             return Ok(false);
         }
-        let path = self.staging_path();
-        let mut writer = SstFileWriter::create(&self.families[put.cf as usize]);
-        writer.open(&path).map_err(failed)?;
-        put.try_for_each(|key, value| writer.put(key, value)).map_err(failed)?;
-        writer.finish().map_err(failed)?;
+        let (paths, sizes): (Vec<PathBuf>, Vec<u64>) = run_files::write(self, put)?.into_iter().unzip();
         let mut options = IngestExternalFileOptions::default();
         options.set_move_files(true);
         options.set_allow_blocking_flush(false);
-        match self.db.ingest_external_file_cf_opts(family(&self.db, put.cf)?, &options, vec![&path]) {
+        match self.db.ingest_external_file_cf_opts(family(&self.db, put.cf)?, &options, paths.iter().collect()) {
             Ok(()) => {
-                self.ingested_bytes.fetch_add(writer.file_size(), Ordering::Relaxed);
+                self.ingested_bytes.fetch_add(sizes.iter().sum(), Ordering::Relaxed);
                 Ok(true)
             }
             // "External file requires flush"
-            Err(error) if error.kind() == ErrorKind::InvalidArgument => {
-                fs::remove_file(&path).map(|()| false).map_err(|error| Error::of_disk(STAGING, error))
-            }
+            Err(error) if error.kind() == ErrorKind::InvalidArgument => paths
+                .iter()
+                .try_for_each(fs::remove_file)
+                .map(|()| false)
+                .map_err(|error| Error::of_disk(STAGING, error)),
             Err(error) => Err(failed(error)),
         }
     }
@@ -347,14 +347,7 @@ impl Engine for RocksEngine {
     }
 
     fn approximate_bytes(&self, cf: ColumnFamily, start: &[u8], end: &[u8]) -> Result<u64> {
-        // Above every key there is: user keys begin with a small table tag.
-        const AFTER_ALL: &[u8] = &[0xff; 32];
-        let end = if end.is_empty() { AFTER_ALL } else { end };
-        if start >= end {
-            return Ok(0);
-        }
-        let sizes = self.db.get_approximate_sizes_cf(family(&self.db, cf)?, &[Range::new(start, end)]);
-        Ok(sizes.first().copied().unwrap_or(0))
+        sizes::bytes_between(&self.db, cf, start, end)
     }
 
     fn sizes(&self) -> Vec<(&'static str, u64)> {
@@ -400,6 +393,10 @@ impl Reader for View {
 
     fn few_entries(&self, cf: ColumnFamily, span: &Span, steps_max: usize) -> Result<Option<Vec<(Bytes, Bytes)>>> {
         few_entries(self.snapshot.borrow_owner(), cf, span, steps_max, Some(self.snapshot.borrow_dependent()))
+    }
+
+    fn key_after(&self, cf: ColumnFamily, span: &Span, bytes: u64) -> Result<Option<Bytes>> {
+        sizes::key_after(self, cf, span, bytes)
     }
 
     fn last_write(&self, span: &Span) -> Option<LastWrite> {

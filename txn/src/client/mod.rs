@@ -43,12 +43,14 @@ use crate::{
     },
     command::{Key, LockMode, SpanMode, WaitPolicy},
     error::{Error, Result},
+    rows::Rows,
 };
 
 mod ahead;
 mod background;
 mod batch;
 mod commit;
+mod cuts;
 mod early;
 mod end;
 mod heartbeat;
@@ -340,12 +342,12 @@ impl Txn {
     /// One page of a scan, over as many ranges as it takes. `Page::resume` tells where to go on. With a pushdown that
     /// aggregates there may be several partial results: one `pushed` a page of a range, in the order of the ranges.
     pub fn scan<'a>(&'a mut self, request: &'a ScanRequest) -> BoxFuture<'a, Result<ScanPage>> {
-        Box::pin(self.read_page(request, At::Snapshot))
+        Box::pin(self.read_page(request, At::Snapshot, read::Reach::Unknown))
     }
 
     /// As [`Txn::scan`], in the way of [`Txn::get_latest`].
     pub fn scan_latest<'a>(&'a mut self, request: &'a ScanRequest) -> BoxFuture<'a, Result<ScanPage>> {
-        Box::pin(self.read_page(request, At::Latest))
+        Box::pin(self.read_page(request, At::Latest, read::Reach::Unknown))
     }
 
     /// Whether writes have left the buffer before the commit.
@@ -580,7 +582,7 @@ pub struct CommitInfo {
 /// One page of a scan over several ranges.
 #[derive(Clone, Debug, Default)]
 pub struct ScanPage {
-    pub rows: Vec<(Key, Bytes)>,
+    pub rows: Rows,
     pub pushed: Vec<Bytes>,
     pub resume: Option<Span>,
     pub scanned: u64,
