@@ -194,6 +194,17 @@ pub trait Cluster: Send + Sync + 'static {
     /// `Overloaded` are the answer to the last copy that was sent and say nothing about earlier ones.
     fn evaluate(&self, route: &Route, command: Bytes, deadline: Monotonic) -> BoxFuture<'_, Result<Evaluated>>;
 
+    /// [`Cluster::stamp`] and [`Cluster::evaluate`] of a read at that stamp, in one request; the timestamp in `command` does not count.
+    /// `None`: no one node leads the range and the oracle, and nothing was read.
+    fn evaluate_now(
+        &self,
+        _route: &Route,
+        _command: Bytes,
+        _deadline: Monotonic,
+    ) -> BoxFuture<'_, Result<Option<(Stamp, Bytes)>>> {
+        Box::pin(std::future::ready(Ok(None)))
+    }
+
     /// Runs `calls`, which polls several evaluations. Those that it begins share one message to each node, and there one fsync.
     fn together(&self, calls: &mut dyn FnMut()) {
         calls();

@@ -9,7 +9,7 @@ use bytes::Bytes;
 
 use crate::{
     engine::{ColumnFamily, Entry, Reader, WriteBatch},
-    error::Result,
+    error::{Error, Result},
     range::Descriptor,
 };
 
@@ -44,6 +44,8 @@ pub enum Outcome {
     /// Answer what this work returns: it sees the state of this moment, and is done outside the core, when the latches are gone.
     /// Only for reads at a timestamp below which nothing is written any more ([`crate::job`]).
     Read(Work<Bytes>),
+    /// The same for a few look-ups, which are not worth waking a thread: whoever has stepped the core does them after leaving it.
+    BriefRead(Work<Bytes>),
     /// Do this work outside the core, on the state of this moment, and keep the latches meanwhile. [`Evaluate::computed`] says
     /// what follows.
     Compute(Work<Computed>),
@@ -70,6 +72,11 @@ impl From<Computed> for Outcome {
 pub trait Evaluate: Send {
     /// Spans for latching. An error refuses the command (it came from outside and may be malformed).
     fn access(&self, command: &Bytes) -> Result<Vec<Access>>;
+
+    /// Makes a read one at `timestamp`, for [`Cluster::evaluate_now`](crate::Cluster::evaluate_now). Refuses any other command.
+    fn read_at(&self, _command: &Bytes, _timestamp: Timestamp) -> Result<Bytes> {
+        Err(Error::Refused("the command takes no timestamp".into()))
+    }
 
     /// Evaluates under latches, against the applied state of the range.
     fn evaluate(

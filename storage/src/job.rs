@@ -4,6 +4,7 @@
 //! | job | made by | ends in |
 //! |---|---|---|
 //! | a long read | [`Outcome::Read`](crate::Outcome) | its answer |
+//! | a brief read | [`Outcome::BriefRead`](crate::Outcome) | its answer |
 //! | computing a large batch | [`Outcome::Compute`](crate::Outcome) | [`Finished::Computed`] |
 //! | applying a large entry | `range::apply` | [`Finished::Applied`] |
 //! | reading a chunk of a snapshot | `range::snapshot` | [`Finished::ChunkRead`] |
@@ -12,8 +13,8 @@
 //! | hashing a slice of a copy | `store::digests` | [`Finished::Hashed`] |
 //!
 //! The answer of a read may leave at any time, also when the lease is over. It asks for the state at a timestamp that was handed out
-//! before the request arrived, and no later leader writes at or below that: its low-water mark is fetched after its election, which
-//! comes after the lease.
+//! before the request was evaluated, and no later leader writes at or below that: its low-water mark is fetched after its election,
+//! which comes after the lease.
 
 use std::fmt;
 
@@ -23,13 +24,15 @@ use crate::{
     check::CheckId,
     error::Result,
     evaluate::{Computed, Token},
-    message::{Reply, ResponseBody},
+    message::{ClientId, Reply, ResponseBody},
     peer::SnapshotChunk,
     range::{digest::Hashed, merge::Offer, snapshot::Position},
 };
 
 pub struct Job {
     pub priority: Priority,
+    /// Of a brief read: the client and the id of the request that it answers. It needs no thread of its own.
+    pub brief: Option<(ClientId, u64)>,
     work: Box<dyn FnOnce() -> Result<Done> + Send>,
 }
 
@@ -93,7 +96,7 @@ pub enum Finished {
 
 impl Job {
     pub(crate) fn new(priority: Priority, work: impl FnOnce() -> Result<Done> + Send + 'static) -> Job {
-        Job { priority, work: Box::new(work) }
+        Job { priority, brief: None, work: Box::new(work) }
     }
 
     /// Does the work. An error means that the node must stop.

@@ -92,6 +92,13 @@ pub enum RequestBody {
     Checks {
         range: Option<RangeId>,
     },
+    /// As `Evaluate`, of a read that gets a fresh timestamp on arrival. Answered `EvaluatedAt`, or `NoStamp`. Needs
+    /// [`Version::STAMPED_READS`].
+    EvaluateNow {
+        range: RangeId,
+        epoch: u64,
+        command: Bytes,
+    },
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -130,6 +137,12 @@ pub enum ResponseBody {
     Members(Members),
     Policies(Policies),
     Checks(Vec<CheckReport>),
+    EvaluatedAt {
+        stamp: Stamp,
+        reply: Bytes,
+    },
+    /// This node cannot hand out a timestamp at once. Nothing was executed.
+    NoStamp,
 }
 
 /// Where an answer goes: a connection (or an in-process caller) of the shell.
@@ -226,6 +239,7 @@ impl RequestBody {
     pub(crate) fn range(&self) -> Option<RangeId> {
         match self {
             RequestBody::Evaluate { range, .. }
+            | RequestBody::EvaluateNow { range, .. }
             | RequestBody::ReadClosed { range, .. }
             | RequestBody::Split { range, .. }
             | RequestBody::Unsplit { range, .. }

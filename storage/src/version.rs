@@ -60,6 +60,8 @@ impl Version {
     pub const JOINT_CONSENSUS: Version = Version(7);
     /// A leader names the keys at which a long scan is divided: the command `Cuts` of `txn`.
     pub const DIVIDED_SCANS: Version = Version(8);
+    /// A read gets its timestamp on arrival: [`RequestBody::EvaluateNow`](crate::message::RequestBody).
+    pub const STAMPED_READS: Version = Version(8);
 }
 
 impl Versions {

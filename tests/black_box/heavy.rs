@@ -107,6 +107,26 @@ async fn statement_timeout_is_kept() {
     }
 }
 
+/// In one process each page is answered without a wait, and none has a row.
+#[tokio::test]
+async fn statement_timeout_ends_a_scan_that_finds_nothing_for_its_limit() {
+    let server = Server::start(&[]);
+    let client = prepared(&server).await;
+    client.batch_execute("CREATE TABLE long (a int PRIMARY KEY, t text)").await.expect("a table");
+    client
+        .batch_execute("INSERT INTO long SELECT i, repeat('ab', 200) FROM generate_series(1, 60000) i")
+        .await
+        .expect("rows");
+    let text = "SELECT a FROM long WHERE lower(upper(t)) LIKE '%c%' ORDER BY a DESC LIMIT 1";
+    let start = now();
+    client.simple_query(text).await.expect("no row");
+    let whole = start.elapsed();
+    client.batch_execute(&format!("SET statement_timeout = {}", whole.as_millis() / 10 + 1)).await.expect("a setting");
+    let start = now();
+    assert_eq!(state(&client.simple_query(text).await.expect_err("a timeout")), "57014");
+    println!("over after {:?}, where all of it takes {whole:?}", start.elapsed());
+}
+
 #[tokio::test]
 async fn a_client_that_vanishes_ends_its_statement() {
     let server = Server::start(&[]);

@@ -537,9 +537,18 @@ pub trait Reply: serde::de::DeserializeOwned + Send {
     fn rows(&self) -> (u64, u64) {
         (0, 0)
     }
+
+    /// Whether the leader has stopped at a limit, and will be asked for the rest.
+    fn is_partial(&self) -> bool {
+        false
+    }
 }
 
 impl Reply for ReadReply {
+    fn is_partial(&self) -> bool {
+        matches!(self, ReadReply::Rows(page) if page.resume.is_some())
+    }
+
     fn rows(&self) -> (u64, u64) {
         match self {
             ReadReply::Values(values) => (values.len() as u64, values.iter().flatten().count() as u64),
@@ -560,10 +569,15 @@ impl Reply for LockReply {
     }
 }
 
+impl Reply for RefreshReply {
+    fn is_partial(&self) -> bool {
+        matches!(self, RefreshReply::Partly { .. })
+    }
+}
+
 impl Reply for () {}
 impl Reply for bool {}
 impl Reply for PrewriteReply {}
-impl Reply for RefreshReply {}
 impl Reply for PreventReply {}
 impl Reply for TxnStatus {}
 impl Reply for WaitReply {}

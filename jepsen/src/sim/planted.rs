@@ -63,12 +63,14 @@ pub enum Planted {
     StaleFollower,
     /// Transactions: the short path of reads takes a timestamp that is 50 ms old.
     StalePointReads,
+    /// Storage: a read that gets its timestamp on arrival gets one that is 50 ms old.
+    StaleStampedReads,
     /// Storage: nodes believe that their disks hold all that they ever promised.
     TrustOwnMemory,
 }
 
 impl Planted {
-    pub const ALL: [Planted; 31] = [
+    pub const ALL: [Planted; 32] = [
         Planted::AckBeforeFsync,
         Planted::AckBeforeQuorum,
         Planted::ApplyTwice,
@@ -99,6 +101,7 @@ impl Planted {
         Planted::StaleColumns,
         Planted::StaleFollower,
         Planted::StalePointReads,
+        Planted::StaleStampedReads,
         Planted::TrustOwnMemory,
     ];
 
@@ -135,6 +138,7 @@ impl Planted {
             Planted::StaleColumns => "stale-columns",
             Planted::StaleFollower => "stale-follower",
             Planted::StalePointReads => "stale-point-reads",
+            Planted::StaleStampedReads => "stale-stamped-reads",
             Planted::TrustOwnMemory => "trust-own-memory",
         }
     }
@@ -150,6 +154,7 @@ impl Planted {
             reuse_timestamps_after_failover: is(Planted::ReuseTimestamps),
             apply_twice: is(Planted::ApplyTwice),
             stale_follower: is(Planted::StaleFollower),
+            stale_stamped_reads: is(Planted::StaleStampedReads),
             lose_key_at_merge: is(Planted::LoseKeyAtMerge),
             removed_votes: is(Planted::RemovedVotes),
             short_snapshot: is(Planted::ShortSnapshot),

@@ -74,6 +74,8 @@ struct Calls {
     outbox: Vec<(u64, u32, NodeId, Request)>,
     /// The newest members that a node has told each gateway, with their version.
     members: BTreeMap<u32, (u64, Arc<BTreeMap<NodeId, String>>)>,
+    /// The newest version of the cluster that a node has told each gateway.
+    versions: BTreeMap<u32, Version>,
 }
 
 /// A gateway's way to the nodes, through the simulated network.
@@ -112,6 +114,10 @@ impl NodeClient for SimClient {
 
     fn nodes(&self) -> Option<Arc<BTreeMap<NodeId, String>>> {
         self.calls.lock().members.get(&self.gateway).map(|(_, nodes)| nodes.clone())
+    }
+
+    fn version(&self) -> Version {
+        self.calls.lock().versions.get(&self.gateway).copied().unwrap_or_default()
     }
 }
 
@@ -336,7 +342,7 @@ impl World {
         }
     }
 
-    /// Checks a node's replicas against Raft's promises, and tells the members to the gateways that it reaches.
+    /// Checks a node's replicas against Raft's promises, and tells the members and the cluster's version to the gateways that it reaches.
     fn audit(&mut self, id: NodeId) {
         let node = &self.nodes[&id];
         for replica in node.status() {
@@ -344,12 +350,14 @@ impl World {
                 .extend(self.elections.observe(id, &replica).or_else(|| audit::premature(&self.members, &replica)));
         }
         self.fatal.extend(audit::outrun(&self.members, id, node.versions()));
-        let Some(members) = node.members().filter(|members| members.version > 0) else { return };
-        let told = &mut self.calls.lock().members;
+        let Some(members) = node.members() else { return };
+        let Calls { members: told, versions, .. } = &mut *self.calls.lock();
         for gateway in
             (0..GATEWAYS).filter(|gateway| !self.network.is_cut(Endpoint::Node(id), Endpoint::Gateway(*gateway)))
         {
-            if told.get(&gateway).is_none_or(|(version, _)| *version < members.version) {
+            let known = versions.entry(gateway).or_default();
+            *known = members.cluster_version.active.max(*known);
+            if told.get(&gateway).map_or(0, |(version, _)| *version) < members.version {
                 let nodes = members.current().map(|(node, member)| (node, member.address.clone())).collect();
                 told.insert(gateway, (members.version, Arc::new(nodes)));
             }

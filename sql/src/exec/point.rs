@@ -54,7 +54,8 @@ impl Point {
         match (self, statement) {
             (Point::Read(read), _) => {
                 let Ok(Some(key)) = read.key(eval) else { return Ok(None) };
-                let rows = read.find(key, txn, eval).await?;
+                let first = txn.glance(&key).await?;
+                let rows = read.follow(key, first, txn, eval).await?;
                 Ok(rows.map(|rows| Answer { affected: rows.len() as u64, rows }))
             }
             (Point::Change, Statement::Change(change)) => change::point::run(change, row_id, txn, eval).await,
@@ -135,10 +136,15 @@ impl PointRead {
         values.map(|values| Ok(self.layouts[self.index].prefix_key(&values)?.into())).transpose()
     }
 
-    /// Goes from [`PointRead::key`] to the row, by way of an index entry where that does not tell enough. Returns the output; `None`:
-    /// it is for the general path.
-    pub async fn find(&self, mut key: Bytes, getter: &mut impl Getter, eval: &EvalContext) -> Result<Option<Vec<Row>>> {
-        let mut found = getter.glance(&key).await?;
+    /// Goes from what was `found` under [`PointRead::key`] to the row, if it is an index entry that does not tell enough. Returns the
+    /// output; `None`: it is for the general path.
+    pub async fn follow(
+        &self,
+        mut key: Bytes,
+        mut found: Glance,
+        getter: &mut impl Getter,
+        eval: &EvalContext,
+    ) -> Result<Option<Vec<Row>>> {
         if self.index != self.source
             && let Glance::Value(entry) = &found
         {

@@ -135,11 +135,11 @@ async fn find(
     eval: &EvalContext,
 ) -> Result<Option<Vec<Row>>> {
     let Ok(Some(key)) = point.key(eval) else { return Ok(None) };
-    let reader = PointReader::begin(&session.database.client).await?;
+    let (reader, first) = PointReader::begin(&session.database.client, &key).await?;
     if !is_true_at(planned, reader.stamp(), session) {
         return Ok(None);
     }
-    point.find(key, &mut Alone { reader, client: &session.database.client }, eval).await
+    point.follow(key, first, &mut Alone { reader, client: &session.database.client }, eval).await
 }
 
 /// The reader of a statement that is a transaction by itself.

@@ -43,6 +43,8 @@ const STAGING: &str = "staging";
 const INGEST_BYTES_MIN: usize = 256 << 10;
 /// Well below the 20 files at which RocksDB slows all writers down.
 const INGEST_LEVEL0_FILES_MAX: u64 = 8;
+/// Stepping over so many deleted entries takes about a tenth of the time that a page of a scan has.
+const HIDDEN_ENTRIES_MAX: u64 = 1024;
 /// Whenever a view is released, RocksDB rewrites the new files of its last level, only to reset their sequence numbers. Ingested
 /// files land there, and those of intents are garbage long before this many seconds have passed.
 const REWRITE_DELAY: (&str, &str) = ("bottommost_file_compaction_delay", "3600");
@@ -176,6 +178,15 @@ impl RocksEngine {
         }
     }
 
+    /// Flushes the memtables, if many entries there may lie under one of the `deleted` spans. RocksDB steps over those one by one, even
+    /// beyond the bounds of a cursor, so each seek near them costs as much as all of them. A flush drops them.
+    fn flush_hidden(&self, cf: ColumnFamily, deleted: &[Span]) {
+        if !deleted.is_empty() && self.property(cf, "rocksdb.num-entries-active-mem-table") >= HIDDEN_ENTRIES_MAX {
+            // Whoever needs a flush asks for one, and meets its error.
+            let _ = self.flush();
+        }
+    }
+
     /// Returns one of RocksDB's figures about a family; 0 if it has none.
     fn property(&self, cf: ColumnFamily, name: &str) -> u64 {
         let family = family(&self.db, cf).ok();
@@ -205,6 +216,11 @@ fn family_options(cf: ColumnFamily, cache: &Cache, write_buffer_bytes: usize) ->
     options.set_bottommost_compression_type(DBCompressionType::Lz4);
     options.set_write_buffer_size(write_buffer_bytes);
     options.set_max_write_buffer_number(4);
+    // Every read and write asks for an intent, and seldom finds one.
+    if cf == ColumnFamily::Intent {
+        options.set_memtable_whole_key_filtering(true);
+        options.set_memtable_prefix_bloom_ratio(0.02);
+    }
     options.set_level_compaction_dynamic_level_bytes(true);
     options.get_options_from_string(LARGE_VALUES_APART).expect("options that this RocksDB knows")
 }
@@ -320,6 +336,7 @@ impl Engine for RocksEngine {
 
     fn purge(&self) {
         let (cf, deleted) = (ColumnFamily::Intent, self.deleted_intents.lock().take_if_calm());
+        self.flush_hidden(cf, &deleted);
         let bytes_in = |span: &Span| self.approximate_bytes(cf, &span.start, &span.end).unwrap_or(0);
         if let Some(span) = purge::worth_purging(&deleted, INGEST_BYTES_MIN as u64, bytes_in)
             && let Ok(family) = family(&self.db, cf)
@@ -328,6 +345,7 @@ impl Engine for RocksEngine {
         }
         // What was dropped counts for the size of its range until it is compacted, and would have that split after a merge.
         let (cf, deleted) = (ColumnFamily::Data, self.deleted_data.lock().take_if_calm());
+        self.flush_hidden(cf, &deleted);
         for span in deleted {
             if self.approximate_bytes(cf, &span.start, &span.end).is_ok_and(|bytes| bytes >= INGEST_BYTES_MIN as u64)
                 && self.few_entries(cf, &span, 16).is_ok_and(|left| left.is_some_and(|left| left.is_empty()))
@@ -526,6 +544,22 @@ mod tests {
         assert!(engine.property(cf, "rocksdb.live-sst-files-size") > 0, "more deletions may follow");
         engine.purge();
         assert_eq!(engine.property(cf, "rocksdb.live-sst-files-size"), 0);
+    }
+
+    #[test]
+    fn many_entries_that_a_deletion_hides_leave_the_memtable() {
+        for cf in [ColumnFamily::Intent, ColumnFamily::Data] {
+            for (count, left) in [(300, 301), (3000, 0)] {
+                let directory = tempfile::tempdir().unwrap();
+                let engine = RocksEngine::open(directory.path(), &RocksOptions::default()).unwrap();
+                let mut batch = WriteBatch::default();
+                (0..count).for_each(|n| batch.put(cf, format!("k{n:05}"), "v"));
+                batch.delete_range(cf, "k", "l");
+                engine.write(&batch).unwrap();
+                (0..2).for_each(|_| engine.purge());
+                assert_eq!(engine.property(cf, "rocksdb.num-entries-active-mem-table"), left, "{cf:?}");
+            }
+        }
     }
 
     #[test]

@@ -126,6 +126,11 @@ impl Replica {
         self.resume(cx)
     }
 
+    /// See [`Evaluate::read_at`](crate::Evaluate::read_at).
+    pub fn read_at(&self, command: &Bytes, timestamp: Timestamp) -> Result<Bytes> {
+        panics::refusing(|| self.evaluator.read_at(command, timestamp))
+    }
+
     /// A request that reads the past: answered here if this replica leads, or if all that it asks for is closed and applied.
     pub fn read_closed(
         &mut self,
@@ -326,6 +331,7 @@ impl Replica {
         valid_until: Monotonic,
         cx: &mut Context<'_>,
     ) -> Result<()> {
+        let is_brief = matches!(outcome, Ok(Outcome::BriefRead(_)));
         match outcome {
             Ok(Outcome::Compute(work)) => {
                 let (range, term, view) = (self.id, self.term(), cx.engine.snapshot());
@@ -346,9 +352,9 @@ impl Replica {
                 cx.out.reply(pending.target, ResponseBody::Evaluated { reply, replicated: false }, Some(valid_until));
                 self.release(token);
             }
-            Ok(Outcome::Read(work)) => {
+            Ok(Outcome::Read(work) | Outcome::BriefRead(work)) => {
                 self.heat.read();
-                cx.out.read(pending.target, cx.engine.snapshot(), work);
+                cx.out.read(pending.target, cx.engine.snapshot(), work, is_brief);
                 self.release(token);
             }
             Ok(Outcome::Propose { batch, reply }) => {
@@ -508,7 +514,7 @@ impl Replica {
         let tokens: Vec<Token> = leading
             .requests
             .iter()
-            .filter(|(_, pending)| matches!(pending.target, Target::Client { client, .. } if client == gone))
+            .filter(|(_, pending)| pending.target.request().is_some_and(|(client, _)| client == gone))
             .map(|(token, _)| *token)
             .collect();
         for token in tokens {
@@ -526,7 +532,7 @@ impl Replica {
     }
 }
 
-pub(super) fn refuse(target: Target, error: Error, cx: &mut Context<'_>) -> Result<()> {
+pub(crate) fn refuse(target: Target, error: Error, cx: &mut Context<'_>) -> Result<()> {
     cx.out.reply(target, refusal(error)?, None);
     Ok(())
 }

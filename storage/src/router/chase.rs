@@ -256,6 +256,8 @@ impl<'a> Chase<'a> {
                 }
                 Break(Ok(ResponseBody::RangeChanged(current)))
             }
+            // It says nothing about who leads the range.
+            Ok(ResponseBody::NoStamp) => Break(Ok(ResponseBody::NoStamp)),
             Ok(body) => {
                 let mut cache = self.router.cache.lock();
                 cache.set_leader(self.range, Some(node));

@@ -232,15 +232,39 @@ impl Inner {
         }
     }
 
+    /// The error for any answer to a command but its reply.
+    fn not_evaluated(&self, range: RangeId, answer: ResponseBody) -> Error {
+        let ResponseBody::RangeChanged(current) = answer else { return unexpected(&answer) };
+        self.heal(range, &current);
+        Error::RangeChanged(current)
+    }
+
     async fn evaluate(&self, descriptor: &Descriptor, command: Bytes, deadline: Monotonic) -> Result<Evaluated> {
         let body = RequestBody::Evaluate { range: descriptor.id, epoch: descriptor.epoch, command };
         match self.ask(descriptor, body, deadline).await? {
             ResponseBody::Evaluated { reply, replicated } => Ok(Evaluated { reply, replicated }),
-            ResponseBody::RangeChanged(current) => {
-                self.heal(descriptor.id, &current);
-                Err(Error::RangeChanged(current))
-            }
-            other => Err(unexpected(&other)),
+            other => Err(self.not_evaluated(descriptor.id, other)),
+        }
+    }
+
+    async fn evaluate_now(
+        &self,
+        descriptor: &Descriptor,
+        command: Bytes,
+        deadline: Monotonic,
+    ) -> Result<Option<(Stamp, Bytes)>> {
+        let is_one_node = {
+            let cache = self.cache.lock();
+            cache.leader(descriptor.id).is_some_and(|leader| cache.leader(SYSTEM_RANGE) == Some(leader))
+        };
+        if !is_one_node || self.client.version() < Version::STAMPED_READS {
+            return Ok(None);
+        }
+        let body = RequestBody::EvaluateNow { range: descriptor.id, epoch: descriptor.epoch, command };
+        match self.ask(descriptor, body, deadline).await? {
+            ResponseBody::EvaluatedAt { stamp, reply } => Ok(Some((stamp, reply))),
+            ResponseBody::NoStamp => Ok(None),
+            other => Err(self.not_evaluated(descriptor.id, other)),
         }
     }
 
@@ -257,10 +281,7 @@ impl Inner {
             let call = self.client.call(node, body, timeout);
             match base::runtime::timeout_at(&*self.runtime, until, call).await {
                 Some(Ok(ResponseBody::Evaluated { reply, replicated })) => return Ok(Evaluated { reply, replicated }),
-                Some(Ok(ResponseBody::RangeChanged(current))) => {
-                    self.heal(range, &current);
-                    return Err(Error::RangeChanged(current));
-                }
+                Some(Ok(changed @ ResponseBody::RangeChanged(_))) => return Err(self.not_evaluated(range, changed)),
                 // The leader would come to the same end.
                 Some(Ok(ResponseBody::Refused(what))) => return Err(Error::Refused(what)),
                 // Slow, gone, or not able to tell: the leader is.
@@ -397,6 +418,16 @@ impl Cluster for Router {
     fn evaluate(&self, route: &Route, command: Bytes, deadline: Monotonic) -> BoxFuture<'_, Result<Evaluated>> {
         let descriptor = route.descriptor.clone();
         Box::pin(async move { self.inner.evaluate(&descriptor, command, deadline).await })
+    }
+
+    fn evaluate_now(
+        &self,
+        route: &Route,
+        command: Bytes,
+        deadline: Monotonic,
+    ) -> BoxFuture<'_, Result<Option<(Stamp, Bytes)>>> {
+        let descriptor = route.descriptor.clone();
+        Box::pin(async move { self.inner.evaluate_now(&descriptor, command, deadline).await })
     }
 
     fn together(&self, calls: &mut dyn FnMut()) {

@@ -23,6 +23,7 @@ use crate::{
     error::Error,
     message::{RequestBody, ResponseBody},
     range::Descriptor,
+    version::Version,
 };
 
 /// A clock that jumps to the next timer when nothing else is to be done, and a queue of tasks.
@@ -123,9 +124,14 @@ struct Nodes {
     script: Mutex<Script>,
     /// When, to whom, what.
     calls: Mutex<Vec<(u64, NodeId, RequestBody)>>,
+    version: Mutex<Version>,
 }
 
 impl NodeClient for Nodes {
+    fn version(&self) -> Version {
+        *self.version.lock()
+    }
+
     fn call(&self, node: NodeId, body: RequestBody, timeout: Duration) -> BoxFuture<'_, Answer> {
         let now = self.runtime.0.now();
         let outcome = (self.script.lock())(now, node, &body);
@@ -159,6 +165,7 @@ fn bench(script: impl FnMut(u64, NodeId, &RequestBody) -> Option<(u64, Answer)> 
         runtime: TestRuntime(world.clone()),
         script: Mutex::new(Box::new(script)),
         calls: Mutex::default(),
+        version: Mutex::default(),
     });
     let addresses = (1..=3).map(|id| (NodeId(id), format!("node{id}"))).collect::<BTreeMap<_, _>>();
     let runtime = Arc::new(TestRuntime(world.clone()));
@@ -491,4 +498,42 @@ fn views_leave_out_what_does_not_answer() {
     let ranges = bench.world.block_on(bench.router.ranges(deadline(20_000))).expect("ranges");
     let seen: Vec<_> = ranges.iter().map(|range| (range.descriptor.id, range.leader)).collect();
     assert_eq!(seen, [(RangeId(2), None), (RangeId(5), Some(NodeId(1)))]);
+}
+
+#[test]
+fn a_read_goes_with_its_stamp_only_to_a_node_that_leads_both_and_knows_the_request() {
+    let oracle = Arc::new(AtomicU64::new(1));
+    let at = oracle.clone();
+    let bench = bench(move |_, node, body| {
+        let oracle = at.load(Ordering::SeqCst);
+        let answer = match (body, node.0 == oracle) {
+            (RequestBody::Stamp { .. }, true) => stamp(5),
+            (RequestBody::Stamp { .. }, false) => not_leader(Some(oracle)),
+            (RequestBody::EvaluateNow { .. }, true) => {
+                let stamp = Stamp { timestamp: Timestamp(7), fence: 0, fence_open: false };
+                Ok(ResponseBody::EvaluatedAt { stamp, reply: Bytes::new() })
+            }
+            (RequestBody::EvaluateNow { .. }, false) => Ok(ResponseBody::NoStamp),
+            _ => evaluated(),
+        };
+        Some((1, answer))
+    });
+    // The timestamp, and the requests that it took.
+    let read = || {
+        let before = bench.asked().len();
+        let stamped = bench.world.block_on(bench.router.evaluate_now(&route(), Bytes::new(), deadline(1000)));
+        (stamped.expect("an answer").map(|(stamp, _)| stamp.timestamp.0), bench.asked().len() - before)
+    };
+    let ask_both = || {
+        bench.world.block_on(bench.router.stamp(deadline(1000))).expect("a stamp");
+        bench.world.block_on(bench.router.evaluate(&route(), Bytes::new(), deadline(1000))).expect("a reply");
+    };
+    ask_both();
+    assert_eq!(read(), (None, 0), "the cluster is too old");
+    *bench.nodes.version.lock() = Version::STAMPED_READS;
+    assert_eq!(read(), (Some(7), 1));
+    oracle.store(2, Ordering::SeqCst);
+    assert_eq!(read(), (None, 1), "the oracle has left");
+    ask_both();
+    assert_eq!(read(), (None, 0), "which is known by now");
 }

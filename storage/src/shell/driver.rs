@@ -5,6 +5,8 @@
 //! a read is served on the thread that received it, and nobody waits for a thread to wake up. If the core is busy the event
 //! stays in the mailbox, and the one who has the core takes it up before he leaves. The worker thread ticks, and takes over
 //! when a caller has worked for others long enough.
+//!
+//! The look-ups of a brief read are done by the same thread, after it has given the core back: so they run on all processors at once.
 
 use std::{
     collections::VecDeque,
@@ -25,7 +27,7 @@ use super::{
     clients::{Clients, overloaded},
     counters::Counters,
     gauges::Gauges,
-    jobs::JobQueue,
+    jobs::{self, JobQueue},
     link::Link,
     peers::Peers,
     persist::{FlushQueue, LogQueue},
@@ -33,6 +35,7 @@ use super::{
     runtime::{monotonic_now, wall_millis},
 };
 use crate::{
+    job::Job,
     members::Members,
     message::{ClientId, Effects, Event, Level, Reply, Request, Response, ResponseBody},
     store::Store,
@@ -70,6 +73,13 @@ pub enum Stepped<T> {
     Later(T),
     /// The core has not seen the request.
     Busy(Request),
+}
+
+/// What a step leaves for the time when the core is free again.
+#[derive(Default)]
+struct Outbox {
+    links: Vec<Arc<Link>>,
+    reads: Vec<Job>,
 }
 
 #[derive(Default)]
@@ -205,17 +215,19 @@ impl Driver {
         self.counters.requests.add(1);
         self.counters.events.add(1);
         let own = effects.replies.iter().position(|reply| (reply.client, reply.response.id) == (client, id));
-        let stepped = match own {
-            Some(at) => Stepped::Answered(self.finished(effects.replies.remove(at)).body),
-            None => Stepped::Later(await_later()),
-        };
-        let mut outbox = Vec::new();
-        self.carry_out(effects, &mut outbox);
+        let answer = own.map(|at| effects.replies.remove(at));
+        let read =
+            effects.jobs.iter().position(|job| job.brief == Some((client, id))).map(|at| effects.jobs.remove(at));
+        let later = (answer.is_none() && read.is_none()).then(await_later);
+        let outbox = self.carry_out(effects);
         drop(core);
-        send(outbox);
+        self.deliver(outbox);
         // Others may have found the core taken.
         self.drive();
-        stepped
+        match answer.or_else(|| jobs::run(self, read?)) {
+            Some(reply) => Stepped::Answered(self.finished(reply).body),
+            None => Stepped::Later(later.expect("a read ends in its answer")),
+        }
     }
 
     /// Leaves the mailbox to the worker.
@@ -230,19 +242,18 @@ impl Driver {
             if self.mailbox.lock().is_empty() {
                 return true;
             }
-            let mut outbox = Vec::new();
-            {
+            let outbox = {
                 // If another thread has the core, it will look into the mailbox once more after giving it back.
                 let Some(mut machine) = self.machine.try_lock() else { return true };
                 let Some(machine) = machine.as_mut() else { return true };
-                self.round(&mut **machine, &mut outbox);
-            }
-            send(outbox);
+                self.round(&mut **machine)
+            };
+            self.deliver(outbox);
         }
         self.mailbox.lock().is_empty()
     }
 
-    fn round(&self, machine: &mut dyn Machine, outbox: &mut Vec<Arc<Link>>) {
+    fn round(&self, machine: &mut dyn Machine) -> Outbox {
         let (mut events, mut requests) = self.take_events();
         let count = events.len() + requests.len();
         // The clock is read after the events were taken: leases rest on that.
@@ -255,7 +266,7 @@ impl Driver {
         let effects = self.step(machine, &mut events.drain(..).chain(in_time), now);
         self.counters.events.add((count - requests.len()) as u64);
         self.put_back(requests);
-        self.carry_out(effects, outbox);
+        self.carry_out(effects)
     }
 
     fn step(&self, machine: &mut dyn Machine, events: &mut dyn Iterator<Item = Event>, now: Monotonic) -> Effects {
@@ -264,7 +275,7 @@ impl Driver {
         machine.step_all(events, now, wall_millis())
     }
 
-    fn carry_out(&self, effects: Effects, outbox: &mut Vec<Arc<Link>>) {
+    fn carry_out(&self, effects: Effects) -> Outbox {
         for (level, what) in &effects.said {
             match level {
                 Level::Info => tracing::info!("{what}"),
@@ -291,15 +302,34 @@ impl Driver {
         if effects.may_stop {
             self.may_stop.send_replace(true);
         }
+        let mut outbox = Outbox::default();
         for (node, message) in &effects.messages {
-            self.peers.send(*node, message, outbox, &self.counters);
+            self.peers.send(*node, message, &mut outbox.links, &self.counters);
         }
         for reply in effects.replies {
-            self.answer(reply, outbox);
+            self.answer(reply, &mut outbox.links);
         }
         for job in effects.jobs {
-            self.jobs[job.priority as usize].push(job);
+            if job.brief.is_some() { outbox.reads.push(job) } else { self.jobs[job.priority as usize].push(job) }
         }
+        outbox
+    }
+
+    /// Sends, and then does the brief reads. This thread may be the one that ticks or logs: where they are slow, it leaves the rest to others.
+    fn deliver(&self, Outbox { links, reads }: Outbox) {
+        send(links);
+        if reads.is_empty() {
+            return;
+        }
+        let (mut links, until) = (Vec::new(), monotonic_now() + ROUND_TIME_MAX);
+        for read in reads {
+            if monotonic_now() >= until {
+                self.jobs[read.priority as usize].push(read);
+            } else if let Some(reply) = jobs::run(self, read) {
+                self.answer(reply, &mut links);
+            }
+        }
+        send(links);
     }
 
     /// Answers a client, from any thread.

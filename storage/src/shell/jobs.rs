@@ -7,7 +7,7 @@ use parking_lot::{Condvar, Mutex};
 use super::driver::{AbortOnPanic, Driver};
 use crate::{
     job::{Done, Job, Priority},
-    message::Event,
+    message::{Event, Reply},
 };
 
 #[derive(Default)]
@@ -63,14 +63,27 @@ pub fn run_jobs(driver: &Driver, priority: Priority) {
     }
     let _guard = AbortOnPanic;
     while let Some(job) = driver.jobs[priority as usize].take() {
-        match job.run() {
-            Ok(Done::Reply(reply)) => driver.reply(reply),
-            Ok(Done::Finished(finished)) => {
-                driver.push(Event::Finished(Box::new(finished)));
-                // A thread that stands back must not hold the core.
-                if priority == Priority::High { driver.drive() } else { driver.wake_worker() }
-            }
-            Err(error) => driver.fail(&error),
+        if let Some(reply) = run(driver, job) {
+            driver.reply(reply);
         }
+    }
+}
+
+/// Runs a job on this thread, which must not hold the core. Returns its answer to a client, or reports its end to the core.
+pub fn run(driver: &Driver, job: Job) -> Option<Reply> {
+    let priority = job.priority;
+    match job.run() {
+        Ok(Done::Reply(reply)) => Some(reply),
+        Ok(Done::Finished(finished)) => {
+            driver.push(Event::Finished(Box::new(finished)));
+            // A thread that stands back must not hold the core.
+            if priority == Priority::High {
+                driver.drive()
+            } else {
+                driver.wake_worker()
+            }
+            None
+        }
+        Err(error) => driver.fail(&error),
     }
 }

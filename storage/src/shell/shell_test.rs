@@ -24,7 +24,7 @@ use super::{
     clients::NodeHandle,
     counters::Counters,
     dial::Caller,
-    driver::{Driver, Machine},
+    driver::{Driver, Machine, Stepped},
     frame::{self, FRAME_BYTES_MAX, Frame, Hello, Role},
     peers::Peers,
     persist,
@@ -35,6 +35,7 @@ use super::{
 use crate::{
     cluster::Stamp,
     error::Result,
+    job::{Done, Job, Priority},
     log::{Loaded, LogRecord, LogStore},
     message::{ClientId, Effects, Event, Reply, Request, RequestBody, Response, ResponseBody},
     router::{CallError, NodeClient},
@@ -396,6 +397,49 @@ async fn many_calls_share_a_connection() {
     let calls = (0..5000).map(|_| client.call(NodeId(1), RequestBody::LocalRanges, TIMEOUT));
     let answers = join_all(calls).await;
     assert!(answers.iter().all(|answer| matches!(answer, Ok(ResponseBody::Done))));
+}
+
+/// Answers every request by a brief read, which is `Done` if the core is free meanwhile.
+struct BriefReads(Arc<OnceLock<Weak<Driver>>>);
+
+impl Machine for BriefReads {
+    fn step_all(&mut self, events: &mut dyn Iterator<Item = Event>, _: Monotonic, _: u64) -> Effects {
+        let mut effects = Effects::default();
+        for event in events {
+            let Event::Request { client, request: Request { id, body, .. } } = event else { continue };
+            let reply = move |body| Reply { client, response: Response { id, body }, valid_until: None };
+            if body == RequestBody::NodeStatus {
+                effects.replies.push(reply(ResponseBody::Done));
+                continue;
+            }
+            let driver = self.0.get().and_then(Weak::upgrade).expect("a driver");
+            let mut read = Job::new(Priority::High, move || {
+                let probe = Request { id: 0, timeout_ms: 0, body: RequestBody::NodeStatus };
+                Ok(Done::Reply(reply(match driver.step_request(ClientId(0), probe, || ()) {
+                    Stepped::Answered(body) => body,
+                    Stepped::Later(()) | Stepped::Busy(_) => ResponseBody::Refused("the core is taken".into()),
+                })))
+            });
+            read.brief = Some((client, id));
+            effects.jobs.push(read);
+        }
+        effects
+    }
+}
+
+/// The driver has no threads: whoever steps the core must do the read.
+#[test]
+fn a_brief_read_is_done_by_its_caller_when_the_core_is_free_again() {
+    let place = Arc::new(OnceLock::new());
+    let driver = driver(BriefReads(place.clone()), 10);
+    place.set(Arc::downgrade(&driver)).expect("the first");
+    let handle = NodeHandle::new(NodeId(1), &driver);
+    let direct = handle.request(lookup("a"), TIMEOUT);
+    let mut by_mailbox = None;
+    handle.together(&mut || by_mailbox = Some(handle.request(lookup("b"), TIMEOUT)));
+    for answer in [direct, by_mailbox.expect("a call")].map(FutureExt::now_or_never) {
+        assert!(matches!(answer, Some(Ok(ResponseBody::Done))), "{answer:?}");
+    }
 }
 
 /// Sees what peers say.

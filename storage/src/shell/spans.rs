@@ -68,7 +68,7 @@ impl Served {
 
 fn name(body: &RequestBody) -> &'static str {
     match body {
-        RequestBody::Evaluate { .. } => "node.evaluate",
+        RequestBody::Evaluate { .. } | RequestBody::EvaluateNow { .. } => "node.evaluate",
         RequestBody::ReadClosed { .. } => "node.read_closed",
         RequestBody::Stamp { .. } => "node.timestamp",
         RequestBody::Fence { .. } => "node.fence",

@@ -171,6 +171,8 @@ pub struct Faults {
     pub apply_twice: bool,
     /// Followers answer reads above the closed timestamp, from whatever they have applied.
     pub stale_follower: bool,
+    /// A read that gets its timestamp on arrival gets one that is 50 ms old.
+    pub stale_stamped_reads: bool,
     /// Nodes believe that their disks hold all that they ever promised.
     pub trust_own_memory: bool,
     /// A restarted replica keeps its term, and not its vote.

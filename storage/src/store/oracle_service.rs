@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use base::{Monotonic, NodeId, RangeId};
+use base::{Monotonic, NodeId, RangeId, Timestamp};
 
 use crate::{
     cluster::{FenceOp, Stamp},
@@ -81,6 +81,18 @@ impl OracleService {
         self.oracle.pop_waiting();
         host.out.count("stamps");
         Some((waiting.target, stamp))
+    }
+
+    /// Allocates one timestamp, if that needs no waiting.
+    pub(super) fn stamp_at_once(&mut self, replicas: &mut Replicas, host: &mut Host) -> Option<Stamp> {
+        self.leads_until(replicas, host)?;
+        let mut stamp = self.oracle.allocate(replicas.system()?, 1, host.wall_ms)?;
+        self.raise_ceiling(replicas, host);
+        host.out.count("stamped_reads");
+        if host.options.faults.stale_stamped_reads {
+            stamp.timestamp = Timestamp::from_millis(stamp.timestamp.millis().saturating_sub(50));
+        }
+        Some(stamp)
     }
 
     pub(super) fn raise_ceiling(&mut self, replicas: &mut Replicas, host: &mut Host) {

@@ -9,6 +9,7 @@ use base::{Monotonic, NodeId, RangeId, Span};
 use bytes::Bytes;
 
 use crate::{
+    cluster::Stamp,
     engine::{Engine, Reader},
     error::Result,
     evaluate::Work,
@@ -28,6 +29,12 @@ pub enum Target {
         client: ClientId,
         id: u64,
     },
+    /// A client that is told, with the answer, the stamp that its command was given here.
+    Stamped {
+        client: ClientId,
+        id: u64,
+        stamp: Stamp,
+    },
     /// Another node asked the oracle.
     Peer {
         node: NodeId,
@@ -37,6 +44,27 @@ pub enum Target {
     Myself {
         id: u64,
     },
+}
+
+impl Target {
+    /// Returns the client and the id of its request.
+    pub fn request(self) -> Option<(ClientId, u64)> {
+        match self {
+            Target::Client { client, id } | Target::Stamped { client, id, .. } => Some((client, id)),
+            Target::Nobody | Target::Peer { .. } | Target::Myself { .. } => None,
+        }
+    }
+
+    /// Addresses an answer; only clients get one.
+    fn reply(self, body: ResponseBody, valid_until: Option<Monotonic>) -> Option<Reply> {
+        let body = match (self, body) {
+            (Target::Stamped { stamp, .. }, ResponseBody::Evaluated { reply, .. }) => {
+                ResponseBody::EvaluatedAt { stamp, reply }
+            }
+            (_, body) => body,
+        };
+        self.request().map(|(client, id)| Reply { client, response: Response { id, body }, valid_until })
+    }
 }
 
 /// What a replica tells its store.
@@ -113,21 +141,21 @@ pub struct Output {
 
 impl Output {
     pub fn reply(&mut self, target: Target, body: ResponseBody, valid_until: Option<Monotonic>) {
-        if let Target::Client { client, id } = target {
-            self.replies.push(Reply { client, response: Response { id, body }, valid_until });
-        }
+        self.replies.extend(target.reply(body, valid_until));
     }
 
     /// Leaves a read to a job, which answers it.
-    pub fn read(&mut self, target: Target, reader: Box<dyn Reader>, work: Work<Bytes>) {
-        let Target::Client { client, id } = target else { return };
-        self.jobs.push(Job::new(Priority::Low, move || {
+    pub fn read(&mut self, target: Target, reader: Box<dyn Reader>, work: Work<Bytes>, is_brief: bool) {
+        let Some(request) = target.request() else { return };
+        let mut job = Job::new(if is_brief { Priority::High } else { Priority::Low }, move || {
             let body = match panics::refusing(|| work(&*reader)) {
                 Ok(reply) => ResponseBody::Evaluated { reply, replicated: false },
                 Err(error) => refusal(error)?,
             };
-            Ok(Done::Reply(Reply { client, response: Response { id, body }, valid_until: None }))
-        }));
+            Ok(Done::Reply(target.reply(body, None).expect("the target is a client")))
+        });
+        job.brief = is_brief.then_some(request);
+        self.jobs.push(job);
     }
 
     /// Starts a job that reports to the core.
@@ -137,7 +165,7 @@ impl Output {
     }
 
     pub fn range_changed(&mut self, target: Target, span: Span) {
-        if let Target::Client { client, id } = target {
+        if let Some((client, id)) = target.request() {
             self.range_changed.push((client, id, span));
         }
     }

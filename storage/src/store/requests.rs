@@ -33,6 +33,11 @@ impl Store {
                     })?;
                 }
             }
+            RequestBody::EvaluateNow { range, epoch, command } => {
+                if self.has_replica(range, target, &command) {
+                    self.evaluate_now((client, request.id), deadline, (range, epoch), &command)?;
+                }
+            }
             RequestBody::ReadClosed { range, epoch, command } => {
                 if self.has_replica(range, target, &command) {
                     self.replicas.with(range, &mut self.host, |replica, cx| {
@@ -83,6 +88,28 @@ impl Store {
             }
         }
         Ok(())
+    }
+
+    /// Evaluates a read at a timestamp of this step. The request has arrived before the clock was read, and the oracle's lease holds by
+    /// that clock: so the timestamp is above all that were handed out before the request was sent, however late the answer leaves.
+    fn evaluate_now(
+        &mut self,
+        (client, id): (ClientId, u64),
+        deadline: Monotonic,
+        (range, epoch): (RangeId, u64),
+        command: &Bytes,
+    ) -> Result<()> {
+        let Some(stamp) = self.oracle.stamp_at_once(&mut self.replicas, &mut self.host) else {
+            self.host.out.reply(Target::Client { client, id }, ResponseBody::NoStamp, None);
+            return Ok(());
+        };
+        self.demand.count(SYSTEM_RANGE, client, 1);
+        self.demand.count(range, client, 1);
+        let target = Target::Stamped { client, id, stamp };
+        self.replicas.with(range, &mut self.host, |replica, cx| match replica.read_at(command, stamp.timestamp) {
+            Ok(command) => replica.evaluate(target, deadline, epoch, command, cx),
+            Err(error) => propose::refuse(target, error, cx),
+        })
     }
 
     fn transfer_leader(&mut self, target: Target, range: RangeId, to: NodeId) {
@@ -156,7 +183,7 @@ impl Store {
                 self.host.out.messages.push((node, PeerMessage::Answer { id, body: Answer::Stamp(stamp) }));
             }
             Target::Myself { id } => self.asks_answered_here(id, Answer::Stamp(stamp)),
-            Target::Nobody => {}
+            Target::Stamped { .. } | Target::Nobody => {}
         }
     }
 
@@ -169,7 +196,7 @@ impl Store {
             Target::Myself { id } => {
                 self.asks.answered(id, Answer::RangeId(range_id), &mut self.replicas, &mut self.host)
             }
-            Target::Client { .. } | Target::Nobody => Ok(()),
+            Target::Client { .. } | Target::Stamped { .. } | Target::Nobody => Ok(()),
         }
     }
 

@@ -16,7 +16,7 @@ use bytes::Bytes;
 use super::{
     manifest::{self, Extent, Manifest},
     replay::{RangeLog, into_states, replay},
-    segment::{self, HEADER_BYTES, ReadError, Segment, SegmentContent},
+    segment::{self, Blank, HEADER_BYTES, ReadError, Segment, SegmentContent},
 };
 use crate::{
     error::{Error, Result},
@@ -54,6 +54,8 @@ pub struct FileLog {
     /// `None` before [`LogStore::load`].
     manifest: Option<Manifest>,
     spares: Vec<PathBuf>,
+    /// Made while the log grows and there is no spare.
+    blank: Option<Blank>,
     ranges: BTreeMap<RangeId, RangePlaces>,
     /// Frames for `current` that were not written yet.
     buffer: Vec<u8>,
@@ -107,6 +109,7 @@ impl FileLog {
             current: None,
             manifest: None,
             spares: Vec::new(),
+            blank: None,
             ranges: BTreeMap::new(),
             buffer: Vec::new(),
             failed: false,
@@ -127,6 +130,7 @@ impl FileLog {
     fn list(&mut self) -> Result<Vec<u64>> {
         let mut numbers = Vec::new();
         self.spares.clear();
+        self.blank = None;
         for entry in fs::read_dir(&self.dir).map_err(failed)? {
             let path = entry.map_err(failed)?.path();
             let Some(name) = path.file_name().and_then(|name| name.to_str()) else { continue };
@@ -291,7 +295,7 @@ impl FileLog {
     fn roll(&mut self, frame_bytes: u64) -> Result<()> {
         self.sync_all()?;
         let capacity = self.options.segment_bytes.max(HEADER_BYTES + frame_bytes);
-        let spare = if capacity == self.options.segment_bytes { self.spares.pop() } else { None };
+        let spare = if capacity == self.options.segment_bytes { self.take_spare() } else { None };
         let (number, size, end) = {
             let current = self.current()?;
             (current.number, current.capacity_bytes, current.end)
@@ -300,6 +304,18 @@ impl FileLog {
         self.sealed.insert(number, size);
         self.current = Some(next);
         Ok(())
+    }
+
+    /// Sees to it that there will be a file for the next segment, once half of the current one is used.
+    fn prepare_spare(&mut self) {
+        let is_due = self.current.as_ref().is_some_and(|current| current.end > current.capacity_bytes / 2);
+        if is_due && self.spares.is_empty() && self.blank.is_none() {
+            self.blank = Some(Blank::begin(&self.dir, self.options.segment_bytes));
+        }
+    }
+
+    fn take_spare(&mut self) -> Option<PathBuf> {
+        self.blank.take().and_then(|mut blank| blank.finish()).or_else(|| self.spares.pop())
     }
 
     fn sync_all(&mut self) -> Result<()> {
@@ -414,7 +430,11 @@ impl LogStore for FileLog {
                 log.append_record(record)?;
             }
             log.write_buffer()?;
-            if log.current()?.number != before { log.reclaim() } else { Ok(()) }
+            if log.current()?.number != before {
+                log.reclaim()?;
+            }
+            log.prepare_spare();
+            Ok(())
         })
     }
 

@@ -368,3 +368,20 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn the_next_segment_is_made_ahead_and_a_start_removes_what_was_left_of_that() {
+    let dir = TempDir::new().expect("a directory");
+    let blank = dir.path().join("0000000000000000.tmp");
+    let entry = "e".repeat(SEGMENT_BYTES as usize * 2 / 3);
+    let records = [append(1, 1, &[&entry]), append(1, 2, &[&entry]), append(1, 3, &[&entry])];
+    let (mut log, _) = reopen(dir.path());
+    for record in &records {
+        log.append(std::slice::from_ref(record)).expect("append");
+    }
+    log.sync().expect("sync");
+    drop(log);
+    assert_eq!(fs::read(&blank).expect("a blank"), [0; SEGMENT_BYTES as usize]);
+    assert_eq!(reopen(dir.path()).1, model(&records));
+    assert!(!blank.exists());
+}

@@ -15,6 +15,7 @@ use std::{
     io::{self, Read},
     os::unix::fs::FileExt,
     path::{Path, PathBuf},
+    thread::{self, JoinHandle},
 };
 
 use serde::Serialize;
@@ -47,10 +48,8 @@ impl Segment {
         let (file, unfinished) = match spare {
             Some(spare) => (File::options().read(true).write(true).open(&spare)?, spare),
             None => {
-                let unfinished = dir.join(format!("{number:016x}.tmp"));
-                let file = File::options().read(true).write(true).create(true).truncate(true).open(&unfinished)?;
-                fill(&file, 0, capacity_bytes)?;
-                (file, unfinished)
+                let unfinished = unfinished_path(dir, number);
+                (create_zeroed(&unfinished, capacity_bytes)?, unfinished)
             }
         };
         file.write_all_at(&header(number, previous_end), 0)?;
@@ -88,6 +87,47 @@ impl Segment {
         }
         Ok(())
     }
+}
+
+/// A file for the next segment, which another thread fills with zeros: commits would wait for that. It has the name of an unfinished
+/// segment, so the next start removes it.
+pub struct Blank(Option<JoinHandle<Option<PathBuf>>>);
+
+impl Blank {
+    /// Begins the work. The directory must have no other blank.
+    pub fn begin(dir: &Path, capacity_bytes: u64) -> Blank {
+        // No segment has this number.
+        let path = unfinished_path(dir, 0);
+        let work = move || match create_zeroed(&path, capacity_bytes).and_then(|file| file.sync_all()) {
+            Ok(()) => Some(path),
+            Err(_) => {
+                let _ = fs::remove_file(&path);
+                None
+            }
+        };
+        Blank(thread::Builder::new().name("locus-blank".into()).spawn(work).ok())
+    }
+
+    /// Waits for the file. `None`: it could not be made; [`Segment::create`] will try itself, and tell why.
+    pub fn finish(&mut self) -> Option<PathBuf> {
+        self.0.take()?.join().ok()?
+    }
+}
+
+impl Drop for Blank {
+    fn drop(&mut self) {
+        self.finish();
+    }
+}
+
+fn unfinished_path(dir: &Path, number: u64) -> PathBuf {
+    dir.join(format!("{number:016x}.tmp"))
+}
+
+fn create_zeroed(path: &Path, capacity_bytes: u64) -> io::Result<File> {
+    let file = File::options().read(true).write(true).create(true).truncate(true).open(path)?;
+    fill(&file, 0, capacity_bytes)?;
+    Ok(file)
 }
 
 pub fn path(dir: &Path, number: u64) -> PathBuf {

@@ -29,14 +29,27 @@ pub enum Glance {
 }
 
 impl PointReader {
-    /// Fetches its timestamp.
-    pub async fn begin(client: &TxnClient) -> Result<PointReader> {
-        let deadline = client.deadline();
+    /// Fetches its timestamp and reads the first key: in one request, where one node leads that key and the oracle.
+    pub async fn begin(client: &TxnClient, key: &Key) -> Result<(PointReader, Glance)> {
+        let (txn, deadline) = (TxnId(client.runtime.random_u128()), client.deadline());
+        let is_stale = client.options.faults.stale_point_reads;
+        let route = client.cluster.locate(key, deadline).await?;
+        let stamped = match is_stale {
+            true => Ok(None),
+            false => client.send_now(&route, &read(txn, Timestamp::ZERO, key), deadline).await,
+        };
+        match stamped {
+            Ok(Some((stamp, reply))) => return Ok((PointReader { txn, stamp, deadline }, Glance::of(reply))),
+            Ok(None) | Err(storage::Error::RangeChanged(_)) => {}
+            Err(error) => return Err(error.into()),
+        }
         let mut stamp = client.fresh_stamp(deadline).await?;
-        if client.options.faults.stale_point_reads {
+        if is_stale {
             stamp.timestamp = Timestamp::from_millis(stamp.timestamp.millis().saturating_sub(50));
         }
-        Ok(PointReader { txn: TxnId(client.runtime.random_u128()), stamp, deadline })
+        let reader = PointReader { txn, stamp, deadline };
+        let first = reader.get(client, key).await?;
+        Ok((reader, first))
     }
 
     /// See [`Txn::stamp`](super::Txn::stamp).
@@ -44,17 +57,29 @@ impl PointReader {
         self.stamp
     }
 
-    /// Reads a key through the `client` that began this reader.
+    /// Reads another key through the `client` that began this reader.
     pub async fn get(&self, client: &TxnClient, key: &Key) -> Result<Glance> {
         let route = client.cluster.locate(key, self.deadline).await?;
-        let (txn, read_ts, body) = (self.txn, self.stamp.timestamp, ReadBody::Get { keys: vec![key.clone()] });
-        let read = Command::Read(Read { txn, read_ts, protect: true, anywhere: false, known: Vec::new(), body });
-        Ok(match client.send(&route, &read, self.deadline).await {
-            Ok((ReadReply::Values(mut values), _)) if values.len() == 1 => {
+        match client.send(&route, &read(self.txn, self.stamp.timestamp, key), self.deadline).await {
+            Ok((reply, _)) => Ok(Glance::of(reply)),
+            Err(storage::Error::RangeChanged(_)) => Ok(Glance::Unclear),
+            Err(error) => Err(error.into()),
+        }
+    }
+}
+
+impl Glance {
+    fn of(reply: ReadReply) -> Glance {
+        match reply {
+            ReadReply::Values(mut values) if values.len() == 1 => {
                 values.pop().flatten().map_or(Glance::Absent, Glance::Value)
             }
-            Ok(_) | Err(storage::Error::RangeChanged(_)) => Glance::Unclear,
-            Err(error) => return Err(error.into()),
-        })
+            _ => Glance::Unclear,
+        }
     }
+}
+
+fn read(txn: TxnId, read_ts: Timestamp, key: &Key) -> Command {
+    let body = ReadBody::Get { keys: vec![key.clone()] };
+    Command::Read(Read { txn, read_ts, protect: true, anywhere: false, known: Vec::new(), body })
 }

@@ -7,12 +7,13 @@ use base::{
     Monotonic, Span, Timestamp,
     trace::{self, OpenSpan, SpanKind},
 };
+use bytes::Bytes;
 use futures::{FutureExt, future::join_all};
 use storage::{Route, Stamp};
 
 use crate::{
     client::{RangeWork, TxnClient, TxnStats},
-    command::{self, Command, Key, Reply},
+    command::{self, Command, Key, ReadReply, Reply},
     error::{Error, Result},
 };
 
@@ -35,9 +36,12 @@ impl TxnClient {
     }
 
     pub(super) async fn fresh_stamp(&self, deadline: Monotonic) -> Result<Stamp> {
-        let stamp = self.cluster.stamp(deadline).await?;
+        Ok(self.noted(self.cluster.stamp(deadline).await?))
+    }
+
+    fn noted(&self, stamp: Stamp) -> Stamp {
         self.shared.newest.fetch_max(stamp.timestamp.0, Ordering::Relaxed);
-        Ok(stamp)
+        stamp
     }
 
     /// A timestamp that has been handed out.
@@ -119,14 +123,30 @@ impl TxnClient {
             false => self.cluster.evaluate(route, command.encode(), deadline),
         };
         let evaluated = trace::within(span.as_ref().map(OpenSpan::as_parent), pin!(evaluation)).await?;
-        let reply: R = command::decode(&evaluated.reply)
-            .map_err(|error| storage::Error::Corrupt(format!("a reply that cannot be decoded: {error}")))?;
+        let reply: R = decode(&evaluated.reply)?;
         if let (Some(trace), Some(begun)) = (&self.trace, begun) {
             let (scanned, rows) = reply.rows();
             let time = self.runtime.now().since(begun);
             trace.note(route.descriptor.id, RangeWork { requests: 1, scanned, rows, time });
         }
+        // A node of this process answers without a wait. Who asks it page after page must still notice a timeout, and let others run.
+        if reply.is_partial() {
+            self.runtime.yield_now().await;
+        }
         Ok((reply, evaluated.replicated))
+    }
+
+    /// Sends a read that gets its timestamp on arrival; see [`Cluster::evaluate_now`](storage::Cluster::evaluate_now).
+    pub(super) async fn send_now(
+        &self,
+        route: &Route,
+        read: &Command,
+        deadline: Monotonic,
+    ) -> storage::Result<Option<(Stamp, ReadReply)>> {
+        let Some((stamp, reply)) = self.cluster.evaluate_now(route, read.encode(), deadline).await? else {
+            return Ok(None);
+        };
+        Ok(Some((self.noted(stamp), decode(&reply)?)))
     }
 
     /// Sends every group its command, all at once; one round trip for the client.
@@ -275,4 +295,8 @@ impl Pace {
         self.attempts += 1;
         (attempt > 0).then(|| std::time::Duration::from_millis(1 << (attempt - 1).min(6)))
     }
+}
+
+fn decode<R: Reply>(reply: &Bytes) -> storage::Result<R> {
+    command::decode(reply).map_err(|error| storage::Error::Corrupt(format!("a reply that cannot be decoded: {error}")))
 }

@@ -23,6 +23,9 @@ use crate::{
     },
 };
 
+/// The newest versions are remembered for a lock of at most so many keys.
+const HEADS_PER_LOCK_MAX: usize = 256;
+
 impl Evaluator {
     pub(super) fn lock(&mut self, token: Token, lock: &Lock, reader: &dyn Reader) -> Result<Outcome> {
         self.locks.hear(lock.txn, self.now);
@@ -193,7 +196,10 @@ impl Evaluator {
         let mut found = Vec::with_capacity(keys.len());
         for key in keys {
             let newest = versions.seek(key, Timestamp::MAX)?;
-            self.remembered.learn_head(key, newest);
+            // A large statement would push out all that small ones have brought, and its own keys.
+            if keys.len() <= HEADS_PER_LOCK_MAX {
+                self.remembered.learn_head(key, newest);
+            }
             let mut locked = match newest {
                 Some(Found { ts, writer, .. }) => {
                     Locked { value: versions.value()?, version_ts: ts, writer: Some(writer), ..Locked::default() }

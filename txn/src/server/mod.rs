@@ -53,7 +53,7 @@ use self::{
     record::Liveness, remembered::Remembered, runs::Prefetched, span_lock::SpanLocks, wait::Waits, written::Written,
 };
 use crate::{
-    command::{self, Command, Key, Pushdown},
+    command::{self, Command, Key, Pushdown, Read},
     mvcc::{self, column_cache::ColumnCache, gc, meter::Limits, read::View},
 };
 
@@ -322,6 +322,13 @@ impl Evaluate for Evaluator {
         let accesses = access::of(&decoded);
         self.decoded.set((command.len() <= KEPT_COMMAND_BYTES_MAX).then(|| (command.clone(), decoded)));
         Ok(accesses)
+    }
+
+    fn read_at(&self, command: &Bytes, timestamp: Timestamp) -> Result<Bytes> {
+        match decode(command)? {
+            Command::Read(read) => Ok(Command::Read(Read { read_ts: timestamp, ..read }).encode()),
+            _ => Err(Error::Refused("only a read gets its timestamp on arrival".into())),
+        }
     }
 
     fn evaluate(

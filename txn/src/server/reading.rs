@@ -18,6 +18,9 @@ use crate::{
 /// Intents waited for, or named, at once.
 const BLOCKERS_MAX: usize = 16;
 
+/// The versions of so many keys are looked up outside the core. More would hold up the thread that has brought the request.
+const BRIEF_KEYS_MAX: usize = 4;
+
 impl Evaluator {
     pub(super) fn read(&mut self, token: Token, read: &Read, reader: &dyn Reader) -> Result<Outcome> {
         self.locks.hear(read.txn, self.now);
@@ -51,8 +54,8 @@ impl Evaluator {
     }
 
     fn get(&mut self, token: Token, read: &Read, keys: &[Key], reader: &dyn Reader) -> Result<Outcome> {
-        let values = match values_of(read, keys, reader)? {
-            Ok(values) => values,
+        let shown = match intents_of(read, keys, reader)? {
+            Ok(shown) => shown,
             Err(blockers) => return Ok(self.read_blocked(token, read.txn, blockers)),
         };
         if read.protect {
@@ -60,17 +63,21 @@ impl Evaluator {
                 self.cache.record_key(key, read.read_ts, read.txn);
             }
         }
-        Ok(answer(&ReadReply::Values(values)))
+        if keys.len() > BRIEF_KEYS_MAX {
+            return values_of(keys, read.read_ts, shown, reader).map(Outcome::Reply);
+        }
+        let (keys, read_ts) = (keys.to_vec(), read.read_ts);
+        Ok(Outcome::BriefRead(Box::new(move |reader| values_of(&keys, read_ts, shown, reader))))
     }
 
     /// A read at or below a closed timestamp by a follower: there is nothing to record, as nothing is written there any more. An
     /// intent may still become a version, so it is the leader's business.
     pub(super) fn read_as_follower(&self, read: &Read, reader: &dyn Reader) -> Result<Option<Bytes>> {
         match &read.body {
-            ReadBody::Get { keys } => {
-                let values = values_of(read, keys, reader)?.ok();
-                Ok(values.map(|values| command::encode(&ReadReply::Values(values))))
-            }
+            ReadBody::Get { keys } => intents_of(read, keys, reader)?
+                .ok()
+                .map(|shown| values_of(keys, read.read_ts, shown, reader))
+                .transpose(),
             ReadBody::Scan(scan) => {
                 let scanned = self.scanner().run(read, scan, Place::Core, reader)?;
                 Ok(scanned.covered.map(|_| command::encode(&ReadReply::Rows(scanned.page))))
@@ -204,12 +211,11 @@ enum Compared {
     Unclear(Vec<Blocker>),
 }
 
-/// The values of keys, or the foreign intents that are in the way.
-fn values_of(
-    read: &Read,
-    keys: &[Key],
-    reader: &dyn Reader,
-) -> Result<std::result::Result<Vec<Option<Bytes>>, Vec<Blocker>>> {
+/// The values of the intents that a read sees, each with the position of its key.
+type Shown = Vec<(usize, Option<Bytes>)>;
+
+/// The intents on keys that the read sees, or the foreign ones that are in the way.
+fn intents_of(read: &Read, keys: &[Key], reader: &dyn Reader) -> Result<std::result::Result<Shown, Vec<Blocker>>> {
     let view = View { txn: read.txn, ts: read.read_ts, known: &read.known };
     let (mut blockers, mut shown) = (Vec::new(), Vec::new());
     for (position, key) in keys.iter().enumerate() {
@@ -220,16 +226,18 @@ fn values_of(
             Sight::Unclear => blockers.push(intent.blocker(key)),
         }
     }
-    if !blockers.is_empty() {
-        return Ok(Err(blockers));
-    }
+    Ok(if blockers.is_empty() { Ok(shown) } else { Err(blockers) })
+}
+
+/// The encoded answer to a read of keys on which nobody is in the way.
+fn values_of(keys: &[Key], read_ts: Timestamp, shown: Shown, reader: &dyn Reader) -> Result<Bytes> {
     let mut versions = Versions::over(reader, keys.iter())?;
     let mut values = Vec::with_capacity(keys.len());
     for key in keys {
-        values.push(versions.read(key, read.read_ts)?.0);
+        values.push(versions.read(key, read_ts)?.0);
     }
     for (position, value) in shown {
         values[position] = value;
     }
-    Ok(Ok(values))
+    Ok(command::encode(&ReadReply::Values(values)))
 }

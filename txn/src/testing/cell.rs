@@ -365,7 +365,7 @@ impl State {
         let Some(range) = self.ranges.get_mut(start) else { return };
         let answer = match Self::outcome(range, &self.engine, token, &parked.command, now) {
             Ok(Outcome::Reply(reply)) => Ok(Evaluated { reply, replicated: false }),
-            Ok(Outcome::Read(_) | Outcome::Compute(_)) => unreachable!("jobs have run"),
+            Ok(Outcome::Read(_) | Outcome::BriefRead(_) | Outcome::Compute(_)) => unreachable!("jobs have run"),
             Ok(Outcome::Propose { batch, reply }) => {
                 self.engine.write(&batch).expect("memory does not fail");
                 self.proposals += 1;

@@ -97,7 +97,7 @@ impl Pushdown for NoPushdown {
     }
 }
 
-/// Evaluates a command and runs its job, if it has one, at once: the outcome is neither `Read` nor `Compute`.
+/// Evaluates a command and runs its job, if it has one, at once: the outcome is a reply, a proposal or `Blocked`.
 pub fn evaluate_now(
     evaluator: &mut dyn Evaluate,
     token: Token,
@@ -106,7 +106,7 @@ pub fn evaluate_now(
     engine: &dyn Engine,
 ) -> storage::Result<Outcome> {
     match evaluator.evaluate(token, command, context, engine)? {
-        Outcome::Read(work) => work(&*engine.snapshot()).map(Outcome::Reply),
+        Outcome::Read(work) | Outcome::BriefRead(work) => work(&*engine.snapshot()).map(Outcome::Reply),
         Outcome::Compute(work) => evaluator.computed(token, work(engine)?),
         outcome => Ok(outcome),
     }

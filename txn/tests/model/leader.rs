@@ -181,7 +181,7 @@ fn answer(
             Ok(Outcome::Reply(reply)) => return (Answer::Reply(reply), None),
             Ok(Outcome::Propose { batch, reply }) => return (Answer::Reply(reply), Some(batch)),
             Ok(Outcome::Blocked) => evaluator.tick(NOW),
-            Ok(Outcome::Read(_) | Outcome::Compute(_)) => unreachable!("jobs have run"),
+            Ok(Outcome::Read(_) | Outcome::BriefRead(_) | Outcome::Compute(_)) => unreachable!("jobs have run"),
             Err(error) => return (Answer::Refused(error.to_string()), None),
         }
     }

@@ -69,7 +69,7 @@ impl Ranges {
         let context = EvaluateContext { now: self.now, descriptor: &descriptor };
         match txn::testing::evaluate_now(&mut *range.evaluator, token, &command, context, &self.engine)? {
             Outcome::Reply(reply) => Ok(Answer::Reply { reply, replicated: false }),
-            Outcome::Read(_) | Outcome::Compute(_) => unreachable!("jobs have run"),
+            Outcome::Read(_) | Outcome::BriefRead(_) | Outcome::Compute(_) => unreachable!("jobs have run"),
             Outcome::Propose { batch, reply } => {
                 self.engine.write(&batch)?;
                 range.evaluator.finished(token, true);
