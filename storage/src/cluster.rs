@@ -205,11 +205,6 @@ pub trait Cluster: Send + Sync + 'static {
         Box::pin(std::future::ready(Ok(None)))
     }
 
-    /// Runs `calls`, which polls several evaluations. Those that it begins share one message to each node, and there one fsync.
-    fn together(&self, calls: &mut dyn FnMut()) {
-        calls();
-    }
-
     /// As [`Cluster::evaluate`], of a command that reads the past: any replica that has closed its timestamp may answer, the
     /// nearest is asked first, and the leader when that one cannot tell.
     fn evaluate_past(&self, route: &Route, command: Bytes, deadline: Monotonic) -> BoxFuture<'_, Result<Evaluated>> {

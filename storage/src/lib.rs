@@ -20,6 +20,7 @@ pub mod cluster;
 pub mod engine;
 pub mod error;
 pub mod evaluate;
+mod gather;
 mod incarnation;
 pub mod job;
 mod keys;
@@ -52,6 +53,7 @@ pub use engine::{
 };
 pub use error::{Error, Result};
 pub use evaluate::{Access, Computed, Evaluate, EvaluateContext, EvaluateFactory, Outcome, Token, Work};
+pub use gather::together;
 pub use locality::Locality;
 pub use members::{Member, MemberChange, MemberState, Members};
 pub use policy::{Fulfilment, Policies, Policy};

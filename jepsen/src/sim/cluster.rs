@@ -39,6 +39,9 @@ const RUN_BYTES: usize = 200;
 /// How often each gateway collects garbage, where that is wanted.
 const GARBAGE_INTERVAL: Duration = Duration::from_millis(300);
 
+/// How often each gateway looks for tables to analyse, in a quarter of the runs. There plans change under the clients.
+const ANALYZE_INTERVAL: Duration = Duration::from_millis(700);
+
 /// Rows that get their entries in a new index at a time: few, so that much happens in between.
 const INDEX_PAGE_ROWS: u64 = 20;
 
@@ -60,6 +63,7 @@ pub struct Cluster {
     retention: Option<Duration>,
     close_after: Duration,
     early_write_bytes: usize,
+    analyze_interval: Option<Duration>,
     rng: Rng,
     /// Every life of a gateway has its own owner.
     next_owner: u64,
@@ -75,6 +79,7 @@ impl Cluster {
         let ids: Vec<NodeId> = (1..=NODES).map(NodeId).collect();
         let close_after = CLOSE_AFTER[rng.below(2) as usize];
         let early_write_bytes = EARLY_WRITE_BYTES[rng.clone().below(3) as usize];
+        let analyze_interval = (rng.clone().split().split().below(4) == 0).then_some(ANALYZE_INTERVAL);
         let versions = audit::RELEASES[rng.clone().split().below(audit::RELEASES.len() as u64) as usize];
         let node = |id: &NodeId| node(founder(*id, &ids, versions), options.planted, close_after, rng);
         let nodes = ids.iter().map(node).collect();
@@ -96,6 +101,7 @@ impl Cluster {
             retention: options.retention,
             close_after,
             early_write_bytes,
+            analyze_interval,
             rng: rng.split(),
             next_owner: 1,
             owners: vec![WORLD; GATEWAYS as usize],
@@ -147,6 +153,7 @@ impl Cluster {
         let faults = Planted::in_sessions(self.planted);
         let mut options = sql::session::Options {
             garbage_interval: None,
+            analyze_interval: self.analyze_interval,
             // Every index on a table with rows is built beside its writers.
             index_rows_at_once: 0,
             index_page_rows: INDEX_PAGE_ROWS,

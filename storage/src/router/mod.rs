@@ -52,11 +52,6 @@ pub trait NodeClient: Send + Sync + 'static {
         timeout: Duration,
     ) -> BoxFuture<'_, std::result::Result<ResponseBody, CallError>>;
 
-    /// Runs `calls`, which must not block. The requests that it makes may wait until it returns, and then reach each node at once.
-    fn together(&self, calls: &mut dyn FnMut()) {
-        calls();
-    }
-
     /// The members with their addresses, once a node has told them; until then [`RouterOptions::nodes`] count.
     fn nodes(&self) -> Option<Arc<BTreeMap<NodeId, String>>> {
         None
@@ -428,10 +423,6 @@ impl Cluster for Router {
     ) -> BoxFuture<'_, Result<Option<(Stamp, Bytes)>>> {
         let descriptor = route.descriptor.clone();
         Box::pin(async move { self.inner.evaluate_now(&descriptor, command, deadline).await })
-    }
-
-    fn together(&self, calls: &mut dyn FnMut()) {
-        self.inner.client.together(calls);
     }
 
     fn evaluate_past(&self, route: &Route, command: Bytes, deadline: Monotonic) -> BoxFuture<'_, Result<Evaluated>> {

@@ -18,12 +18,12 @@ use super::{
     clients::{NotBegun, Pending, timeout_ms},
     dial::{self, Caller, Session, Sessions},
     frame::{self, Frame, Role},
-    gather,
     link::{Link, PushError},
     spans,
     stream::Transport,
 };
 use crate::{
+    gather,
     locality::Locality,
     members::Members,
     message::{Request, RequestBody, ResponseBody},
@@ -274,10 +274,6 @@ impl NodeClient for TcpClient {
         timeout: Duration,
     ) -> BoxFuture<'_, Result<ResponseBody, CallError>> {
         spans::call(node, SpanKind::Client, body, |body, caller| self.send(node, body, timeout, caller))
-    }
-
-    fn together(&self, calls: &mut dyn FnMut()) {
-        gather::together(calls);
     }
 
     fn nodes(&self) -> Option<Arc<BTreeMap<NodeId, String>>> {

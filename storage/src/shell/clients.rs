@@ -15,11 +15,12 @@ use parking_lot::Mutex;
 
 use super::{
     driver::{Driver, Stepped},
-    frame, gather,
+    frame,
     link::{Link, PushError},
     spans::{self, Served},
 };
 use crate::{
+    gather,
     message::{ClientId, Event, Request, RequestBody, Response, ResponseBody},
     router::{CallError, NodeClient},
 };
@@ -248,10 +249,6 @@ impl NodeClient for NodeHandle {
             return Box::pin(std::future::ready(Err(CallError::Unsent(format!("{node} is not in this process")))));
         }
         spans::call(node, SpanKind::Internal, body, |body, _| self.request(body, timeout))
-    }
-
-    fn together(&self, calls: &mut dyn FnMut()) {
-        gather::together(calls);
     }
 
     fn version(&self) -> crate::Version {

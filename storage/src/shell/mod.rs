@@ -33,7 +33,6 @@ mod dial;
 mod driver;
 mod founding;
 mod frame;
-mod gather;
 mod gauges;
 mod identity;
 mod jobs;

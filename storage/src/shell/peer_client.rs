@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use base::{BoxFuture, NodeId};
 use tokio::runtime::Handle;
 
-use super::{Node, NodeHandle, NodeOptions, TcpClient, Transport, dial::Caller, frame::Role, gather};
+use super::{Node, NodeHandle, NodeOptions, TcpClient, Transport, dial::Caller, frame::Role};
 use crate::{
     locality::Locality,
     message::{RequestBody, ResponseBody},
@@ -40,10 +40,6 @@ impl NodeClient for PeerClient {
         timeout: Duration,
     ) -> BoxFuture<'_, Result<ResponseBody, CallError>> {
         if node == self.own.node() { self.own.call(node, body, timeout) } else { self.others.call(node, body, timeout) }
-    }
-
-    fn together(&self, calls: &mut dyn FnMut()) {
-        gather::together(calls);
     }
 
     fn nodes(&self) -> Option<Arc<BTreeMap<NodeId, String>>> {

@@ -168,7 +168,7 @@ fn writes_share_an_fsync_and_reads_do_not_wait_for_it() {
 fn requests_that_are_made_together_share_a_step() {
     let driver = driver(Core::default(), 1000);
     let (handle, mut calls) = (NodeHandle::new(NodeId(1), &driver), Vec::new());
-    handle.together(&mut || calls.extend((0..10).map(|_| handle.request(RequestBody::LocalRanges, TIMEOUT))));
+    crate::together(|| calls.extend((0..10).map(|_| handle.request(RequestBody::LocalRanges, TIMEOUT))));
     assert_eq!(driver.counters.rounds.get(), 1);
     assert!(calls.into_iter().all(|call| matches!(call.now_or_never(), Some(Ok(ResponseBody::Done)))));
 }
@@ -436,7 +436,7 @@ fn a_brief_read_is_done_by_its_caller_when_the_core_is_free_again() {
     let handle = NodeHandle::new(NodeId(1), &driver);
     let direct = handle.request(lookup("a"), TIMEOUT);
     let mut by_mailbox = None;
-    handle.together(&mut || by_mailbox = Some(handle.request(lookup("b"), TIMEOUT)));
+    crate::together(|| by_mailbox = Some(handle.request(lookup("b"), TIMEOUT)));
     for answer in [direct, by_mailbox.expect("a call")].map(FutureExt::now_or_never) {
         assert!(matches!(answer, Some(Ok(ResponseBody::Done))), "{answer:?}");
     }

@@ -125,7 +125,7 @@ impl Batch {
         writes: Vec<(Key, Option<bytes::Bytes>, Seen)>,
         checks: Vec<Check>,
     ) -> Batch {
-        // The primary is resolved last, and whoever wants it waits longest: a fresh row that nobody else knows of is best.
+        // Whoever asks for the transaction's fate searches the primary's versions: a fresh row has the fewest.
         let primary = writes.iter().rposition(|(_, _, seen)| *seen == Seen::Blind).unwrap_or(0);
         Batch { txn: open.id, begin_ts, writes, checks, primary, keeps_locks: false }
     }

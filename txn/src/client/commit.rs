@@ -236,13 +236,13 @@ impl Txn {
 
     fn resolve_in_background(&self, batch: &Batch, commit_ts: Option<Timestamp>) {
         let client = self.client.clone();
-        let (txn, primary) = (self.open.id, batch.primary().clone());
-        let keys = batch.written_keys().cloned().collect();
+        let txn = self.open.id;
+        let keys: Vec<_> = batch.written_keys().cloned().collect();
         self.client.background(Box::pin(async move {
             let deadline = client.deadline();
             let mut stats = crate::client::TxnStats::default();
             // Whoever meets what is left over resolves it.
-            if let Err(error) = recovery::resolve(&client, txn, &primary, keys, commit_ts, deadline, &mut stats).await {
+            if let Err(error) = recovery::resolve(&client, txn, &keys, commit_ts, deadline, &mut stats).await {
                 tracing::debug!(%txn, %error, "intents are left to whoever meets them");
             }
         }));

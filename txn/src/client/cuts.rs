@@ -4,11 +4,11 @@
 
 use std::collections::VecDeque;
 
-use base::{BoxFuture, Monotonic, Span};
-use storage::{Route, Version};
+use base::{Monotonic, Span};
+use storage::Route;
 
 use crate::{
-    client::{ScanPage, ScanRequest, Txn, read::Reach, times::At},
+    client::{TxnClient, TxnStats},
     command::{Command, Cuts, Key},
     error::Result,
 };
@@ -17,37 +17,33 @@ use crate::{
 #[derive(Default)]
 pub(super) struct Pieces(VecDeque<Span>);
 
-impl Txn {
-    /// As [`Txn::scan`], for who will go on to the end of the span and is worth several threads of a leader. Only a scan that goes
-    /// forward and has no limit is divided, and only once it has turned out to be long.
-    pub fn scan_divided<'a>(&'a mut self, request: &'a ScanRequest) -> BoxFuture<'a, Result<ScanPage>> {
-        let can_divide =
-            !request.reverse && request.limit_rows == 0 && self.client.cluster.version() >= Version::DIVIDED_SCANS;
-        Box::pin(self.read_page(request, At::Snapshot, if can_divide { Reach::End } else { Reach::Unknown }))
-    }
-
+impl Pieces {
     /// Returns the first `count` pieces of spans that follow each other, each of which lies in the range of its route.
-    pub(super) async fn nearest_pieces(
+    pub(super) async fn nearest(
         &mut self,
+        client: &TxnClient,
+        stats: &mut TxnStats,
         ranges: Vec<(Route, Span)>,
         count: usize,
         deadline: Monotonic,
     ) -> Result<Vec<(Route, Span)>> {
         if let Some((_, nearest)) = ranges.first() {
-            self.ahead.pieces.pass_to(&nearest.start);
+            self.pass_to(&nearest.start);
         }
         let mut found = Vec::with_capacity(count);
         for (route, mut rest) in ranges {
             while found.len() < count {
-                if !self.ahead.pieces.hold(&rest.start) {
-                    let Some(cuts) = self.ask_for_cuts(&route, &rest, deadline).await? else {
+                if !self.hold(&rest.start) {
+                    stats.round_trips += 1;
+                    stats.range_requests += 1;
+                    let Some(cuts) = ask_for_cuts(client, &route, &rest, deadline).await? else {
                         // The scan will learn of the change too, and the next page has the new routes.
                         found.push((route, rest));
                         return Ok(found);
                     };
-                    self.ahead.pieces.add(&rest, cuts);
+                    self.add(&rest, cuts);
                 }
-                let piece = self.ahead.pieces.first_of(&rest);
+                let piece = self.first_of(&rest);
                 let is_last = piece.end == rest.end;
                 rest.start = piece.end.clone();
                 found.push((route.clone(), piece));
@@ -59,20 +55,6 @@ impl Txn {
         Ok(found)
     }
 
-    /// `None`: the range has changed.
-    async fn ask_for_cuts(&mut self, route: &Route, span: &Span, deadline: Monotonic) -> Result<Option<Cuts>> {
-        self.stats.round_trips += 1;
-        self.stats.range_requests += 1;
-        let command = Command::Cuts { span: span.clone(), piece_bytes: self.client.options.piece_bytes };
-        match self.client.send::<Cuts>(route, &command, deadline).await {
-            Ok((cuts, _)) => Ok(Some(cuts)),
-            Err(storage::Error::RangeChanged(_)) => Ok(None),
-            Err(error) => Err(error.into()),
-        }
-    }
-}
-
-impl Pieces {
     /// Returns true if one of them holds the key.
     pub(super) fn hold(&self, key: &Key) -> bool {
         self.0.iter().any(|piece| piece.contains(key))
@@ -101,5 +83,15 @@ impl Pieces {
     fn first_of(&self, span: &Span) -> Span {
         let piece = self.0.iter().find(|piece| piece.contains(&span.start));
         piece.and_then(|piece| piece.intersect(span)).unwrap_or_else(|| span.clone())
+    }
+}
+
+/// Returns `None` if the range has changed.
+async fn ask_for_cuts(client: &TxnClient, route: &Route, span: &Span, deadline: Monotonic) -> Result<Option<Cuts>> {
+    let command = Command::Cuts { span: span.clone(), piece_bytes: client.options.piece_bytes };
+    match client.send::<Cuts>(route, &command, deadline).await {
+        Ok((cuts, _)) => Ok(Some(cuts)),
+        Err(storage::Error::RangeChanged(_)) => Ok(None),
+        Err(error) => Err(error.into()),
     }
 }

@@ -261,7 +261,7 @@ impl Txn {
         let over = self.fates.others.iter().filter(|(_, (_, until))| *until == Timestamp::MAX);
         for (txn, commit_ts) in over.map(|(txn, (commit_ts, _))| (*txn, *commit_ts)).collect::<Vec<_>>() {
             let (deadline, stats) = (self.client.deadline(), &mut self.stats);
-            recovery::resolve_keys(&self.client, txn, keys, commit_ts, deadline, stats).await?;
+            recovery::resolve(&self.client, txn, keys, commit_ts, deadline, stats).await?;
         }
         Ok(())
     }

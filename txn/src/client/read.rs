@@ -2,10 +2,10 @@
 
 use std::{sync::Arc, time::Duration};
 
-use base::{Monotonic, Span, Timestamp};
+use base::{BoxFuture, Monotonic, Span, Timestamp};
 use bytes::Bytes;
 use futures::future::join_all;
-use storage::Route;
+use storage::{Route, Version};
 
 use crate::{
     client::{
@@ -42,6 +42,14 @@ impl Txn {
     /// Returns the view that they had. Locks and reads for constraints always see all writes.
     pub fn read_through(&mut self, view: Option<View>) -> Option<View> {
         std::mem::replace(&mut self.view, view)
+    }
+
+    /// As [`Txn::scan`], for who will go on to the end of the span and is worth several threads of a leader. Only a scan that goes
+    /// forward and has no limit is divided, and only once it has turned out to be long.
+    pub fn scan_divided<'a>(&'a mut self, request: &'a ScanRequest) -> BoxFuture<'a, Result<ScanPage>> {
+        let can_divide =
+            !request.reverse && request.limit_rows == 0 && self.client.cluster.version() >= Version::DIVIDED_SCANS;
+        Box::pin(self.read_page(request, At::Snapshot, if can_divide { Reach::End } else { Reach::Unknown }))
     }
 
     /// The timestamp for a read. What is read as of now waits for no lock, but comes after all that were granted.
@@ -240,7 +248,8 @@ impl Txn {
             };
             let mut routes = self.nearest_ranges(&rest, request.reverse, count, deadline).await?;
             if is_divided && is_dense {
-                routes = Box::pin(self.nearest_pieces(routes, count, deadline)).await?;
+                routes =
+                    Box::pin(self.ahead.pieces.nearest(&self.client, &mut self.stats, routes, count, deadline)).await?;
             }
             let scans = routes.into_iter().map(|(route, span)| RangeScan {
                 route,

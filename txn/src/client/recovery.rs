@@ -84,7 +84,10 @@ pub(crate) async fn settle(
         Fate::Aborted { others } => (None, others),
     };
     keys.extend(others);
-    resolve(client, txn, &primary, keys, commit_ts, deadline, stats).await?;
+    keys.push(primary);
+    keys.sort_unstable();
+    keys.dedup();
+    resolve(client, txn, &keys, commit_ts, deadline, stats).await?;
     Ok(true)
 }
 
@@ -178,25 +181,9 @@ pub(crate) async fn prevent_all(
     Ok(verdict)
 }
 
-/// Turns intents into versions, or removes them. The primary comes last: as long as its list stands, whatever is left behind
-/// can be found out; once it is gone, nothing is left behind.
+/// Turns intents of a decided transaction into versions, or removes them, in all ranges at once. The primary need not wait for the
+/// others: its version or marker tells their fate as well as its list did.
 pub(crate) async fn resolve(
-    client: &TxnClient,
-    txn: TxnId,
-    primary: &Key,
-    mut keys: Vec<Key>,
-    commit_ts: Option<Timestamp>,
-    deadline: Monotonic,
-    stats: &mut TxnStats,
-) -> Result<()> {
-    keys.sort_unstable();
-    keys.dedup();
-    keys.retain(|key| key != primary);
-    resolve_keys(client, txn, &keys, commit_ts, deadline, stats).await?;
-    resolve_keys(client, txn, std::slice::from_ref(primary), commit_ts, deadline, stats).await
-}
-
-pub(crate) async fn resolve_keys(
     client: &TxnClient,
     txn: TxnId,
     keys: &[Key],

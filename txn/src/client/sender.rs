@@ -182,23 +182,14 @@ impl TxnClient {
             }
             let commands: Vec<Command> = wave.iter().map(|group| make(&group.work)).collect();
             let sends = wave.iter().zip(&commands).map(|(group, command)| self.send(&group.route, command, deadline));
-            let results = self.together(Box::pin(join_all(sends))).await;
+            let mut sends = Box::pin(join_all(sends));
+            let results = poll_fn(move |cx| storage::together(|| sends.poll_unpin(cx))).await;
             for (group, result) in wave.into_iter().zip(results) {
                 take(group.work, result);
             }
         }
         stats.consensus_rounds += u64::from(replicated);
         answers
-    }
-
-    /// Awaits requests, which leave in one message for each node.
-    async fn together<T>(&self, mut requests: impl Future<Output = T> + Unpin) -> T {
-        poll_fn(|cx| {
-            let mut polled = Poll::Pending;
-            self.cluster.together(&mut || polled = requests.poll_unpin(cx));
-            polled
-        })
-        .await
     }
 
     /// Has every range do its share of `keys`, whatever splits happen meanwhile. Answers come in no particular order, each

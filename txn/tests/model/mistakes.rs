@@ -57,7 +57,6 @@ const ACKNOWLEDGED: &str = "what was acknowledged stays committed";
 const REFUSED: &str = "what was refused is never committed";
 const ALL_OR_NOTHING: &str = "all or nothing";
 const READS: &str = "what was read stays true";
-const PRIMARY_LAST: &str = "the primary is resolved last";
 const GETS_THROUGH: &str = "whoever comes gets through";
 const AGREES: &str = "recovery decides what the owner was told";
 
@@ -90,11 +89,6 @@ fn acknowledge_before_prewrites() {
 #[test]
 fn primary_not_first() {
     find(Mistake::PrimaryNotFirst, owner_and_reader(), NOTHING, &[GETS_THROUGH, ACKNOWLEDGED]);
-}
-
-#[test]
-fn primary_not_resolved_last() {
-    find(Mistake::PrimaryNotResolvedLast, owner_and_reader(), NOTHING, &[PRIMARY_LAST]);
 }
 
 #[test]

@@ -28,7 +28,6 @@ pub fn always() -> Vec<Property<World>> {
         Property::always("what was refused is never committed", refused_stays),
         Property::always("one fresh timestamp per commit", fresh_timestamps),
         Property::always("what was read stays true", reads_hold),
-        Property::always("the primary is resolved last", primary_last),
         Property::always("no leader is asked for the impossible", |_, state: &State| !state.refused),
         Property::always("whoever comes gets through", gets_through),
         Property::always("recovery decides what the owner was told", recovery_agrees),
@@ -168,18 +167,6 @@ fn reads_hold(world: &World, state: &State) -> bool {
     })
 }
 
-/// When the list of a staged transaction is gone, nothing is left that would have to ask for it.
-fn primary_last(world: &World, state: &State) -> bool {
-    let facts = Facts::of(world, state);
-    writers(world).filter(|client| world.scenario.programs[*client].staged_keys_max > 0).all(|client| {
-        let txn = txn_of(client);
-        let written: Vec<u8> = world.scenario.programs[client].written().collect();
-        let left = |key: &u8| facts.at(*key).intent.clone().filter(|intent| intent.txn == txn);
-        let mut primaries = written.iter().filter_map(left).map(|intent| intent.primary);
-        primaries.all(|primary| facts.version(primary[0], txn).is_none())
-    })
-}
-
 /// From here a reader who comes now, alone, reads everything and leaves no intent behind.
 fn gets_through(world: &World, state: &State) -> bool {
     settled(world, state).through
@@ -304,6 +291,14 @@ pub mod sometimes {
     pub fn stopped_by_marker() -> Property<World> {
         Property::sometimes("a marker stops a writer", |world, state| {
             was_told(world, state, &Told::Prewrite(PrewriteReply::Aborted))
+        })
+    }
+
+    pub fn primary_resolved_first() -> Property<World> {
+        Property::sometimes("a primary is resolved before another key", |world: &World, state: &State| {
+            let facts = Facts::of(world, state);
+            let mut left = facts.stored.iter().filter_map(|stored| stored.intent.as_ref());
+            left.any(|intent| facts.version(intent.primary[0], intent.txn).is_some())
         })
     }
 

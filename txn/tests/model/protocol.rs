@@ -78,6 +78,7 @@ fn seen_in_parallel_commits() -> Vec<Property<World>> {
         sometimes::superseded(),
         sometimes::stopped_by_marker(),
         sometimes::settled_own(),
+        sometimes::primary_resolved_first(),
     ]
 }
 

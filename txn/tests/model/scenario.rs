@@ -125,8 +125,6 @@ pub enum Mistake {
     AcknowledgeBeforePrewrites,
     /// At the next timestamp the primary does not go first.
     PrimaryNotFirst,
-    /// `recovery::resolve` does not keep the primary for the end.
-    PrimaryNotResolvedLast,
     /// A new leader does not learn that there were reads before it.
     NewLeaderForgetsReads,
     /// A leader forgets that it has told a reader of a later commit.

@@ -250,7 +250,6 @@ impl World {
             {
                 command::encode(&PrewriteReply::Done)
             }
-            (Mistake::PrimaryNotResolvedLast, Command::Resolve { .. }) => Bytes::new(),
             (Mistake::OwnerDoesNotSettle, Command::Query { txn, .. }) if txn == txn_of(client) => {
                 command::encode(&TxnStatus::Aborted)
             }

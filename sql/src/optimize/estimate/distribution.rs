@@ -8,6 +8,7 @@ use crate::{
         Column, ColumnId, TableStatistics,
         statistics::{ColumnStatistics, GroupStatistics},
     },
+    optimize::access::comparable,
     types::{DataType, Value, datetime::date_to_timestamp_saturating},
 };
 
@@ -77,6 +78,25 @@ impl Distribution {
                 None => self.uncommon_share() / (self.distinct() - common.len() as f64).max(1.0),
             },
         }
+    }
+
+    /// Returns the share of all pairs of rows in which this column equals another. Values that are common in both are counted one by one,
+    /// as by PostgreSQL's `eqjoinsel`; the others are taken to be spread evenly.
+    pub fn equal_to_column(&self, other: &Distribution) -> f64 {
+        let (mut pairs, mut counted) = (0.0, 0.0);
+        let (mut own_rest, mut other_rest) = (1.0 - self.null_share(), 1.0 - other.null_share());
+        if comparable(self.ty(), other.ty()) {
+            let mut theirs = Vec::from_iter(&other.statistics().common);
+            theirs.sort_unstable_by(|a, b| a.0.cmp(&b.0));
+            for (value, own_share) in &self.statistics().common {
+                let Ok(found) = theirs.binary_search_by(|(known, _)| known.cmp(value)) else { continue };
+                pairs += own_share * theirs[found].1;
+                own_rest -= own_share;
+                other_rest -= theirs[found].1;
+                counted += 1.0;
+            }
+        }
+        pairs + own_rest.max(0.0) * other_rest.max(0.0) / (self.distinct().max(other.distinct()) - counted).max(1.0)
     }
 
     /// Returns the share of rows below a value, or up to it.

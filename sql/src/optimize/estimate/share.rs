@@ -194,6 +194,9 @@ pub(super) fn distinct(columns: &[&Distribution]) -> f64 {
 
 /// Returns the share of all pairs of rows whose keys are equal, of inputs with so many rows.
 pub(in crate::optimize) fn join_share(keys: &[KeyPair], left_rows: f64, right_rows: f64) -> f64 {
+    if let [(Some(left), Some(right))] = keys {
+        return left.equal_to_column(right);
+    }
     let lefts: Vec<&Distribution> = keys.iter().filter_map(|(left, _)| left.as_ref()).collect();
     let rights: Vec<&Distribution> = keys.iter().filter_map(|(_, right)| right.as_ref()).collect();
     let columns = || lefts.iter().chain(&rights);

@@ -10,8 +10,8 @@ thread_local! {
     static DELIVERIES: RefCell<Option<Vec<Delivery>>> = const { RefCell::new(None) };
 }
 
-/// See [`NodeClient::together`](crate::router::NodeClient::together).
-pub(super) fn together(calls: &mut dyn FnMut()) {
+/// Runs `calls`, which must not block. The requests that it makes wait until it returns, and then share one message to each node.
+pub fn together<T>(calls: impl FnOnce() -> T) -> T {
     struct DeliverOnDrop;
     impl Drop for DeliverOnDrop {
         fn drop(&mut self) {
@@ -22,15 +22,15 @@ pub(super) fn together(calls: &mut dyn FnMut()) {
         DELIVERIES.set(Some(Vec::new()));
         DeliverOnDrop
     });
-    calls();
+    calls()
 }
 
-pub(super) fn is_gathering() -> bool {
+pub(crate) fn is_gathering() -> bool {
     DELIVERIES.with_borrow(Option::is_some)
 }
 
 /// Has a node take up the calls that are queued for it: now, or at the end of [`together`].
-pub(super) fn deliver(delivery: impl FnOnce() + 'static) {
+pub(crate) fn deliver(delivery: impl FnOnce() + 'static) {
     if is_gathering() {
         DELIVERIES.with_borrow_mut(|deliveries| deliveries.get_or_insert_default().push(Box::new(delivery)));
     } else {
@@ -51,9 +51,9 @@ mod tests {
             let delivered = Rc::clone(&delivered);
             deliver(move || delivered.set(delivered.get() + 1));
         };
-        together(&mut || {
+        together(|| {
             call();
-            together(&mut || call());
+            together(call);
             assert_eq!(delivered.get(), 0);
         });
         assert_eq!(delivered.get(), 2);
