@@ -22,9 +22,9 @@ fn a_streamed_delete_removes_and_counts_exactly_its_rows() {
         for (condition, left) in cases {
             let insert = format!("insert into t select i, repeat('x', 400), i from generate_series(1, {ROWS}) i");
             world.rows(&insert, &limits).expect(&insert);
-            let (delete, mut tag) = (format!("delete from t where {condition}"), String::new());
-            world.run(&delete, &BTreeSet::new(), &mut tag).expect(&delete);
-            assert_eq!(tag.trim(), format!("DELETE {}", ROWS - left), "{delete} of ({columns})");
+            let delete = format!("delete from t where {condition}");
+            let deleted = world.affected(&delete, &limits).expect(&delete);
+            assert_eq!(deleted, (ROWS - left) as u64, "{delete} of ({columns})");
             for (filter, count) in [("true", left), ("b > 0", left), (condition, 0)] {
                 let query = format!("select count(*) from t where {filter}");
                 assert!(world.rows(&query, &limits).expect(&query) == [[Value::Int8(count)]], "{query} of ({columns})");

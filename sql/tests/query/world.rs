@@ -318,18 +318,23 @@ impl World {
 
     /// The rows of a statement without parameters.
     pub fn rows(&mut self, text: &str, limits: &Limits) -> sql::Result<Vec<Row>> {
-        self.run_all(&[text], limits, true)
+        Ok(self.run_all(&[text], limits, true)?.0)
+    }
+
+    /// The number in the tag of a statement without parameters.
+    pub fn affected(&mut self, text: &str, limits: &Limits) -> sql::Result<u64> {
+        Ok(self.run_all(&[text], limits, true)?.1)
     }
 
     /// The rows of the last statement; all are undone.
     pub fn undone(&mut self, texts: &[&str], limits: &Limits) -> sql::Result<Vec<Row>> {
-        self.run_all(texts, limits, false)
+        Ok(self.run_all(texts, limits, false)?.0)
     }
 
-    fn run_all(&mut self, texts: &[&str], limits: &Limits, commits: bool) -> sql::Result<Vec<Row>> {
+    fn run_all(&mut self, texts: &[&str], limits: &Limits, commits: bool) -> sql::Result<(Vec<Row>, u64)> {
         let statements = texts.iter().map(|text| self.optimized(text)).collect::<sql::Result<Vec<_>>>()?;
         let session = SessionView { time_zone: "UTC".into(), ..SessionView::default() };
-        self.execute(&statements, &EvalContext::new(Arc::new(session)), limits, commits).map(|(rows, _)| rows)
+        self.execute(&statements, &EvalContext::new(Arc::new(session)), limits, commits)
     }
 
     /// A parameter, written as a literal.
