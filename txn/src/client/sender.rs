@@ -1,7 +1,7 @@
 //! Sends commands to the leaders of the ranges they touch: groups by range, one request per range and in parallel, and
 //! groups anew what a changed range did not take.
 
-use std::{future::poll_fn, pin::pin, sync::atomic::Ordering, task::Poll};
+use std::{future::poll_fn, pin::pin, sync::atomic::Ordering};
 
 use base::{
     Monotonic, Span, Timestamp,
