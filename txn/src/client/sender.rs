@@ -182,7 +182,7 @@ impl TxnClient {
             }
             let commands: Vec<Command> = wave.iter().map(|group| make(&group.work)).collect();
             let sends = wave.iter().zip(&commands).map(|(group, command)| self.send(&group.route, command, deadline));
-            let mut sends = Box::pin(join_all(sends));
+            let mut sends = join_all(sends);
             let results = poll_fn(move |cx| storage::together(|| sends.poll_unpin(cx))).await;
             for (group, result) in wave.into_iter().zip(results) {
                 take(group.work, result);

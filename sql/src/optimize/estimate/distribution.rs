@@ -85,7 +85,8 @@ impl Distribution {
     pub fn equal_to_column(&self, other: &Distribution) -> f64 {
         let (mut pairs, mut counted) = (0.0, 0.0);
         let (mut own_rest, mut other_rest) = (1.0 - self.null_share(), 1.0 - other.null_share());
-        if comparable(self.ty(), other.ty()) {
+        // Most joins have a key on one side, which has no common values: nothing is sorted for them.
+        if !self.statistics().common.is_empty() && comparable(self.ty(), other.ty()) {
             let mut theirs = Vec::from_iter(&other.statistics().common);
             theirs.sort_unstable_by(|a, b| a.0.cmp(&b.0));
             for (value, own_share) in &self.statistics().common {
