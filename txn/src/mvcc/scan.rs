@@ -340,10 +340,11 @@ struct Intents<'a> {
 impl<'a> Intents<'a> {
     fn new(reader: &'a dyn Reader, request: &'a Request) -> Result<Intents<'a>> {
         let Span { start, end } = &request.span;
-        if reader.few_entries(ColumnFamily::Intent, &request.span, WINDOW_VERSIONS.0)?.is_some() {
-            // The usual case: one window will do.
+        if let Some(few) = reader.few_entries(ColumnFamily::Intent, &request.span, WINDOW_VERSIONS.0)? {
+            // The usual case: one window will do. Most often it has nothing, and a cursor over an empty span costs next to nothing.
             let border = if request.reverse { start.clone() } else { end.clone() };
-            let cursor = window(reader, start, end, request.reverse)?;
+            let (low, high) = if few.is_empty() { (&[0][..], &[0][..]) } else { (&start[..], &end[..]) };
+            let cursor = window(reader, low, high, request.reverse)?;
             return Ok(Intents { reader, cursor, ahead: None, border, width: 0, request });
         }
         let mut ahead = reader.cursor(ColumnFamily::Data, start, &data_end(end))?;
