@@ -24,7 +24,8 @@ mkdir -p "$work"
 
 # Compiles our own crates anew with one more flag. The others are built once: what is hot in them is generic, and compiled with ours.
 build() {
-    printf '#!/bin/sh\nexec "$@" %q\n' "$1" > "$work/rustc"
+    # With counters rustc keeps unused functions, and some of RocksDB's name sources that scripts/rocksdb.sh leaves out.
+    printf '#!/bin/sh\nexec "$@" %q -Clink-arg=-Wl,--gc-sections\n' "$1" > "$work/rustc"
     chmod +x "$work/rustc"
     RUSTC_WORKSPACE_WRAPPER=$work/rustc cargo clean --quiet --release --workspace
     RUSTC_WORKSPACE_WRAPPER=$work/rustc cargo build --release --bin locus
