@@ -39,7 +39,7 @@ const RUN_BYTES: usize = 200;
 /// How often each gateway collects garbage, where that is wanted.
 const GARBAGE_INTERVAL: Duration = Duration::from_millis(300);
 
-/// How often each gateway looks for tables to analyse, in a quarter of the runs. There plans change under the clients.
+/// How often each gateway looks for tables to analyse, in a quarter of the runs.
 const ANALYZE_INTERVAL: Duration = Duration::from_millis(700);
 
 /// Rows that get their entries in a new index at a time: few, so that much happens in between.
