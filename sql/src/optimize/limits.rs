@@ -26,7 +26,7 @@ pub(super) fn apply(plan: Plan, methods: Methods) -> Result<Plan> {
 }
 
 /// Rows that are needed at most: limit + offset.
-fn needed(limit: Option<&Expr>, offset: Option<&Expr>) -> Option<Expr> {
+pub(super) fn needed(limit: Option<&Expr>, offset: Option<&Expr>) -> Option<Expr> {
     match (limit?, offset) {
         (limit, None) => Some(limit.clone()),
         (limit, Some(offset)) => function::operator("+", Some(limit.clone()), offset.clone()).ok(),

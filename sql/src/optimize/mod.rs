@@ -20,6 +20,7 @@ mod join_keys;
 mod join_order;
 mod lateral;
 mod limits;
+mod locking_ctes;
 mod locks;
 mod lookup_join;
 mod merge_join;
@@ -50,6 +51,7 @@ pub const RULES: &[Rule] = &[
     Rule { name: "fold", apply: |plan, _| fold::apply(plan) },
     Rule { name: "disjunctions", apply: |plan, _| disjunctions::apply(plan) },
     Rule { name: "ctes", apply: |plan, _| ctes::apply(plan) },
+    Rule { name: "locking_ctes", apply: |plan, _| locking_ctes::apply(plan) },
     Rule { name: "decorrelate", apply: |plan, _| decorrelate::apply(plan) },
     Rule { name: "push_filters", apply: |plan, _| push_filters::apply(plan) },
     Rule { name: "init_plans", apply: |plan, _| init_plans::apply(plan) },

@@ -4,11 +4,7 @@ use std::{collections::BTreeSet, pin::pin, sync::Arc};
 
 use sqlparser::ast;
 
-use super::{
-    Session,
-    program::fire_trigger,
-    state::{State, failed_block},
-};
+use super::{Session, program::fire_trigger, state::failed_block};
 use crate::{
     bind,
     catalog::{CatalogView, Snapshot},
@@ -27,7 +23,7 @@ pub(super) async fn set_constraints(
     names: Option<&[ast::ObjectName]>,
     deferred: bool,
 ) -> Result<()> {
-    if !matches!(session.state, State::Open(_)) && session.programs.depth == 0 {
+    if session.state.is_idle() && session.programs.depth == 0 {
         let message = "SET CONSTRAINTS can only be used in transaction blocks";
         session.notices.warn(SqlState::NO_ACTIVE_SQL_TRANSACTION, message);
         return Ok(());

@@ -3,9 +3,9 @@
 use sqlparser::ast::Statement as Ast;
 
 use super::{
-    Ending, Session,
+    Ending, Session, Statement,
     constraints::set_constraints,
-    modes::{apply_modes, mirror_characteristics, set_default_modes, set_transaction},
+    modes::{apply_modes, begin_implicit_block, mirror_characteristics, set_default_modes, set_transaction},
     repeat::{begin_attempts, recover},
     state::{Failed, State, Transaction, failed_block},
     temporary::prepare_commit,
@@ -28,8 +28,11 @@ async fn transaction_statement(
     if matches!(session.state, State::Failed(_)) {
         return Err(failed_block());
     }
+    if ending == Ending::More {
+        begin_implicit_block(session);
+    }
     match statement {
-        TransactionStatement::Set(modes) => set_transaction(session, modes, ending).await?,
+        TransactionStatement::Set(modes) => set_transaction(session, modes).await?,
         TransactionStatement::SetDefaults(modes) => set_default_modes(session, modes)?,
         TransactionStatement::Constraints { names, deferred } => {
             set_constraints(session, names.as_deref(), *deferred).await?;
@@ -42,12 +45,11 @@ async fn transaction_statement(
 
 /// BEGIN; the tag.
 async fn begin_block(session: &mut Session, start: bool, modes: &[Mode]) -> Result<String> {
-    let mut begun = false;
+    let was_open = matches!(session.state, State::Open(_));
     match std::mem::replace(&mut session.state, State::Idle) {
         State::Idle => {
             let transaction = session.new_transaction();
             open_block(session, transaction);
-            begun = true;
         }
         // What the pipeline has done so far becomes part of the block.
         State::Implicit(transaction) => open_block(session, transaction),
@@ -62,12 +64,20 @@ async fn begin_block(session: &mut Session, start: bool, modes: &[Mode]) -> Resu
         }
     }
     if let Err(error) = apply_modes(session, modes).await {
-        if begun {
-            session.state = State::Idle;
-        }
+        // No block has begun: the error ends the transaction as it ends any implicit one.
+        session.state = match std::mem::replace(&mut session.state, State::Idle) {
+            State::Open(transaction) if !was_open => State::Implicit(transaction),
+            state => state,
+        };
         return Err(error);
     }
     Ok(if start { "START TRANSACTION" } else { "BEGIN" }.to_owned())
+}
+
+/// Fails with 25P01 unless the statement runs in a block, or in the implicit one of a text with several statements.
+pub(super) fn require_block(session: &Session, statement: &Statement, command: &str) -> Result<()> {
+    let is_in_block = matches!(session.state, State::Open(_)) || statement.is_among_others;
+    if is_in_block { Ok(()) } else { Err(outside_block(command)) }
 }
 
 /// From now on the client speaks with the transaction, and what is said is written down.

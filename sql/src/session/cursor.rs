@@ -8,11 +8,12 @@ use txn::Stamp;
 
 use super::{
     Formats, Portal, Session, Statement, Step,
+    control::require_block,
     named::synthetic,
     portal::{Planned, Run},
     prepare::prepare_statement,
     run::{Advance, advance_plan, begin_running, start_plan},
-    state::{State, failed_block},
+    state::failed_block,
     suspended::finish_portals_on,
     transcript::Request,
 };
@@ -168,9 +169,8 @@ pub(super) async fn declare(
     portal.run = Run::Done;
     let (declare, name, query) = declared(statements)?;
     let holds = declare.hold == Some(true);
-    if !holds && !matches!(session.state, State::Open(_)) {
-        let message = "DECLARE CURSOR can only be used in transaction blocks";
-        return Err(SqlError::new(SqlState::NO_ACTIVE_SQL_TRANSACTION, message));
+    if !holds {
+        require_block(session, &portal.prepared.statement, "DECLARE CURSOR")?;
     }
     check_name_is_free(session, &name)?;
     let prepared = prepare_statement(session, &query, &portal.prepared.parameters).await?;

@@ -4,7 +4,7 @@
 //! the database, `SET TRANSACTION` may change everything; then only to read-only.
 
 use super::{
-    Ending, Session, State,
+    Session, State,
     past::{Moment, move_to_the_past},
     state::Transaction,
 };
@@ -24,17 +24,22 @@ pub(super) fn mirror_characteristics(session: &mut Session) -> Characteristics {
     current
 }
 
-/// `SET TRANSACTION`. Among other statements of a text or a pipeline it is for their implicit transaction.
-pub(super) async fn set_transaction(session: &mut Session, modes: &[Mode], ending: Ending) -> Result<()> {
-    if session.state.is_idle() && ending == Ending::Commit {
-        let message = "SET TRANSACTION can only be used in transaction blocks";
-        session.notices.warn(SqlState::NO_ACTIVE_SQL_TRANSACTION, message);
-        return Ok(());
-    }
+/// Begins the implicit transaction of a text or a pipeline, for a statement that is about it and has others after it. So its modes count
+/// for those, and new defaults of the session do not yet.
+pub(super) fn begin_implicit_block(session: &mut Session) {
     session.ensure_transaction();
     if let State::Implicit(transaction) = &mut session.state {
         // A statement that is repeated by itself would begin a transaction without these modes.
         transaction.handed_out = true;
+    }
+}
+
+/// `SET TRANSACTION`.
+pub(super) async fn set_transaction(session: &mut Session, modes: &[Mode]) -> Result<()> {
+    if session.state.is_idle() {
+        let message = "SET TRANSACTION can only be used in transaction blocks";
+        session.notices.warn(SqlState::NO_ACTIVE_SQL_TRANSACTION, message);
+        return Ok(());
     }
     apply_modes(session, modes).await
 }

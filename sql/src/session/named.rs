@@ -134,5 +134,5 @@ pub(super) fn synthetic(syntax: &Ast) -> Statement {
         placed: Vec::new(),
         truncated: Vec::new(),
     };
-    Statement { text, parsed: Arc::new(parsed), memory: None }
+    Statement { text, parsed: Arc::new(parsed), memory: None, is_among_others: false }
 }

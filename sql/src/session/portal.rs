@@ -33,6 +33,8 @@ pub struct Statement {
     pub(crate) parsed: Arc<Parsed>,
     /// What the whole text that it came in takes, where that is much.
     pub(crate) memory: Option<Arc<Reservation>>,
+    /// Its text has several statements. They are an implicit block, in which `LOCK TABLE` and `DECLARE` are allowed.
+    pub(crate) is_among_others: bool,
 }
 
 impl Statement {

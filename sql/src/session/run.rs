@@ -10,13 +10,14 @@ use super::{
     backup::transfer,
     bound::turn_into_cursor,
     change::{begin_for_refresh, change_schema},
-    control::control,
+    control::{control, require_block},
     copying::{advance_copy_out, begin_copy},
     cursor::{Place, declare, execute_cursor, finish_cursors_on, go_to},
     foresight::Foresight,
     identity::identity_statement,
     job::change_with_job,
     listen::signal_statement,
+    modes::begin_implicit_block,
     named::{execute_named, executed, prepare_named},
     operation::operate,
     point,
@@ -96,6 +97,8 @@ pub(super) async fn execute_portal(
             if ending == Ending::More && set::is_set_local(syntax) {
                 // It lasts as long as the implicit transaction, to which more statements belong.
                 session.ensure_transaction();
+            } else if ending == Ending::More && set::is_about_transactions(syntax) {
+                begin_implicit_block(session);
             }
             if let Some(tag) = Box::pin(identity_statement(session, syntax)).await? {
                 return conclude(session, &portal.prepared, Advance::Finished(Vec::new(), tag.to_owned()), ending)
@@ -217,7 +220,10 @@ async fn begin_portal(session: &mut Session, portal: &mut Portal, max_rows: usiz
         Body::SplitAt { .. } | Body::Own(_) | Body::Empty => return Box::pin(change_schema(session, portal)).await,
     };
     match syntax {
-        ast::Statement::Lock(lock) => Box::pin(lock_tables(session, lock)).await,
+        ast::Statement::Lock(lock) => {
+            require_block(session, &portal.prepared.statement, "LOCK TABLE")?;
+            Box::pin(lock_tables(session, lock)).await
+        }
         ast::Statement::LISTEN { .. } | ast::Statement::UNLISTEN { .. } | ast::Statement::NOTIFY { .. } => {
             Box::pin(signal_statement(session, syntax)).await
         }

@@ -126,6 +126,20 @@ pub(super) fn is_set_local(statement: &ast::Statement) -> bool {
     }
 }
 
+/// `SET` or `RESET` of `transaction_isolation`, its kin, or their defaults.
+pub(super) fn is_about_transactions(statement: &ast::Statement) -> bool {
+    let variable = match statement {
+        ast::Statement::Set(Set::SingleAssignment { variable, .. })
+        | ast::Statement::Reset(ast::ResetStatement { reset: ast::Reset::ConfigurationParameter(variable) }) => {
+            variable
+        }
+        _ => return false,
+    };
+    let name = variable_name(variable).to_ascii_lowercase();
+    let name = name.strip_prefix("default_").unwrap_or(&name);
+    matches!(name, "transaction_isolation" | "transaction_read_only" | "transaction_deferrable")
+}
+
 fn is_local(scope: Option<&ContextModifier>) -> bool {
     matches!(scope, Some(ContextModifier::Local))
 }

@@ -61,9 +61,16 @@ impl Statements {
             true => Some(Arc::new(database.reserve(weight(text))?)),
             false => None,
         };
-        let statements: Arc<[Statement]> = crate::parse::parse(text)?
+        let all = crate::parse::parse(text)?;
+        let is_among_others = all.len() > 1;
+        let statements: Arc<[Statement]> = all
             .into_iter()
-            .map(|parsed| Statement { text: parsed.text.clone(), parsed: Arc::new(parsed), memory: memory.clone() })
+            .map(|parsed| Statement {
+                text: parsed.text.clone(),
+                parsed: Arc::new(parsed),
+                memory: memory.clone(),
+                is_among_others,
+            })
             .collect();
         let secret = statements.iter().any(|statement| statement.parsed.body.is_secret());
         if text.len() <= CACHED_TEXT_BYTES && !secret {

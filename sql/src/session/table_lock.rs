@@ -7,13 +7,7 @@ use base::{Span, TableId};
 use sqlparser::ast::{self, LockTableMode};
 use txn::SpanMode;
 
-use super::{
-    Session,
-    control::outside_block,
-    run::Advance,
-    state::{State, failed_block},
-    transcript::Request,
-};
+use super::{Session, run::Advance, state::failed_block, transcript::Request};
 use crate::{
     access,
     bind::{self, BindOptions},
@@ -26,9 +20,6 @@ use crate::{
 };
 
 pub(super) async fn lock_tables(session: &mut Session, lock: &ast::Lock) -> Result<Advance> {
-    if !matches!(session.state, State::Open(_)) && !session.programs.is_running() {
-        return Err(outside_block("LOCK TABLE"));
-    }
     // It would let others in for a moment, and reads nothing that could tell whether somebody came.
     session.ask(|| Request::Once("LOCK TABLE"));
     let mode = lock.lock_mode.as_ref().map_or(SpanMode::AccessExclusive, span_mode);

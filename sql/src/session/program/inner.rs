@@ -351,6 +351,7 @@ pub(super) fn only_expression(statement: &plan::Statement) -> Option<Expr> {
 pub(super) fn statements(text: &str) -> Result<Vec<Statement>> {
     let parsed = crate::parse::parse(text).map_err(|error| error.in_query(text))?;
     let statements = parsed.into_iter().map(|parsed| Statement {
+        is_among_others: false,
         text: Arc::clone(&parsed.text),
         parsed: Arc::new(parsed),
         memory: None,
