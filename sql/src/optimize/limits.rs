@@ -5,6 +5,7 @@ use crate::{
     error::Result,
     expr::{Expr, function},
     plan::{Access, ApplyKind, Plan, Scan, SortKey},
+    types::{DataType, Value},
 };
 
 /// Tells whether a scan gives its rows in an order, and may change it so that it does.
@@ -29,8 +30,20 @@ pub(super) fn apply(plan: Plan, methods: Methods) -> Result<Plan> {
 pub(super) fn needed(limit: Option<&Expr>, offset: Option<&Expr>) -> Option<Expr> {
     match (limit?, offset) {
         (limit, None) => Some(limit.clone()),
-        (limit, Some(offset)) => function::operator("+", Some(limit.clone()), offset.clone()).ok(),
+        (limit, Some(offset)) => sum(limit, offset).ok(),
     }
+}
+
+/// Adds two counts; NULL, which is no limit, where that could overflow. Clients write the greatest `bigint` for "all".
+fn sum(limit: &Expr, offset: &Expr) -> Result<Expr> {
+    const HALF: i64 = i64::MAX / 2;
+    let sum = function::operator("+", Some(limit.clone()), offset.clone())?;
+    let may_be_large = |count: &&Expr| !matches!(count, Expr::Const { value: Value::Int8(..HALF), .. });
+    let is_small =
+        |count: &Expr| function::operator("<", Some(count.clone()), Expr::constant(Value::Int8(HALF), DataType::INT8));
+    [limit, offset].into_iter().filter(may_be_large).try_fold(sum, |sum, count| {
+        Ok(Expr::Case { branches: vec![(is_small(count)?, sum)], otherwise: None, ty: DataType::INT8 })
+    })
 }
 
 /// Tells the nodes below, as far as each row of theirs is a row of the limit's.
