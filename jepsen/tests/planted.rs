@@ -59,6 +59,11 @@ fn a_short_path_with_an_old_timestamp_is_found() {
 }
 
 #[test]
+fn an_optimistic_change_that_is_not_checked_is_found() {
+    Bug::new(Planted::TrustOptimism, "counter", &[Fault::Split]).must_be_found();
+}
+
+#[test]
 fn an_old_timestamp_for_a_read_that_brings_none_is_found() {
     Bug::new(Planted::StaleStampedReads, "register", &[Fault::Split]).must_be_found();
 }

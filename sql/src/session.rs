@@ -34,6 +34,7 @@ mod modes;
 mod named;
 mod notices;
 mod operation;
+mod optimistic;
 mod past;
 mod point;
 mod portal;
@@ -258,7 +259,7 @@ impl Session {
             self.notices.begin_statement();
         }
         self.statement_start.get_or_insert(now);
-        let outcome = match point::read(self, portal, max_rows, ending).await.transpose() {
+        let outcome = match point::alone(self, portal, max_rows, ending).await.transpose() {
             Some(outcome) => outcome,
             None => run::execute_portal(self, portal, max_rows, ending).await,
         };

@@ -17,6 +17,7 @@
 
 pub mod check;
 pub mod cluster;
+pub mod encoding;
 pub mod engine;
 pub mod error;
 pub mod evaluate;

@@ -154,6 +154,8 @@ pub struct ClientId(pub u64);
 pub enum Event {
     /// Time has passed; sent every [`crate::store::Options::tick`].
     Tick,
+    /// The moment of [`Effects::alarm`] has come.
+    Alarm,
     Request {
         client: ClientId,
         request: Request,
@@ -200,6 +202,8 @@ pub struct Effects {
     pub log_sequence: u64,
     /// Messages to other nodes, encoded. Order per destination matters where the transport can keep it.
     pub messages: Vec<(NodeId, Bytes)>,
+    /// Further messages are due then: send [`Event::Alarm`]. Without it they leave with the next tick.
+    pub alarm: Option<Monotonic>,
     pub replies: Vec<Reply>,
     /// Work for other threads than the core's, in any order.
     pub jobs: Vec<Job>,

@@ -246,5 +246,5 @@ pub fn decode(bytes: &[u8]) -> Option<PeerMessage> {
 
 pub fn encode(message: &PeerMessage) -> Bytes {
     // Plain data without maps or floats: serialisation into memory cannot fail.
-    postcard::to_stdvec(message).map(Bytes::from).unwrap_or_default()
+    crate::encoding::encode(message).map(Bytes::from).unwrap_or_default()
 }

@@ -27,12 +27,14 @@ pub mod options;
 mod oracle_service;
 pub(crate) mod output;
 mod peers;
+mod post;
 mod quiescence;
 mod recall;
 mod replicas;
 mod requests;
 mod schedule;
 mod snapshots;
+pub(crate) mod thrift;
 mod upgrades;
 
 use std::{
@@ -74,6 +76,7 @@ use crate::{
         oracle_service::OracleService,
         output::{Target, Upcall},
         peers::Peers,
+        post::Post,
         recall::{bootstrap, warn_of_lost_log},
         replicas::Replicas,
         schedule::Schedule,
@@ -81,9 +84,6 @@ use crate::{
         upgrades::Upgrades,
     },
 };
-
-/// Raft messages of one step to one node are cut into messages of about this size.
-const PEER_MESSAGE_BYTES: usize = 4 << 20;
 
 pub struct Store {
     host: Host,
@@ -103,6 +103,7 @@ pub struct Store {
     survey: Survey,
     demand: Demand,
     schedule: Schedule,
+    post: Post,
     failed: Option<Error>,
 }
 
@@ -161,6 +162,7 @@ impl Store {
             survey: Survey::default(),
             demand: Demand::new(now),
             schedule: Schedule::new(now),
+            post: Post::default(),
             host: Host::new(options, members, engine, rng, now),
             failed: None,
         };
@@ -227,6 +229,7 @@ impl Store {
     fn handle(&mut self, event: Event) -> Result<()> {
         match event {
             Event::Tick => self.tick(),
+            Event::Alarm => Ok(()),
             Event::Request { client, request } => self
                 .replicas
                 .admit(client, request, &mut self.host)
@@ -525,16 +528,7 @@ impl Store {
             self.host.out.sequence += 1;
             self.host.out.count("log_batches");
         }
-        for (node, envelopes) in std::mem::take(&mut self.host.out.envelopes) {
-            let Some((sender, receiver)) = self.introductions.addressed(node) else { continue };
-            for envelopes in batches(envelopes) {
-                let message = PeerMessage::Raft { sender, receiver, envelopes };
-                effects.messages.push((node, peer::encode(&message)));
-            }
-        }
-        for (node, message) in std::mem::take(&mut self.host.out.messages) {
-            effects.messages.push((node, peer::encode(&message)));
-        }
+        (effects.messages, effects.alarm) = self.post.dispatch(&self.introductions, &mut self.host);
         effects.members = std::mem::take(&mut self.host.out.members_changed).then(|| self.host.members.clone());
         effects.replies = std::mem::take(&mut self.host.out.replies);
         effects.jobs = std::mem::take(&mut self.host.out.jobs);
@@ -542,22 +536,6 @@ impl Store {
         effects.said = std::mem::take(&mut self.host.out.said);
         effects
     }
-}
-
-/// Cuts envelopes into messages of bounded size, in order.
-fn batches(envelopes: Vec<Envelope>) -> Vec<Vec<Envelope>> {
-    let mut messages = Vec::new();
-    let (mut batch, mut bytes) = (Vec::new(), 0);
-    for envelope in envelopes {
-        if bytes > 0 && bytes + envelope.message.len() > PEER_MESSAGE_BYTES {
-            messages.push(std::mem::take(&mut batch));
-            bytes = 0;
-        }
-        bytes += envelope.message.len();
-        batch.push(envelope);
-    }
-    messages.push(batch);
-    messages
 }
 
 fn load_states(engine: &dyn Engine) -> Result<BTreeMap<RangeId, ReplicaState>> {

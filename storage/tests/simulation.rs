@@ -32,14 +32,18 @@ const CLIENTS: u64 = 6;
 
 #[test]
 fn random_faults_break_no_promise() {
-    let mut put_off = 0;
+    let (mut put_off, mut postponed) = (0, 0);
     for seed in seeds(60) {
         let outcome = simulate(seed, Faults::default());
         put_off += outcome.counted("rounds_put_off");
+        postponed += outcome.counted("appends_postponed");
         assert!(outcome.problems.is_empty(), "seed {seed}: {:#?}", outcome.problems);
         assert!(outcome.acknowledged > 100, "seed {seed}: only {} operations succeeded", outcome.acknowledged);
     }
-    assert!(put_off > 0 || std::env::var_os("LOCUS_SEED").is_some(), "no entry has waited for a round");
+    if std::env::var_os("LOCUS_SEED").is_none() {
+        assert!(put_off > 0, "no entry has waited for a round");
+        assert!(postponed > 0, "no follower was spare");
+    }
 }
 
 #[test]

@@ -452,9 +452,7 @@ impl Command {
 
 /// Encodes a reply (or any value of this module).
 pub fn encode<T: Serialize>(value: &T) -> Bytes {
-    /// Room for a command about one key, or for its answer.
-    const USUAL_BYTES: usize = 256;
-    postcard::to_extend(value, Vec::with_capacity(USUAL_BYTES)).expect("plain data always encodes").into()
+    storage::encoding::encode(value).expect("plain data always encodes").into()
 }
 
 /// Decodes a reply (or any value of this module).

@@ -138,8 +138,8 @@ pub(super) async fn run(session: &mut Session, sql: &str) -> Result<Answer, SqlE
     let mut answer = Answer::default();
     for statement in session.parse(sql)? {
         let prepared = session.prepare(&statement, &[]).await?;
-        if prepared.is_point_read() && session.backend_pid() % 2 == 0 {
-            // As a driver that prepares beforehand: outside a block the read takes the short path.
+        if prepared.is_point() && session.backend_pid() % 2 == 0 {
+            // As a driver that prepares beforehand: outside a block a read needs no transaction, and a change is optimistic.
             session.sync().await?;
         }
         let mut portal = session.bind(&prepared, Vec::new())?;

@@ -65,12 +65,14 @@ pub enum Planted {
     StalePointReads,
     /// Storage: a read that gets its timestamp on arrival gets one that is 50 ms old.
     StaleStampedReads,
+    /// Transactions: an optimistic change commits over whatever has been written since its read.
+    TrustOptimism,
     /// Storage: nodes believe that their disks hold all that they ever promised.
     TrustOwnMemory,
 }
 
 impl Planted {
-    pub const ALL: [Planted; 32] = [
+    pub const ALL: [Planted; 33] = [
         Planted::AckBeforeFsync,
         Planted::AckBeforeQuorum,
         Planted::ApplyTwice,
@@ -102,6 +104,7 @@ impl Planted {
         Planted::StaleFollower,
         Planted::StalePointReads,
         Planted::StaleStampedReads,
+        Planted::TrustOptimism,
         Planted::TrustOwnMemory,
     ];
 
@@ -139,6 +142,7 @@ impl Planted {
             Planted::StaleFollower => "stale-follower",
             Planted::StalePointReads => "stale-point-reads",
             Planted::StaleStampedReads => "stale-stamped-reads",
+            Planted::TrustOptimism => "trust-optimism",
             Planted::TrustOwnMemory => "trust-own-memory",
         }
     }
@@ -190,6 +194,7 @@ impl Planted {
             clear_unsettled: is(Planted::ClearUnsettled),
             look_past_unasked: is(Planted::LookPastUnasked),
             stale_point_reads: is(Planted::StalePointReads),
+            trust_optimism: is(Planted::TrustOptimism),
             overtake_releases: is(Planted::OvertakeReleases),
         }
     }

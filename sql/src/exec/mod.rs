@@ -80,18 +80,19 @@ use crate::{
     types::{Row, Value},
 };
 
-pub use self::{
-    change::{Inserter, deferred::Deferral, reference::verify_references},
-    memory::MemoryPool,
-    spill::{DiskQuota, Workspace},
-};
 pub(crate) use self::{
+    change::point::OptimisticChange,
     indexed::IndexedRows,
     memory::Reservation,
     point::{Answer, Getter, Point, PointRead},
     sorter::{Sorted, Sorter},
     spill::{FileBudget, Item},
     spool::Spool,
+};
+pub use self::{
+    change::{Inserter, deferred::Deferral, reference::verify_references},
+    memory::MemoryPool,
+    spill::{DiskQuota, Workspace},
 };
 
 /// Rows handed on at a time, and their bytes, as soon as there is one row.

@@ -109,18 +109,28 @@ impl Session {
 
     /// The part of [`Session::environment`] that expressions see.
     pub(super) fn eval_context(&mut self, view: Arc<SessionView>) -> Result<EvalContext> {
+        let outside = self.eval_context_outside(view);
         let Some(transaction) = self.transaction() else { return Err(failed_block()) };
         Ok(EvalContext {
             transaction_micros: transaction.micros,
             cursors: transaction.cursors.iter().map(|(name, cursor)| (name.clone(), cursor.current.clone())).collect(),
-            statement_micros: self.now_micros(),
+            ..outside
+        })
+    }
+
+    /// The same for a statement that is a transaction by itself, and begins now.
+    pub(super) fn eval_context_outside(&self, view: Arc<SessionView>) -> EvalContext {
+        let now = self.now_micros();
+        EvalContext {
+            transaction_micros: now,
+            statement_micros: now,
             runtime: Some(Arc::clone(&self.database.client.runtime)),
             seeded: Some(Arc::clone(&self.variables.seeded)),
             catalog: self.variables.format_options().catalog.clone(),
             trigger_depth: self.programs.trigger_depth,
             channels: self.channels.lister(),
             ..EvalContext::new(view)
-        })
+        }
     }
 
     /// How much the session's next statement may keep in memory for each sort and hash table, and where it goes on.

@@ -2,8 +2,8 @@
 //!
 //! | | |
 //! |---|---|
-//! | [`read`] | a read that is a transaction by itself: a timestamp and the key, and no transaction in the session |
-//! | [`within_transaction`] | any other read, and `INSERT`, `UPDATE` and `DELETE` |
+//! | [`alone`] | a transaction by itself, without one in the session: a read is a timestamp and the key, a change is `optimistic` |
+//! | [`within_transaction`] | any other read, `INSERT`, `UPDATE` or `DELETE` |
 //!
 //! It gives the whole answer or none. Whatever is unusual (a plan that is out of date, a large row, an error of an expression) is left to
 //! the general path, which begins anew. Only the cluster's errors, a cancellation and a timeout end the statement here. See
@@ -15,7 +15,7 @@ use bytes::Bytes;
 use txn::{Glance, PointReader, Stamp, TxnClient};
 
 use super::{
-    Ending, Portal, Session, Step,
+    Ending, Portal, Session, Step, optimistic,
     portal::{Planned, Run},
     prepare::depend_on,
     run::{Advance, account_writes, check_definitions, has_open_cursors, warn_of_locks},
@@ -31,7 +31,7 @@ use crate::{
 };
 
 /// Runs a portal to its end, if it is a transaction by itself; `None`: it is for the general path, and nothing has happened.
-pub(super) async fn read(
+pub(super) async fn alone(
     session: &mut Session,
     portal: &mut Portal,
     max_rows: usize,
@@ -41,7 +41,9 @@ pub(super) async fn read(
         return Ok(None);
     }
     let Some(planned) = candidate(session, portal, max_rows) else { return Ok(None) };
-    let Some(Point::Read(point)) = planned.point.as_deref() else { return Ok(None) };
+    let Some(Point::Read(point)) = planned.point.as_deref() else {
+        return Box::pin(optimistic::change(session, portal, &planned)).await;
+    };
     let eval =
         EvalContext { parameters: Arc::clone(&portal.parameters), ..EvalContext::new(Arc::clone(&planned.view)) };
     let limits = session.limits();
@@ -155,7 +157,7 @@ impl Getter for Alone<'_> {
 }
 
 /// Returns true if the general path would take this very plan for a transaction with this stamp.
-fn is_true_at(planned: &Planned, stamp: Stamp, session: &Session) -> bool {
+pub(super) fn is_true_at(planned: &Planned, stamp: Stamp, session: &Session) -> bool {
     let database = &session.database;
     let catalog = database.catalog.cached(stamp);
     let seen = catalog.and_then(|catalog| database.catalog.seen_from(&catalog, &session.activity.database).ok());

@@ -11,6 +11,7 @@ use txn::Stamp;
 
 use super::{
     foresight::Foresight,
+    optimistic::Backoff,
     suspended::{Rest, Suspended},
     transcript::Pins,
 };
@@ -63,6 +64,7 @@ pub struct Prepared {
     /// The plan of the last execution, if the statement has one.
     pub(super) planned: Mutex<Option<Arc<Planned>>>,
     pub(super) fingerprint: OnceLock<String>,
+    pub(super) optimism: Backoff,
 }
 
 impl Prepared {
@@ -70,12 +72,9 @@ impl Prepared {
         &self.statement
     }
 
-    /// Returns true if its last plan reads one row by a unique key, as the short path can.
-    pub fn is_point_read(&self) -> bool {
-        self.planned
-            .lock()
-            .as_ref()
-            .is_some_and(|planned| matches!(planned.point.as_deref(), Some(exec::Point::Read(_))))
+    /// Returns true if its last plan can take the short path.
+    pub fn is_point(&self) -> bool {
+        self.planned.lock().as_ref().is_some_and(|planned| planned.point.is_some())
     }
 
     /// What the statistics of statements know it by.

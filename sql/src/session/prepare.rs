@@ -231,8 +231,8 @@ impl Planned {
 
 impl Prepared {
     pub(super) fn bare(statement: &Statement) -> Prepared {
-        let (parameters, columns, planned, fingerprint) = Default::default();
-        Prepared { parameters, columns, statement: statement.clone(), planned, fingerprint }
+        let (parameters, columns, planned, fingerprint, optimism) = Default::default();
+        Prepared { parameters, columns, statement: statement.clone(), planned, fingerprint, optimism }
     }
 
     fn without_rows(statement: &Statement) -> Arc<Prepared> {

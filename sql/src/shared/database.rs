@@ -241,6 +241,10 @@ impl Database {
 
     /// Ends the sessions of roles that were dropped.
     pub(crate) fn end_sessions_of(&self, dropped: &BTreeSet<RoleId>) {
+        // Every commit comes here, and there may be thousands of sessions.
+        if dropped.is_empty() {
+            return;
+        }
         let theirs = self.activities().into_iter().filter(|activity| dropped.contains(&activity.role));
         theirs.for_each(|activity| activity.canceller.terminate());
     }
@@ -299,6 +303,7 @@ impl Database {
             ("statements", totals.calls),
             ("point_reads", self.statistics.point_reads()),
             ("point_statements", self.statistics.point_statements()),
+            ("optimistic_changes", self.statistics.optimistic_changes()),
             ("statement_errors", totals.errors),
             ("statement_retries", totals.retries),
             ("conflicts_avoided", conflicts_avoided),

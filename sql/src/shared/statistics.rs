@@ -28,6 +28,7 @@ pub struct Statistics {
     state: Mutex<State>,
     point_reads: AtomicU64,
     point_statements: AtomicU64,
+    optimistic_changes: AtomicU64,
 }
 
 /// Who has run a statement, and in which database.
@@ -117,7 +118,16 @@ impl Statistics {
         self.point_statements.load(Ordering::Relaxed)
     }
 
-    /// Counts a read that has taken it as a transaction by itself.
+    /// Counts a change that has committed without a lock (`session::optimistic`).
+    pub fn count_optimistic_change(&self) {
+        self.optimistic_changes.fetch_add(1, Ordering::Relaxed);
+    }
+
+    pub fn optimistic_changes(&self) -> u64 {
+        self.optimistic_changes.load(Ordering::Relaxed)
+    }
+
+    /// Counts a read that has taken the short path as a transaction by itself.
     pub fn count_point_read(&self) {
         self.point_reads.fetch_add(1, Ordering::Relaxed);
     }

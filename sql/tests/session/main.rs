@@ -15,6 +15,7 @@ mod archive;
 mod changes;
 mod columns;
 mod guessing;
+mod optimistic;
 mod planning;
 mod point;
 mod point_changes;

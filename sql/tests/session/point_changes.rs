@@ -89,8 +89,8 @@ fn both_paths_make_the_same_changes() {
             assert_eq!(short, general, "seed {seed}");
         }
         assert!(
-            taken > 100 && taken_by_execute == 0,
-            "seed {seed}: {taken} and {taken_by_execute} took the short path"
+            taken[0] > 100 && taken[1] > 0 && taken_by_execute == [0, 0],
+            "seed {seed}: {taken:?} and {taken_by_execute:?} took the short path"
         );
     }
 }
@@ -169,8 +169,8 @@ fn a_plan_outlasts_settings_that_come_and_go_with_every_block() {
     });
 }
 
-/// Returns each statement with its answer, and how many have taken the short path.
-fn transcript(seed: u64, by_protocol: bool) -> (Vec<(String, Answer)>, u64) {
+/// Returns each statement with its answer, and how many have taken the short path: with a lock, and without.
+fn transcript(seed: u64, by_protocol: bool) -> (Vec<(String, Answer)>, [u64; 2]) {
     let (mut world, [database, _]) = gateways(seed);
     world.block_on(async move {
         let (mut rng, mut session, mut transcript) = (Rng::new(seed), session(&database), Vec::new());
@@ -200,7 +200,7 @@ fn transcript(seed: u64, by_protocol: bool) -> (Vec<(String, Answer)>, u64) {
         for text in DUMPS {
             transcript.push((text.to_owned(), Ok(simple(&mut session, text).await.expect(text))));
         }
-        (transcript, counter(&database, "point_statements") - before)
+        (transcript, [counter(&database, "point_statements") - before, counter(&database, "optimistic_changes")])
     })
 }
 

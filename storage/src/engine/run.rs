@@ -119,6 +119,13 @@ impl RunBuilder {
         self.entries.len()
     }
 
+    /// Makes room for `size_bytes` in all, unless the entries have come in order so far.
+    pub fn reserve_if_shuffled(&mut self, size_bytes: usize) {
+        if self.is_shuffled {
+            self.entries.reserve_exact(size_bytes.saturating_sub(self.entries.len()));
+        }
+    }
+
     /// Returns a measure of the work that writing the entries takes, in bytes: each counts as a little longer than it is.
     pub fn weight(&self) -> usize {
         self.entries.len() + 48 * self.len

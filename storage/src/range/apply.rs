@@ -11,6 +11,7 @@ use raft::eraftpb::Entry;
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    encoding,
     engine::{ColumnFamily, WriteBatch},
     error::{Error, Result},
     keys,
@@ -62,7 +63,7 @@ pub enum Body {
 
 impl Proposal {
     pub fn encode(&self) -> Result<Vec<u8>> {
-        postcard::to_stdvec(self).map_err(|error| Error::Refused(format!("proposal: {error}")))
+        encoding::encode(self).map_err(|error| Error::Refused(format!("proposal: {error}")))
     }
 
     /// The bytes of the proposal in an entry; empty in the first entry of a leader.
@@ -109,7 +110,7 @@ impl ReplicaState {
     }
 
     pub fn put(&self, batch: &mut WriteBatch) -> Result<()> {
-        let value = postcard::to_stdvec(&(self, self.borders)).map_err(corrupt_state)?;
+        let value = encoding::encode(&(self, self.borders)).map_err(corrupt_state)?;
         batch.put(ColumnFamily::Meta, keys::replica_state(self.descriptor.id), value);
         Ok(())
     }

@@ -42,7 +42,7 @@ impl Replica {
                 {
                     leading.lease.acknowledge(from, Monotonic(echo));
                 }
-                if self.raft.forget_progress(&message) {
+                if !self.raft.weigh_response(&message, cx) {
                     return Ok(());
                 }
             }

@@ -16,6 +16,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use base::{Monotonic, NodeId};
+use smallvec::SmallVec;
 
 use crate::range::Descriptor;
 
@@ -45,7 +46,7 @@ impl Lease {
     /// The moment at which the lease ends; `None` when there is none. It rests on both halves of a joint configuration.
     pub fn valid_until(&self, me: NodeId, range: &Descriptor, now: Monotonic, duration: Duration) -> Option<Monotonic> {
         let heard_by_majority = |voters: &[NodeId]| {
-            let mut stamps: Vec<Option<Monotonic>> = voters
+            let mut stamps: SmallVec<[Option<Monotonic>; 5]> = voters
                 .iter()
                 .map(|node| if *node == me { Some(now) } else { self.acknowledged.get(node).copied() })
                 .collect();

@@ -8,6 +8,7 @@ pub mod closed;
 mod configuration;
 mod descriptor;
 pub mod digest;
+mod followers;
 pub mod heat;
 pub mod heritage;
 pub mod inbound;

@@ -21,6 +21,7 @@ use crate::{
         Change,
         apply::{Body, ReplicaState},
         configuration::{as_single, conf_change},
+        followers::{self, follows},
         lease::Echo,
         log::Log,
         merge::Absorption,
@@ -181,9 +182,9 @@ impl RaftNode {
         self.raw.raft.prs().get(node.0).is_some_and(follows)
     }
 
-    /// Whether the replica on `node` has everything that is committed, as this leader knows.
+    /// Whether the replica on `node` has everything that is committed, as this leader knows; but for what may have been held back.
     pub(super) fn is_caught_up(&self, node: NodeId) -> bool {
-        let committed = self.committed_index();
+        let committed = self.rounds.overdue().unwrap_or(self.committed_index());
         self.raw.raft.prs().get(node.0).is_some_and(|progress| progress.matched >= committed && follows(progress))
     }
 
@@ -194,6 +195,7 @@ impl RaftNode {
 
     pub(super) fn tick(&mut self, options: &Options) {
         self.raw.tick();
+        self.rounds.tick(self.raw.raft.raft_log.committed, options.gather_within);
         self.pin(options);
     }
 
@@ -421,7 +423,12 @@ impl RaftNode {
             let echo = if response { self.echo.of_term(message.term) } else { None };
             cx.out.count("raft_messages_sent");
             let absorbs = message.entries.iter().filter_map(|entry| Some((entry.index, Absorption::of(entry)?.right)));
-            cx.out.envelopes.entry(NodeId(message.to)).or_default().push(Envelope {
+            let may_wait = self.rounds.are_queueing(cx.options.gather_within)
+                && !message.entries.is_empty()
+                && followers::is_spare(&self.raw.raft, NodeId(message.to), &cx.out.ranking);
+            let parcel = cx.out.parcels.entry(NodeId(message.to)).or_default();
+            parcel.is_urgent |= !may_wait;
+            parcel.envelopes.push(Envelope {
                 range: self.id,
                 stamp: from_leader.then_some(cx.now.0),
                 echo,
@@ -494,36 +501,23 @@ impl RaftNode {
         self.send(response, None, cx);
     }
 
-    /// Forgets what the replica on `node` has acknowledged.
+    /// See [`followers::reset`].
     pub(super) fn reset_progress(&mut self, node: NodeId) {
-        let raft = &mut self.raw.raft;
-        let last = raft.raft_log.last_index();
-        if let Some(progress) = raft.mut_prs().get_mut(node.0) {
-            progress.matched = 0;
-            progress.become_probe();
-            progress.next_idx = last + 1;
-        }
+        followers::reset(&mut self.raw.raft, node);
     }
 
-    /// A follower that rejects what it had acknowledged has lost its disk (or the response is a late copy, then this costs
-    /// one more probe): its progress begins anew. `raft` would take the rejection for stale for ever.
-    pub(super) fn forget_progress(&mut self, message: &Message) -> bool {
+    /// Takes note of a follower's answer. Returns false if `raft` is not to see it.
+    pub(super) fn weigh_response(&mut self, message: &Message, cx: &mut Context<'_>) -> bool {
         let raft = &mut self.raw.raft;
-        let stale = message.get_msg_type() != MessageType::MsgAppendResponse || !message.reject;
-        if stale || raft.state != StateRole::Leader || message.term != raft.term {
-            return false;
+        let is_current = raft.state == StateRole::Leader && message.term == raft.term;
+        if !is_current || message.get_msg_type() != MessageType::MsgAppendResponse {
+            return true;
         }
-        let last = raft.raft_log.last_index();
-        let Some(progress) = raft.mut_prs().get_mut(message.from) else { return false };
-        if message.index > progress.matched {
-            return false;
+        if message.reject {
+            return !followers::forget(raft, message);
         }
-        if message.reject_hint < progress.matched {
-            progress.matched = 0;
-            progress.become_probe();
-            progress.next_idx = message.reject_hint.min(last) + 1;
-            progress.recent_active = true;
-            raft.send_append(message.from);
+        if self.rounds.are_queueing(cx.options.gather_within) {
+            followers::rank(raft, message, &mut cx.out.ranking);
         }
         true
     }
@@ -589,10 +583,4 @@ fn raw_node(options: &Options, log: Log, state: Option<&ReplicaState>) -> Result
         ..raft::Config::default()
     };
     RawNode::new(&config, log, &slog_adapter::logger()).map_err(|error| Error::Corrupt(format!("raft: {error}")))
-}
-
-/// Whether a follower takes entries as they come. (`recent_active` would not do: it is false for a moment in every
-/// election timeout, which periodic checks may meet every time.)
-fn follows(progress: &raft::Progress) -> bool {
-    progress.state == raft::ProgressState::Replicate
 }

@@ -287,7 +287,7 @@ impl Replica {
         self.observe_role(cx)
     }
 
-    /// Whether the replica on `node` has everything that is committed, as this leader knows.
+    /// Whether the replica on `node` is so close behind this leader that it could take over within a round.
     pub fn is_caught_up(&self, node: NodeId) -> bool {
         self.raft.is_caught_up(node)
     }

@@ -22,6 +22,8 @@ pub(super) struct Rounds {
     current: Option<(u64, Monotonic)>,
     fastest: Option<Duration>,
     smoothed: Duration,
+    /// The commit index at the last two ticks, the older first; `None` for a tick at which rounds did not queue.
+    ticks: [Option<u64>; 2],
 }
 
 impl Rounds {
@@ -39,10 +41,23 @@ impl Rounds {
         }
     }
 
+    pub(super) fn tick(&mut self, committed: u64, limit: Duration) {
+        self.ticks = [self.ticks[1], self.are_queueing(limit).then_some(committed)];
+    }
+
+    /// While rounds queue: the index that was committed at least a tick ago. A spare follower (`store::thrift`) never has the newest one.
+    pub(super) fn overdue(&self) -> Option<u64> {
+        self.ticks[0]
+    }
+
     /// Returns true if new entries should wait for the round that is under way. Never where rounds take longer than `limit`.
     pub(super) fn is_gathering(&self, now: Monotonic, limit: Duration) -> bool {
-        self.current.is_some_and(|(_, began)| now.since(began) < limit)
-            && self.fastest.is_some_and(|fastest| fastest * QUEUEING < self.smoothed && self.smoothed < limit)
+        self.current.is_some_and(|(_, began)| now.since(began) < limit) && self.are_queueing(limit)
+    }
+
+    /// Returns true if rounds wait for a disk or a processor, and are still shorter than `limit`.
+    pub(super) fn are_queueing(&self, limit: Duration) -> bool {
+        self.fastest.is_some_and(|fastest| fastest * QUEUEING < self.smoothed && self.smoothed < limit)
     }
 }
 

@@ -127,9 +127,26 @@ pub struct Driver {
 
 #[derive(Default)]
 struct Worker {
-    /// Somebody has left work behind.
-    wanted: Mutex<bool>,
+    orders: Mutex<Orders>,
     wake: Condvar,
+}
+
+#[derive(Default)]
+struct Orders {
+    /// Somebody has left work behind.
+    is_wanted: bool,
+    /// See [`Effects::alarm`].
+    alarm: Option<Monotonic>,
+}
+
+impl Worker {
+    fn set_alarm(&self, at: Monotonic) {
+        let mut orders = self.orders.lock();
+        if orders.alarm.is_none_or(|earlier| at < earlier) {
+            orders.alarm = Some(at);
+            self.wake.notify_one();
+        }
+    }
 }
 
 impl Driver {
@@ -232,7 +249,7 @@ impl Driver {
 
     /// Leaves the mailbox to the worker.
     pub fn wake_worker(&self) {
-        *self.worker.wanted.lock() = true;
+        self.worker.orders.lock().is_wanted = true;
         self.worker.wake.notify_one();
     }
 
@@ -298,6 +315,9 @@ impl Driver {
         }
         if let Some(sequence) = effects.flush {
             self.flush.push(sequence);
+        }
+        if let Some(at) = effects.alarm {
+            self.worker.set_alarm(at);
         }
         if effects.may_stop {
             self.may_stop.send_replace(true);
@@ -401,13 +421,17 @@ impl Driver {
                 next_tick = now + tick;
                 self.push(Event::Tick);
             }
+            if self.worker.orders.lock().alarm.take_if(|at| *at <= now).is_some() {
+                self.push(Event::Alarm);
+            }
             // Bounded, or a mailbox that never empties would stop the ticks.
             if self.run(WORKER_ROUNDS_MAX) {
-                let mut wanted = self.worker.wanted.lock();
-                if !*wanted && !self.is_stopping() {
-                    self.worker.wake.wait_for(&mut wanted, next_tick.since(monotonic_now()));
+                let mut orders = self.worker.orders.lock();
+                if !orders.is_wanted && !self.is_stopping() {
+                    let until = orders.alarm.map_or(next_tick, |alarm| alarm.min(next_tick));
+                    self.worker.wake.wait_for(&mut orders, until.since(monotonic_now()));
                 }
-                *wanted = false;
+                orders.is_wanted = false;
             }
         }
     }

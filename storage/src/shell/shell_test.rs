@@ -252,6 +252,40 @@ fn load_does_not_stop_the_clock() {
     working.join().expect("worker");
 }
 
+/// Sets an alarm when it is told of a flush, and reports that alarm.
+struct Sleeper(std::sync::mpsc::Sender<()>);
+
+impl Machine for Sleeper {
+    fn step_all(&mut self, events: &mut dyn Iterator<Item = Event>, now: Monotonic, _: u64) -> Effects {
+        let mut effects = Effects::default();
+        for event in events {
+            match event {
+                Event::Flushed { .. } => effects.alarm = Some(now + Duration::from_millis(5)),
+                Event::Alarm => self.0.send(()).expect("the test listens"),
+                _ => {}
+            }
+        }
+        effects
+    }
+}
+
+#[test]
+fn an_alarm_does_not_wait_for_a_tick() {
+    let (rings, rung) = std::sync::mpsc::channel();
+    let driver = driver(Sleeper(rings), 10);
+    let working = {
+        let driver = driver.clone();
+        thread::spawn(move || driver.work(Duration::from_secs(3600)))
+    };
+    for sequence in 0..3 {
+        driver.push(Event::Flushed { sequence });
+        driver.drive();
+        rung.recv_timeout(TIMEOUT).expect("an alarm");
+    }
+    driver.stop_threads();
+    working.join().expect("worker");
+}
+
 /// Takes a while for each request.
 struct Slow {
     steps: Arc<Mutex<Vec<(usize, usize)>>>,

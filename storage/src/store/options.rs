@@ -47,7 +47,8 @@ pub struct Options {
     pub parked_max: usize,
     /// Proposals in flight in one range.
     pub proposals_max: usize,
-    /// New entries may wait for the round before them while rounds are shorter than this (`range::rounds`). Zero: they never do.
+    /// New entries may wait for the round before them while rounds are shorter than this (`range::rounds`), and for so long on
+    /// their way to a spare follower (`store::thrift`). Zero: they never wait.
     pub gather_within: Duration,
     pub snapshot_chunk_bytes: usize,
     /// So much of an arriving snapshot gathers in memory; then it goes to the engine's stage.

@@ -18,7 +18,7 @@ use crate::{
     message::{ClientId, Level, Reply, Response, ResponseBody},
     peer::{Envelope, PeerMessage},
     range::{Change, Descriptor, apply::ReplicaState, digest::Capture, panics, propose::refusal},
-    store::Options,
+    store::{Options, thrift::Ranking},
 };
 
 /// Who waits for the end of a piece of work.
@@ -119,12 +119,22 @@ pub struct SplitApplied {
     pub target: Target,
 }
 
+/// The Raft messages of one step to one node.
+#[derive(Default)]
+pub struct Parcel {
+    pub envelopes: Vec<Envelope>,
+    /// False: all are entries for a spare follower, and may wait (`store::thrift`).
+    pub is_urgent: bool,
+}
+
 #[derive(Default)]
 pub struct Output {
     pub log: Vec<LogRecord>,
     /// The sequence number that `log` will have.
     pub sequence: u64,
-    pub envelopes: BTreeMap<NodeId, Vec<Envelope>>,
+    pub parcels: BTreeMap<NodeId, Parcel>,
+    /// Outlasts the step, as the counters do.
+    pub ranking: Ranking,
     pub messages: Vec<(NodeId, PeerMessage)>,
     pub replies: Vec<Reply>,
     pub jobs: Vec<Job>,

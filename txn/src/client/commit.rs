@@ -13,6 +13,7 @@ use crate::{
     client::{
         Txn,
         batch::Batch,
+        optimistic,
         recovery::{self, Asker, Fate},
         sender::{Group, Pace},
         wait::Patience,
@@ -69,7 +70,7 @@ impl Txn {
         let open_for = self.client.runtime.now().since(self.open.began);
         let is_old = self.times.read.is_some() && open_for > self.client.options.operation_timeout;
         if self.bulk_is_late || is_old {
-            self.move_forward(self.times.firm.timestamp).await?;
+            Box::pin(self.move_forward(self.times.firm.timestamp)).await?;
         }
         let begin_ts = self.begin_ts().await?;
         let batch = Batch::new(&self.open, begin_ts, Arc::make_mut(&mut self.writes));
@@ -87,7 +88,7 @@ impl Txn {
                 }
                 Err(stop.error)
             }
-            Err(stop) => self.settle_own(&batch, &attempt, stop.error).await,
+            Err(stop) => Box::pin(self.settle_own(&batch, &attempt, stop.error)).await,
         }
     }
 
@@ -110,7 +111,7 @@ impl Txn {
                 // This timestamp is dead, whatever else became of it: a range has refused it for good. No later one has been
                 // sent yet.
                 attempt.unclear = false;
-                self.move_forward(at_least).await.map_err(Stop::definite)?;
+                Box::pin(self.move_forward(at_least)).await.map_err(Stop::definite)?;
                 pending = batch.items();
                 continue;
             }
@@ -124,8 +125,12 @@ impl Txn {
             pending.sort_unstable();
             if tally.blockers.is_empty() {
                 self.client.pause_after_change(&mut pace, true, deadline).await.map_err(Stop::unclear)?;
+            } else if self.unchanged_since.is_some() {
+                // The leader keeps its place in the queue otherwise.
+                self.let_go(batch.written_keys().cloned().collect());
+                return Err(Stop::unclear(optimistic::obstacle()));
             } else {
-                self.wait_out(&mut patience, tally.blockers).await.map_err(Stop::unclear)?;
+                Box::pin(self.wait_out(&mut patience, tally.blockers)).await.map_err(Stop::unclear)?;
             }
         }
     }
@@ -166,7 +171,10 @@ impl Txn {
             }
             return Ok(tally);
         }
-        self.prewrite(batch, attempt, batch.cut(writing), write_ts, deadline, &mut tally).await;
+        if self.unchanged_since.is_some() {
+            return Err(Stop::unclear(optimistic::obstacle()));
+        }
+        Box::pin(self.prewrite(batch, attempt, batch.cut(writing), write_ts, deadline, &mut tally)).await;
         attempt.unclear |= tally.unclear;
         Ok(tally)
     }

@@ -257,9 +257,9 @@ impl Txn {
             return Ok(read.timestamp);
         }
         if self.times.firm.timestamp.max(read.timestamp) <= newest {
-            self.move_forward(newest).await?;
+            Box::pin(self.move_forward(newest)).await?;
         } else if self.times.firm.timestamp < read.timestamp {
-            self.refresh(self.times.firm, read).await?;
+            Box::pin(self.refresh(self.times.firm, read)).await?;
             self.times.firm = read;
         }
         Ok(self.times.firm.timestamp)

@@ -3,7 +3,7 @@
 //! | module | what |
 //! |---|---|
 //! | `read`, `overlay` | `get` and `scan`, own writes laid over the pages |
-//! | `point` | reads of one key that need no [`Txn`] |
+//! | `point`, `optimistic` | reads of one key that need no [`Txn`]; changes of one row that need no lock |
 //! | `view` | own writes as they were at an earlier moment |
 //! | `times` | isolation levels and the timestamps that follow from them |
 //! | `lock`, `span_lock`, `savepoint` | locks; moving forward in time (`Txn::move_forward`); going back to a savepoint |
@@ -43,7 +43,6 @@ use crate::{
     },
     command::{Key, LockMode, SpanMode, WaitPolicy},
     error::{Error, Result},
-    rows::Rows,
 };
 
 mod ahead;
@@ -58,8 +57,10 @@ mod history;
 mod lock;
 mod maintenance;
 mod open;
+pub mod optimistic;
 mod options;
 mod overlay;
+mod page;
 mod point;
 mod premise;
 mod read;
@@ -82,6 +83,7 @@ pub use self::{
     history::History,
     maintenance::Settled,
     options::{Faults, Options},
+    page::{ScanPage, ScanRequest},
     point::{Glance, PointReader},
     savepoint::Savepoint,
     stream::{Lane, Stream},
@@ -134,6 +136,8 @@ pub struct Txn {
     /// Something was asked for the sake of a constraint.
     constrained: bool,
     writes: Arc<WriteBuffer>,
+    /// Of an optimistic transaction: the keys that it writes must have no version above this.
+    unchanged_since: Option<Timestamp>,
     /// See [`Txn::read_through`].
     view: Option<View>,
     early: Option<Early>,
@@ -152,20 +156,6 @@ pub struct Txn {
     fence: bool,
     ended: bool,
     stats: TxnStats,
-}
-
-/// What a scan asks for. Rows come in key order (or reverse), with the transaction's own writes overlaid.
-#[derive(Clone, Debug, Default)]
-pub struct ScanRequest {
-    /// Bounds are complete keys, prefixes of keys, or a key with a zero byte after it ([`Span::point`]): nothing else that has a
-    /// complete key as its prefix.
-    pub span: Span,
-    pub reverse: bool,
-    /// Rows per page (0: by bytes only).
-    pub limit_rows: u64,
-    /// Runs at the leaders on committed rows, see [`crate::Pushdown`]. The caller must check [`Txn::has_writes_in`] first:
-    /// own buffered rows are overlaid raw (not passed through the program), which only pure filters survive.
-    pub pushdown: Option<Bytes>,
 }
 
 /// Counters of one transaction, for EXPLAIN ANALYZE, system views and tests.
@@ -207,9 +197,13 @@ impl TxnClient {
 
     /// As [`TxnClient::begin`], at another level.
     pub fn begin_with(&self, isolation: Isolation) -> Txn {
+        self.begin_as(TxnId(self.runtime.random_u128()), isolation)
+    }
+
+    fn begin_as(&self, id: TxnId, isolation: Isolation) -> Txn {
         Txn {
             client: self.clone(),
-            open: Open::new(TxnId(self.runtime.random_u128()), self.runtime.now()),
+            open: Open::new(id, self.runtime.now()),
             times: Times::new(isolation),
             fixed: false,
             reads: ReadSet::default(),
@@ -219,6 +213,7 @@ impl TxnClient {
             premises: Premises::default(),
             constrained: false,
             writes: Arc::default(),
+            unchanged_since: None,
             view: None,
             early: None,
             fates: Fates::default(),
@@ -459,7 +454,7 @@ impl Txn {
         // Below SERIALIZABLE nothing refreshes what was read, so its version counts; unless the lock says more.
         let is_locked = !blind && self.open.seen(&key).is_some();
         let as_of = self.times.read.filter(|_| !self.times.serial && !is_locked && !blind).map(|stamp| stamp.timestamp);
-        let write = Buffered { value, blind, as_of };
+        let write = Buffered { value, blind, as_of: self.unchanged_since.or(as_of) };
         if Arc::make_mut(&mut self.writes).put(key, write, size_bytes_max) {
             return Ok(());
         }
@@ -577,13 +572,4 @@ impl Drop for Txn {
 pub struct CommitInfo {
     pub commit_ts: Timestamp,
     pub stats: TxnStats,
-}
-
-/// One page of a scan over several ranges.
-#[derive(Clone, Debug, Default)]
-pub struct ScanPage {
-    pub rows: Rows,
-    pub pushed: Vec<Bytes>,
-    pub resume: Option<Span>,
-    pub scanned: u64,
 }

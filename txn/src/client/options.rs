@@ -34,6 +34,8 @@ pub struct Options {
 pub struct Faults {
     /// A [`PointReader`](crate::PointReader) reads at a timestamp that is 50 ms old.
     pub stale_point_reads: bool,
+    /// An optimistic transaction commits whatever has been written since it read.
+    pub trust_optimism: bool,
     /// Move forward in time without checking that what was read still holds.
     pub skip_refresh: bool,
     /// Whoever recovers a transaction commits what it finds, without asking whether all of it is there.

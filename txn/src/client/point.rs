@@ -52,6 +52,10 @@ impl PointReader {
         Ok((reader, first))
     }
 
+    pub(super) fn id(&self) -> TxnId {
+        self.txn
+    }
+
     /// See [`Txn::stamp`](super::Txn::stamp).
     pub fn stamp(&self) -> Stamp {
         self.stamp

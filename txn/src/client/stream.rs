@@ -26,6 +26,9 @@ use crate::{
 const FLIGHTS_MAX: usize = 3;
 /// All lanes together hold so many runs' worth: by default 64 MiB, as PostgreSQL's `maintenance_work_mem`.
 const RUNS_HELD_MAX: usize = 32;
+/// Versions that had to be sorted leave in runs of so many times the usual size. They come all at once, so a range's pace is that at
+/// which it ingests files, and each costs it several syncs.
+const SORTED_VERSIONS_FACTOR: usize = 3;
 
 /// What becomes of the writes of a lane.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -108,6 +111,10 @@ impl Stream {
         Box::pin(async move {
             let run_bytes = txn.client.options.run_bytes;
             let is_full = self.size_bytes() >= RUNS_HELD_MAX * run_bytes;
+            for (_, writes) in self.lanes.iter_mut().filter(|(_, writes)| writes.size_bytes() >= run_bytes) {
+                // Address space only, until it is written. To grow by doubling would copy all and touch twice the pages.
+                writes.reserve_if_shuffled((RUNS_HELD_MAX + 2) * run_bytes);
+            }
             self.send(txn, |writes| is_full || writes.is_sorted() && writes.weight() >= run_bytes).await
         })
     }
@@ -137,8 +144,9 @@ impl Stream {
                 continue;
             }
             let (lane, is_long) = (*lane, !writes.is_sorted() && writes.size_bytes() > run_bytes / 8);
+            let factor = if is_long && matches!(lane, Lane::Versions { .. }) { SORTED_VERSIONS_FACTOR } else { 1 };
             // Runs of equal size: no small one is left over.
-            let piece_bytes = writes.size_bytes() / (writes.weight() / run_bytes).max(1);
+            let piece_bytes = writes.size_bytes() / (writes.weight() / (factor * run_bytes)).max(1);
             let mut runs = computing(txn, is_long, || mem::take(writes).into_runs(piece_bytes));
             while let Some(run) = computing(txn, is_long, || runs.next()) {
                 let run = run.map_err(Error::Duplicate)?;

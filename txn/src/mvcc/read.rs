@@ -48,8 +48,7 @@ impl<'r> Versions<'r> {
     pub fn over<'k>(reader: &'r dyn Reader, keys: impl Iterator<Item = &'k Key> + Clone) -> Result<Versions<'r>> {
         match keys.clone().min().zip(keys.max()) {
             Some((lowest, highest)) => Versions::new(reader, lowest, highest),
-            // A cursor over an empty span costs next to nothing.
-            None => Ok(Versions { cursor: reader.cursor(ColumnFamily::Data, &[0], &[0])?, probe: Vec::new() }),
+            None => Ok(Versions { cursor: empty_cursor(reader)?, probe: Vec::new() }),
         }
     }
 
@@ -287,6 +286,11 @@ pub fn compare(
         cursor.next()?;
     }
     Ok(Comparison::Same)
+}
+
+/// Returns a cursor that finds nothing, and costs next to nothing.
+pub fn empty_cursor(reader: &dyn Reader) -> Result<Box<dyn Cursor + '_>> {
+    reader.cursor(ColumnFamily::Data, &[0], &[0])
 }
 
 /// Moves forward to the first key at or after `bound`, which most often is the next one.

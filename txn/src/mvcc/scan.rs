@@ -18,7 +18,7 @@ use super::{
     data_end, data_key, early_owner,
     meter::{Limits, Meter},
     parse_data_key, put_after_versions,
-    read::{Sight, View, intents_in, skip_to},
+    read::{Sight, View, empty_cursor, intents_in, skip_to},
 };
 use crate::command::{Blocker, ColumnSink, Known, Page, RowSink, Verdict};
 
@@ -341,10 +341,10 @@ impl<'a> Intents<'a> {
     fn new(reader: &'a dyn Reader, request: &'a Request) -> Result<Intents<'a>> {
         let Span { start, end } = &request.span;
         if let Some(few) = reader.few_entries(ColumnFamily::Intent, &request.span, WINDOW_VERSIONS.0)? {
-            // The usual case: one window will do. Most often it has nothing, and a cursor over an empty span costs next to nothing.
+            // The usual case: one window will do. Most often it has nothing.
             let border = if request.reverse { start.clone() } else { end.clone() };
-            let (low, high) = if few.is_empty() { (&[0][..], &[0][..]) } else { (&start[..], &end[..]) };
-            let cursor = window(reader, low, high, request.reverse)?;
+            let cursor =
+                if few.is_empty() { empty_cursor(reader) } else { window(reader, start, end, request.reverse) }?;
             return Ok(Intents { reader, cursor, ahead: None, border, width: 0, request });
         }
         let mut ahead = reader.cursor(ColumnFamily::Data, start, &data_end(end))?;
@@ -355,7 +355,7 @@ impl<'a> Intents<'a> {
             ahead.seek(start)?;
             start.clone()
         };
-        let cursor = reader.cursor(ColumnFamily::Intent, start, start)?;
+        let cursor = empty_cursor(reader)?;
         let mut intents = Intents { reader, cursor, ahead: Some(ahead), border, width: WINDOW_VERSIONS.0, request };
         intents.next_window()?;
         Ok(intents)

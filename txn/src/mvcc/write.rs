@@ -30,7 +30,7 @@ use super::{
     Intent, Record, Version, data_key, get_intent, is_marked,
     read::{Found, Versions},
 };
-use crate::command::{Blocker, Check, Key, Prewrite};
+use crate::command::{Blocker, Check, Key, Prewrite, Write};
 
 /// The newest version of some keys, as it is stored; `None`: the key has none.
 pub type Heads = BTreeMap<Key, Option<Found>>;
@@ -78,11 +78,18 @@ impl Clear {
     }
 }
 
-/// Examines the stored state. Transactions that began before `horizon` are over.
-pub fn examine(reader: &dyn Reader, heads: &Heads, prewrite: &Prewrite, horizon: Timestamp) -> Result<Finding> {
-    let keys = prewrite.writes.iter().map(|write| &write.key).filter(|key| old_head(heads, key, prewrite).is_none());
-    let mut versions = Versions::over(reader, keys.chain(prewrite.checks.iter().map(|check| &check.key)))?;
-    let states = match undecided(reader, (&mut versions, heads), prewrite, horizon)? {
+/// Examines the stored state. Transactions that began before `horizon` are over. `heads` and `ceiling` spare it the search for
+/// versions where they tell enough: no version of a key is above its ceiling.
+pub fn examine(
+    reader: &dyn Reader,
+    (heads, ceiling): (&Heads, impl Fn(&[u8]) -> Timestamp),
+    prewrite: &Prewrite,
+    horizon: Timestamp,
+) -> Result<Finding> {
+    let known: Vec<_> = prewrite.writes.iter().map(|write| old_head(heads, &ceiling, write, prewrite)).collect();
+    let unknown = prewrite.writes.iter().zip(&known).filter(|(_, head)| head.is_none()).map(|(write, _)| &write.key);
+    let mut versions = Versions::over(reader, unknown.chain(prewrite.checks.iter().map(|check| &check.key)))?;
+    let states = match undecided(reader, (&mut versions, &known), prewrite, horizon)? {
         Ok(states) => states,
         Err(decided) => return Ok(decided),
     };
@@ -126,7 +133,7 @@ pub fn examine_early(
     horizon: Timestamp,
 ) -> Result<Finding> {
     let mut versions = Versions::over(reader, prewrite.writes.iter().map(|write| &write.key))?;
-    let states = match undecided(reader, (&mut versions, &Heads::new()), prewrite, horizon)? {
+    let states = match undecided(reader, (&mut versions, &[]), prewrite, horizon)? {
         Ok(states) => states,
         Err(decided) => return Ok(decided),
     };
@@ -156,16 +163,16 @@ pub fn examine_early(
     })
 }
 
-/// The state of each written key, or what the transaction has come to already.
+/// The state of each written key, or what the transaction has come to already. `known`: the [`old_head`] of the first writes.
 fn undecided(
     reader: &dyn Reader,
-    (versions, heads): (&mut Versions<'_>, &Heads),
+    (versions, known): (&mut Versions<'_>, &[Option<Option<Found>>]),
     prewrite: &Prewrite,
     horizon: Timestamp,
 ) -> Result<std::result::Result<Vec<KeyState>, Finding>> {
     let mut states = Vec::with_capacity(prewrite.writes.len());
-    for write in &prewrite.writes {
-        let mut state = match old_head(heads, &write.key, prewrite) {
+    for (position, write) in prewrite.writes.iter().enumerate() {
+        let mut state = match known.get(position).copied().flatten() {
             Some(newest) => KeyState::with_newest(newest),
             None => KeyState::read_versions(versions, &write.key, prewrite)?,
         };
@@ -181,10 +188,19 @@ fn undecided(
     Ok(Ok(states))
 }
 
-/// The newest version of a key, if it is known and tells all: no version of the transaction can be it, or lie below it.
-fn old_head(heads: &Heads, key: &Key, prewrite: &Prewrite) -> Option<Option<Found>> {
+/// The newest version of a written key, if it is known and tells all: no version of the transaction can be it, or lie below it. Versions
+/// that are all older than the transaction, and than what the write rests on, are as good as none.
+fn old_head(
+    heads: &Heads,
+    ceiling: impl Fn(&[u8]) -> Timestamp,
+    write: &Write,
+    prewrite: &Prewrite,
+) -> Option<Option<Found>> {
     let is_old = |found: Found| found.ts < prewrite.begin_ts && found.writer != prewrite.txn;
-    heads.get(key).copied().filter(|head| head.is_none_or(is_old))
+    heads.get(&write.key).copied().filter(|head| head.is_none_or(is_old)).or_else(|| {
+        let ceiling = ceiling(&write.key);
+        (ceiling < prewrite.begin_ts && ceiling <= write.seen).then_some(None)
+    })
 }
 
 /// A key that was locked and not written: as of the write timestamp it must be as it was seen, or at least be there.

@@ -210,7 +210,7 @@ impl Generation {
 }
 
 /// The same in every run.
-fn hash(key: &[u8]) -> u64 {
+pub(super) fn hash(key: &[u8]) -> u64 {
     BuildHasherDefault::<DefaultHasher>::default().hash_one(key)
 }
 

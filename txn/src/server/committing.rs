@@ -41,7 +41,8 @@ impl Evaluator {
         if let Some(outcome) = self.begin_writing(token, prewrite)? {
             return Ok(outcome);
         }
-        let finding = match write::examine(reader, self.remembered.heads(), &self.as_seen(prewrite), self.horizon())? {
+        let known = (self.remembered.heads(), |key: &[u8]| self.written.newest_of(key));
+        let finding = match write::examine(reader, known, &self.as_seen(prewrite), self.horizon())? {
             Finding::Present if mode == Mode::OneRange => Finding::Clear(Clear::all_present(prewrite)),
             finding => finding,
         };

@@ -1,5 +1,5 @@
-//! The server half as the model sees it: a pure function too. Of a leader's state only what is stored and the timestamp cache
-//! matter to correctness, so that is what the model keeps, per key; for every request an [`Evaluator`](txn::server::Evaluator) is
+//! The server half as the model sees it: a pure function too. Of a leader's state only what is stored, the timestamp cache and the
+//! bounds of what it has written matter to correctness, so that is what the model keeps, per key; for every request an [`Evaluator`](txn::server::Evaluator) is
 //! made that knows it, and evaluates the real command. Locks, queues and signs of life are thus lost after every request: nothing
 //! may rest on them.
 
@@ -13,7 +13,9 @@ use storage::{
 };
 use txn::{
     Command,
-    command::{self, Key, PreventReply, PrewriteReply, Read, ReadBody, ReadReply, RefreshReply, TxnStatus},
+    command::{
+        self, Key, PreventReply, Prewrite, PrewriteReply, Read, ReadBody, ReadReply, RefreshReply, TxnStatus, Write,
+    },
     mvcc::{self, Intent, Record},
     server::{Options, evaluate_factory},
     testing::NoPushdown,
@@ -62,6 +64,10 @@ impl Cell {
         stored
     }
 
+    fn newest(&self) -> Option<Timestamp> {
+        self.data.iter().map(|(raw, _)| mvcc::parse_data_key(raw).expect("a version's key").1).max()
+    }
+
     fn tell(&mut self, ts: Timestamp) {
         if ts.0 >= self.low_water {
             self.last_told = self.last_told.max(Some(ts.0));
@@ -101,6 +107,9 @@ pub fn evaluate(
     evaluator.lead(Timestamp(low_water), NOW);
     let context = EvaluateContext { now: NOW, descriptor };
     for (key, cell) in keys.iter().zip(cells) {
+        if let Some(ts) = cell.newest().filter(|ts| ts.0 > low_water) {
+            remember_written(&mut *evaluator, *key, ts, context);
+        }
         if let Some((ts, txn)) = cell.last_read {
             remember(&mut *evaluator, *key, Timestamp(ts), TxnId(txn), context);
         }
@@ -138,6 +147,18 @@ pub fn evaluate(
         next[index].tell(*ts);
     }
     (spoiled_answer(answer, mistake), next)
+}
+
+/// Has a leader write a version once more, so that it knows of it.
+fn remember_written(evaluator: &mut dyn Evaluate, key: u8, ts: Timestamp, context: EvaluateContext<'_>) {
+    let primary = Key::copy_from_slice(&[key]);
+    let writes = vec![Write { key: primary.clone(), value: None, seen: Timestamp::MAX, keeps_key: false }];
+    let (txn, (checks, staged, unlock)) = (TxnId(u128::MAX), Default::default());
+    let commit =
+        Command::CommitOneRange(Prewrite { txn, begin_ts: ts, write_ts: ts, writes, checks, primary, staged, unlock });
+    let outcome = txn::testing::evaluate_now(evaluator, 0, &commit.encode(), context, &MemoryEngine::new());
+    assert!(matches!(outcome, Ok(Outcome::Propose { .. })), "nothing stands against it");
+    evaluator.finished(0, true);
 }
 
 /// Brings a read back into the timestamp cache.

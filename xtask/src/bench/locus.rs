@@ -114,10 +114,11 @@ impl System for Cluster {
         }
     }
 
-    /// Of all leaders the oracle's is the last to follow the work.
+    /// Peers have settled when the oracle and all busy ranges are led by the first one, which serves the clients.
     fn has_settled(&self) -> bool {
-        let oracle = || super::postgres::psql(&self.url, "SELECT leader FROM locus.ranges WHERE range_id = 1");
-        !self.has_peers || oracle().is_ok_and(|leader| leader.trim() == "1")
+        const ELSEWHERE: &str = "SELECT count(*) FROM locus.ranges WHERE leader IS DISTINCT FROM 1 AND (range_id = 1 OR \
+            range_id IN (SELECT range_id FROM locus.range_heat GROUP BY range_id HAVING sum(reads + writes) > 500))";
+        !self.has_peers || super::postgres::psql(&self.url, ELSEWHERE).is_ok_and(|count| count.trim() == "0")
     }
 
     fn url(&self) -> String {

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::{Common, System, median};
 
 /// Rounds that are not counted, while a system adapts to the load.
-const WARM_UPS_MAX: usize = 8;
+const WARM_UPS_MAX: usize = 16;
 
 /// The load of one round.
 #[derive(clap::Args)]
@@ -38,7 +38,7 @@ impl Comparison {
     ) -> Result<Comparison> {
         let mut comparison = Comparison { names: systems.map(System::name), rounds: [Vec::new(), Vec::new()] };
         for side in 0..2 {
-            for _ in (0..WARM_UPS_MAX).take_while(|_| !systems[side].has_settled()) {
+            for _ in (0..WARM_UPS_MAX).take_while(|done| *done == 0 || !systems[side].has_settled()) {
                 eprintln!("warm-up: {:<28} {}", comparison.names[side], measure(side)?);
             }
         }

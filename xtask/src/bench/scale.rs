@@ -84,7 +84,7 @@ pub fn run(arguments: &Arguments) -> Result<()> {
 }
 
 fn bulk(cluster: &locus::Cluster, directory: &Path, rows: u64) -> Result<()> {
-    const PASSES: usize = 3;
+    const PASSES: usize = 5;
     let postgres = postgres::Cluster::start(directory, false)?;
     let systems: [&dyn System; 2] = [&postgres, cluster];
     let copy = write_rows(directory, rows)?;

@@ -6,7 +6,7 @@
 use std::{collections::BTreeSet, slice};
 
 use bytes::Bytes;
-use txn::{LockMode, Txn};
+use txn::{Glance, LockMode, Txn, TxnClient, client::optimistic};
 
 use super::{
     assign::{Assignments, Evaluator, assign, check_given_values},
@@ -120,13 +120,61 @@ pub(crate) async fn run(
     eval: &EvalContext,
 ) -> Result<Option<Answer>> {
     let mut one = RowChange { change, target: change.target(), txn, eval };
-    let assignments = match change {
-        Change::Insert(insert) => return one.insert(insert, row_id).await,
-        Change::Update(update) => Some(&update.assignments[..]),
-        Change::Delete(_) => None,
-        Change::Merge(_) => return Err(mismatch()),
-    };
-    one.change_row(assignments).await
+    if let Change::Insert(insert) = change {
+        return one.insert(insert, row_id).await;
+    }
+    let Plan::Scan(scan) = change.source() else { return Err(mismatch()) };
+    let (mode, wait) = scan.lock.ok_or_else(mismatch)?;
+    let Some(key) = row_key(change, eval) else { return Ok(None) };
+    let locked = one.txn.lock(slice::from_ref(&key), mode, wait).await?.pop();
+    one.change_row(key, locked.and_then(|locked| locked.value)).await
+}
+
+/// The key of the row that an update or a deletion names; `None` where no row can match, or on an error.
+fn row_key(change: &Change, eval: &EvalContext) -> Option<Bytes> {
+    let Plan::Scan(scan) = change.source() else { return None };
+    let Access::Points(keys) = &scan.access else { return None };
+    let values = key(keys.iter().flatten(), &[], eval).ok()??;
+    change.target().layouts[0].prefix_key(&values).ok().map(Bytes::from)
+}
+
+/// A change for which [`is_point`] holds, made in an optimistic transaction: a new row's keys are taken for free, and a row that was read
+/// for unchanged, until the commit has checked that.
+pub(crate) struct OptimisticChange<'a>(&'a Change);
+
+/// The key and the value of the row that is to be changed; `None` for an insert.
+type Found = Option<(Bytes, Bytes)>;
+
+impl<'a> OptimisticChange<'a> {
+    /// Returns `None` where nothing would be gained. A row without a primary key needs no lock anyway, and the commit of one that is
+    /// referred to would wait for the locks of those who refer to it.
+    pub fn of(change: &'a Change) -> Option<OptimisticChange<'a>> {
+        let target = change.target();
+        let is_unreferenced = target.incoming.is_empty() || matches!(change, Change::Insert(_));
+        (is_unreferenced && target.layouts[0].hidden_slot().is_none()).then_some(OptimisticChange(change))
+    }
+
+    /// Begins the transaction, and reads the row if there should be one. `None`: it was not found.
+    pub async fn begin(&self, client: &TxnClient, eval: &EvalContext) -> Result<Option<(Txn, Found)>> {
+        if let Change::Insert(_) = self.0 {
+            return Ok(Some((optimistic::begin_insert(client), None)));
+        }
+        let Some(key) = row_key(self.0, eval) else { return Ok(None) };
+        Ok(match optimistic::begin_change(client, &key).await? {
+            (txn, Glance::Value(value)) => Some((txn, Some((key, value)))),
+            (_, Glance::Absent | Glance::Unclear) => None,
+        })
+    }
+
+    /// Buffers the writes. `None`: there are none, so no commit would check anything.
+    pub async fn write(&self, found: Found, txn: &mut Txn, eval: &EvalContext) -> Result<Option<Answer>> {
+        let mut one = RowChange { change: self.0, target: self.0.target(), txn, eval };
+        let answer = match found {
+            Some((key, value)) => one.change_row(key, Some(value)).await?,
+            None => one.new_row().map_or(Ok(None), |row| one.add(&row))?,
+        };
+        Ok(answer.filter(|_| !txn.is_read_only()))
+    }
 }
 
 struct RowChange<'a> {
@@ -137,14 +185,15 @@ struct RowChange<'a> {
 }
 
 impl RowChange<'_> {
-    /// Updates the row that the source names; deletes it where there are no assignments.
-    async fn change_row(&mut self, assignments: Option<&Assignments>) -> Result<Option<Answer>> {
+    /// Updates or deletes the row that the source names, whose stored `value` is known.
+    async fn change_row(&mut self, key: Bytes, value: Option<Bytes>) -> Result<Option<Answer>> {
         let Plan::Scan(scan) = self.change.source() else { return Err(mismatch()) };
-        let (Access::Points(keys), Some((mode, wait))) = (&scan.access, scan.lock) else { return Err(mismatch()) };
-        let Ok(Some(values)) = key(keys.iter().flatten(), &[], self.eval) else { return Ok(None) };
-        let Ok(key) = self.target.layouts[0].prefix_key(&values).map(Bytes::from) else { return Ok(None) };
-        let locked = self.txn.lock(slice::from_ref(&key), mode, wait).await?.pop();
-        let Some(value) = locked.and_then(|locked| locked.value) else { return Ok(self.no_row(assignments)) };
+        let assignments = match self.change {
+            Change::Update(update) => Some(&update.assignments[..]),
+            Change::Delete(_) => None,
+            Change::Insert(_) | Change::Merge(_) => return Err(mismatch()),
+        };
+        let Some(value) = value else { return Ok(self.no_row(assignments)) };
         let Some(old) = self.stored(&key, &value) else { return Ok(None) };
         match scan.filter.as_ref().map_or(Ok(true), |filter| filter.eval_filter(&old, self.eval)) {
             Ok(true) => {}
@@ -161,7 +210,7 @@ impl RowChange<'_> {
     }
 
     async fn insert(&mut self, insert: &Insert, row_id: Option<i64>) -> Result<Option<Answer>> {
-        let Some(mut row) = self.values(&insert.source).filter(|row| self.is_valid(row)) else { return Ok(None) };
+        let Some(mut row) = self.new_row() else { return Ok(None) };
         row.extend(row_id.map(Value::Int8));
         let Ok(keys) = unique_keys(self.target, &row) else { return Ok(None) };
         let mut keys: Vec<Bytes> = keys.into_iter().map(|(_, key)| key).collect();
@@ -180,11 +229,22 @@ impl RowChange<'_> {
         } else if self.txn.claim(&keys).await?.iter().any(|found| found.value.is_some()) {
             return Ok(None);
         }
-        let Some(answer) = self.answer(&row) else { return Ok(None) };
-        store(self.target, &row, &mut Claimed::default(), self.txn)?;
-        if row_id.is_some() {
+        let answer = self.add(&row)?;
+        if answer.is_some() && row_id.is_some() {
             self.txn.show_writes(&self.target.layouts[0].span()).await?;
         }
+        Ok(answer)
+    }
+
+    /// The row that an insert brings, if it is valid.
+    fn new_row(&self) -> Option<Row> {
+        self.values(self.change.source()).filter(|row| self.is_valid(row))
+    }
+
+    /// Stores a row whose unique keys are free.
+    fn add(&mut self, row: &Row) -> Result<Option<Answer>> {
+        let Some(answer) = self.answer(row) else { return Ok(None) };
+        store(self.target, row, &mut Claimed::default(), self.txn)?;
         Ok(Some(answer))
     }
 
