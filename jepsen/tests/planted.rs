@@ -152,7 +152,7 @@ fn repeating_what_a_client_has_seen_is_found() {
 
 #[test]
 fn resolving_orphans_as_committed_is_found() {
-    Bug::new(Planted::ResolveOrphanAsCommitted, "bank", &[Fault::KillGateway]).must_be_found();
+    Bug::new(Planted::ResolveOrphanAsCommitted, "kv-append", &[Fault::KillGateway]).must_be_found();
 }
 
 #[test]
