@@ -113,7 +113,9 @@ impl SchemaChange<'_> {
 
     fn definition(&self, oid: u32) -> Result<Option<Bytes>> {
         let catalog = &self.catalog.snapshot;
-        let relation = catalog.get(TableId(oid)).map(|relation| store::encode(&relation.kind));
+        // A statement has found it by its name: once that is another table's, so are the rows that it is about to write.
+        let relation = catalog.get(TableId(oid));
+        let relation = relation.map(|relation| store::encode(&(relation.schema_oid, &relation.name, &relation.kind)));
         let ty = || Some(store::encode(&catalog.user_type(DataType(oid))?.definition));
         // Whoever may call it is asked at each call.
         let callable = |routine: &Arc<Routine>| Routine { acl: None, version: 0, ..Routine::clone(routine) };

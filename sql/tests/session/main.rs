@@ -19,6 +19,7 @@ mod optimistic;
 mod planning;
 mod point;
 mod point_changes;
+mod renaming;
 mod world;
 
 use std::error::Error;
