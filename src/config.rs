@@ -301,6 +301,9 @@ impl GatewaySettings {
 
     pub fn transactions(&self) -> txn::Options {
         let mut options = txn::Options::default();
+        // The machines of a cluster are taken to be alike.
+        let cores = std::thread::available_parallelism().map_or(1, usize::from);
+        options.pieces_at_once = options.pieces_at_once.max(cores);
         set(&mut options.operation_timeout, self.operation_timeout_seconds.map(Duration::from_secs));
         set(&mut options.faults, self.planted_fault.map(PlantedFault::in_coordinators));
         options

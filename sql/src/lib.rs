@@ -41,6 +41,7 @@ pub mod settings;
 mod shared;
 pub mod stack;
 pub mod types;
+pub mod vector;
 mod views;
 
 pub use error::{Result, SqlError, SqlState};

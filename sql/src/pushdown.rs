@@ -1,22 +1,25 @@
-//! Work done where the rows lie: a program of filter, projection and partial aggregates travels with a scan and runs on
+//! Work done where the rows lie: a program of a filter and a projection, or a whole `pipeline`, travels with a scan and runs on
 //! encoded rows at the range leader. Of each row only the columns that matter are decoded, and those of the filter first.
 //!
 //! An error of an expression (division by zero) is not the scan's failure: it comes back in place of the partial results,
 //! with its SQLSTATE. So whoever runs a scan with a program looks at every `pushed` answer with [`decode_pushed`].
 
 mod columnar;
-mod groups;
 mod key_filter;
+mod pipeline;
 
-use std::{cell::OnceCell, collections::BTreeSet, sync::Arc};
+use std::{cell::OnceCell, collections::BTreeSet, mem::take, sync::Arc};
 
 use bytes::Bytes;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use txn::{ColumnSink, RowSink, Verdict};
 
-use self::groups::Groups;
-pub use self::key_filter::{KeyFilter, KeyFilterBuilder};
+use self::pipeline::Flow;
+pub use self::{
+    key_filter::{KeyFilter, KeyFilterBuilder},
+    pipeline::{Aggregation, Broadcast, Piped, Pipeline, Step},
+};
 use crate::{
     encode::{IndexLayout, columns::Source},
     error::{Result, SqlError, SqlState},
@@ -25,6 +28,7 @@ use crate::{
         aggregate::{AggregateCall, State},
     },
     types::{Row, SessionView},
+    vector::Partials,
 };
 
 /// What a range leader does with the rows of a scan. Expressions see storage rows (see `encode`); they must be frozen and
@@ -46,51 +50,36 @@ pub enum Output {
     Rows,
     /// The entries with only the columns of these slots in their values (key columns are always there).
     Columns(Vec<usize>),
-    /// One partial state of each aggregate for each group; no rows.
+    /// As a pipeline that only aggregates, with another form of answer. Gateways before version 9 send it.
     Aggregate { group_by: Vec<Expr>, aggregates: Vec<AggregateCall> },
+    /// No entries, but an answer of its own. Only where [`txn::Txn::has_pipelines`].
+    Pipeline(Pipeline),
 }
 
 /// Settings that text formats depend on.
 const FORMAT_SETTINGS: [&str; 4] = ["datestyle", "intervalstyle", "bytea_output", "extra_float_digits"];
 
-/// A group's key and the partial states of its aggregates.
-pub type Group = (Row, Vec<State>);
-
 /// The answer of a page beside its rows.
 #[derive(Debug, Serialize, Deserialize)]
 enum Pushed {
-    /// In the order of their keys.
-    Groups(Vec<Group>),
+    /// To [`Output::Aggregate`], in the order of their keys.
+    Groups(Vec<(Row, Vec<State>)>),
     Failed {
         state: String,
         message: String,
         detail: Option<String>,
         hint: Option<String>,
     },
+    Piped(Piped),
 }
 
 impl Program {
-    /// Freezes the expressions in this context.
+    /// Freezes the filter in this context.
     pub fn new(layout: IndexLayout, filter: Option<Expr>, output: Output, context: &EvalContext) -> Program {
         let settings = &context.session.settings;
-        let freeze = |expr: Expr| expr.freeze(context);
-        let output = match output {
-            Output::Aggregate { group_by, aggregates } => Output::Aggregate {
-                group_by: group_by.into_iter().map(freeze).collect(),
-                aggregates: aggregates
-                    .into_iter()
-                    .map(|call| AggregateCall {
-                        args: call.args.into_iter().map(freeze).collect(),
-                        filter: call.filter.map(freeze),
-                        ..call
-                    })
-                    .collect(),
-            },
-            other => other,
-        };
         Program {
             layout,
-            filter: filter.map(freeze),
+            filter: filter.map(|filter| filter.freeze(context)),
             output,
             time_zone: context.session.time_zone.clone(),
             settings: FORMAT_SETTINGS
@@ -101,15 +90,9 @@ impl Program {
         }
     }
 
-    /// Whether range leaders can run it.
+    /// Whether range leaders can evaluate its filter.
     pub fn is_pushable(&self) -> bool {
-        let output = match &self.output {
-            Output::Aggregate { group_by, aggregates } => {
-                group_by.iter().all(Expr::is_pushable) && aggregates.iter().all(AggregateCall::is_splittable)
-            }
-            _ => true,
-        };
-        output && self.filter.iter().all(Expr::is_pushable)
+        self.filter.iter().all(Expr::is_pushable)
     }
 
     pub fn encode(&self) -> Result<Bytes> {
@@ -126,10 +109,11 @@ impl Program {
     }
 }
 
-/// Reads the `pushed` answer of a page: the partial groups, or the error that an expression met.
-pub fn decode_pushed(bytes: &[u8]) -> Result<Vec<Group>> {
+/// Reads the `pushed` answer of a page: what came of a pipeline, or the error that an expression met.
+pub fn decode_pushed(bytes: &[u8]) -> Result<Piped> {
     match postcard::from_bytes(bytes).map_err(SqlError::internal)? {
-        Pushed::Groups(groups) => Ok(groups),
+        Pushed::Piped(piped) => Ok(piped),
+        Pushed::Groups(_) => Err(SqlError::internal("an answer to a program of an earlier release")),
         Pushed::Failed { state, message, detail, hint } => {
             let mut error = SqlError::new(state_of(&state), message);
             if let Some(detail) = detail {
@@ -141,6 +125,12 @@ pub fn decode_pushed(bytes: &[u8]) -> Result<Vec<Group>> {
             Err(error)
         }
     }
+}
+
+/// Returns the number of rows or groups in the `pushed` answer of a page.
+pub(crate) fn pushed_rows(bytes: &[u8]) -> u64 {
+    let Ok(Piped { chunks, partials, .. }) = decode_pushed(bytes) else { return 0 };
+    chunks.iter().chain(partials.as_ref().map(|partials| &partials.keys)).map(|chunk| chunk.len() as u64).sum()
 }
 
 /// The SQLSTATE of this text. There are few, and each is kept once for as long as the process lives.
@@ -166,7 +156,8 @@ impl txn::Pushdown for Compiler {
     fn compile(&self, program: &[u8]) -> std::result::Result<Box<dyn RowSink>, String> {
         let (program, trailer) = postcard::take_from_bytes(program).map_err(|error| error.to_string())?;
         let key_filters = if trailer.is_empty() { Ok(Vec::new()) } else { postcard::from_bytes(trailer) };
-        Ok(Box::new(Sink::new(program, key_filters.map_err(|error| error.to_string())?)))
+        let sink = Sink::new(program, key_filters.map_err(|error| error.to_string())?);
+        Ok(Box::new(sink.map_err(|error| error.to_string())?))
     }
 }
 
@@ -185,31 +176,29 @@ struct Sink {
     late_slots: Vec<bool>,
     /// See [`Sink::sources`]. Most scans never ask.
     sources: OnceCell<Vec<(usize, Source)>>,
-    groups: Groups,
+    /// Takes the rows, unless they go out as entries.
+    flow: Option<Flow>,
     failure: Option<SqlError>,
 }
 
 impl Sink {
-    fn new(program: Program, key_filters: Vec<(usize, KeyFilter)>) -> Sink {
+    fn new(mut program: Program, key_filters: Vec<(usize, KeyFilter)>) -> Result<Sink> {
         let width = program.layout.width();
-        let key_slots: Vec<bool> = (0..width).map(|slot| key_filters.iter().any(|(of, _)| *of == slot)).collect();
-        let mut filter_slots = vec![false; width];
-        mark(&mut filter_slots, program.filter.iter());
-        let mut output_slots = vec![false; width];
-        match &program.output {
-            Output::Rows => {}
-            Output::Columns(slots) => {
-                for slot in slots.iter().filter(|slot| **slot < width) {
-                    output_slots[*slot] = true;
-                }
-            }
+        let (output_slots, pipeline) = match &mut program.output {
+            Output::Rows => (Vec::new(), None),
+            Output::Columns(slots) => (slots.clone(), None),
             Output::Aggregate { group_by, aggregates } => {
-                mark(&mut output_slots, group_by.iter());
-                for call in aggregates {
-                    mark(&mut output_slots, call.args.iter().chain(&call.filter));
-                }
+                let of_calls = aggregates.iter().flat_map(AggregateCall::columns);
+                let read: Vec<usize> = group_by.iter().flat_map(Expr::columns).chain(of_calls).collect();
+                let columns = (0..width).map(|slot| read.contains(&slot).then_some(slot)).collect();
+                let aggregation = Some(Aggregation { group_by: take(group_by), calls: take(aggregates) });
+                (read, Some(Pipeline { columns, steps: Vec::new(), aggregation }))
             }
-        }
+            Output::Pipeline(pipeline) => (pipeline.columns.iter().flatten().copied().collect(), Some(take(pipeline))),
+        };
+        let key_slots = marked(width, key_filters.iter().map(|(slot, _)| *slot));
+        let filter_slots = marked(width, program.filter.iter().flat_map(Expr::columns));
+        let output_slots = marked(width, output_slots);
         let late_slots = output_slots.iter().zip(&filter_slots).map(|(output, filter)| *output && !filter).collect();
         let session = SessionView {
             time_zone: program.time_zone.clone(),
@@ -222,7 +211,8 @@ impl Sink {
             ..EvalContext::new(Arc::new(session))
         };
         let row = program.layout.empty_row();
-        Sink {
+        let flow = pipeline.map(|pipeline| Flow::new(pipeline, &context)).transpose()?;
+        Ok(Sink {
             program,
             context,
             row,
@@ -233,9 +223,9 @@ impl Sink {
             output_slots,
             late_slots,
             sources: OnceCell::new(),
-            groups: Groups::default(),
+            flow,
             failure: None,
-        }
+        })
     }
 
     /// The columns of all slots that the program looks at.
@@ -284,30 +274,36 @@ impl Sink {
                 return Ok(Verdict::Drop);
             }
         }
-        match &self.program.output {
-            Output::Rows => Ok(Verdict::Keep),
-            Output::Columns(_) => {
-                layout.project_value(value, &self.output_slots, &mut self.projected).map(Verdict::Replace)
-            }
-            Output::Aggregate { group_by, aggregates } => {
+        match (&self.program.output, &mut self.flow) {
+            (_, Some(flow)) => {
                 if self.late_slots.contains(&true) {
                     layout.decode(key, value, &mut self.row, Some(&self.late_slots))?;
                 }
-                self.groups.update(group_by, aggregates, &self.row, &self.context)?;
-                Ok(Verdict::Drop)
+                flow.push_row(&mut self.row, &self.context).map(|()| Verdict::Drop)
             }
+            (Output::Columns(_), None) => {
+                layout.project_value(value, &self.output_slots, &mut self.projected).map(Verdict::Replace)
+            }
+            (_, None) => Ok(Verdict::Keep),
         }
     }
 }
 
-fn mark<'a>(slots: &mut [bool], exprs: impl Iterator<Item = &'a Expr>) {
-    for expr in exprs {
-        for slot in expr.columns() {
-            if let Some(needed) = slots.get_mut(slot) {
-                *needed = true;
-            }
-        }
+/// Returns for each of `width` slots whether it is among these.
+fn marked(width: usize, slots: impl IntoIterator<Item = usize>) -> Vec<bool> {
+    let mut marked = vec![false; width];
+    slots.into_iter().filter(|slot| *slot < width).for_each(|slot| marked[slot] = true);
+    marked
+}
+
+/// Returns the groups one by one, in the order of their keys.
+fn as_groups(Partials { keys, states }: Partials) -> Vec<(Row, Vec<State>)> {
+    let mut groups: Vec<(Row, Vec<State>)> = keys.into_rows().into_iter().map(|key| (key, Vec::new())).collect();
+    for states in states {
+        groups.iter_mut().zip(states).for_each(|((_, own), state)| own.push(state));
     }
+    groups.sort_unstable_by(|a, b| a.0.cmp(&b.0));
+    groups
 }
 
 impl RowSink for Sink {
@@ -319,8 +315,13 @@ impl RowSink for Sink {
         Some(self)
     }
 
+    fn size_bytes(&self) -> usize {
+        self.flow.as_ref().map_or(0, Flow::size_bytes)
+    }
+
     fn finish(&mut self) -> std::result::Result<Option<Bytes>, String> {
-        let pushed = match (self.failure.take(), &self.program.output) {
+        let piped = self.attempt(|sink| sink.flow.take().map(|flow| flow.finish(&sink.context)).transpose())?;
+        let pushed = match (self.failure.take(), piped.flatten()) {
             (Some(error), _) => {
                 let fields = error.fields();
                 Pushed::Failed {
@@ -330,8 +331,9 @@ impl RowSink for Sink {
                     hint: fields.hint.clone(),
                 }
             }
-            (None, Output::Aggregate { .. }) => Pushed::Groups(self.groups.take()),
-            (None, _) => return Ok(None),
+            (None, Some(piped)) if matches!(self.program.output, Output::Pipeline(_)) => Pushed::Piped(piped),
+            (None, Some(piped)) => Pushed::Groups(piped.partials.map(as_groups).unwrap_or_default()),
+            (None, None) => return Ok(None),
         };
         postcard::to_stdvec(&pushed).map(|bytes| Some(bytes.into())).map_err(|error| error.to_string())
     }

@@ -6,6 +6,7 @@ use crate::{
     catalog::descriptor::{Column, ColumnId, Index, IndexColumn, IndexKind, Table},
     expr::{aggregate, function},
     types::{DataType, Value},
+    vector::{Chunk, Keyed, Pairing, Yields},
 };
 
 /// (a int primary key, b int, c text)
@@ -100,7 +101,7 @@ fn a_projection_leaves_the_other_columns_out() {
 }
 
 #[test]
-fn partial_aggregates_merge() {
+fn partial_aggregates_for_an_earlier_release_merge() {
     let aggregates = vec![
         aggregate::resolve("count", None, vec![]).unwrap(),
         aggregate::resolve("avg", None, vec![slot(0)]).unwrap(),
@@ -111,7 +112,8 @@ fn partial_aggregates_merge() {
     let page = || {
         let (verdicts, pushed) = run(program.clone());
         assert!(verdicts.iter().all(|verdict| *verdict == Verdict::Drop));
-        decode_pushed(&pushed.unwrap()).unwrap()
+        let Pushed::Groups(groups) = postcard::from_bytes(&pushed.unwrap()).unwrap() else { panic!("no groups") };
+        groups
     };
     let merged = |(mut state, other): (State, State)| {
         state.merge(other).unwrap();
@@ -125,6 +127,32 @@ fn partial_aggregates_merge() {
         })
         .collect();
     assert_eq!(shown, ["0 2 3.0000000000000000 3", "1 4 2.5000000000000000 4", "2 4 3.5000000000000000 5"]);
+}
+
+/// Joins `(a, b)` by `b` with these keys and their tenfolds, and keeps `a > 1`.
+fn joining(keys: &[i32]) -> Program {
+    let column = |factor: i32| Chunk::from_rows(keys.iter().map(|key| [Value::Int4(key * factor)]));
+    let (held, pairing) =
+        (Keyed { keys: column(1), rows: column(10) }, Pairing { yields: Yields::Pairs, held_first: false });
+    let join = Step::Join(Broadcast { held, keys: vec![slot(1)], pairing, on: None });
+    let steps = vec![join, Step::Filter(compare(">", slot(0), 1)), Step::Project(vec![slot(0), slot(2)])];
+    let pipeline = Pipeline { columns: vec![Some(0), Some(1)], steps, aggregation: None };
+    Program::new(layout(), None, Output::Pipeline(pipeline), &context())
+}
+
+#[test]
+fn a_pipeline_answers_in_columns_and_counts_its_rows() {
+    let (verdicts, pushed) = run(joining(&[2, 1]));
+    assert!(verdicts.iter().all(|verdict| *verdict == Verdict::Drop));
+    let piped = decode_pushed(&pushed.unwrap()).unwrap();
+    assert_eq!(piped.counts, [6, 4, 3, 3]);
+    let rows: Vec<Row> = piped.chunks.into_iter().flat_map(Chunk::into_rows).collect();
+    assert_eq!(rows, [[2, 20], [4, 10], [5, 20]].map(|row| row.map(Value::Int4)));
+}
+
+#[test]
+fn leaders_refuse_a_join_that_multiplies_rows() {
+    assert!(Compiler.compile(&joining(&[1, 1]).encode().unwrap()).is_err());
 }
 
 #[test]

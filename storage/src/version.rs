@@ -62,11 +62,13 @@ impl Version {
     pub const DIVIDED_SCANS: Version = Version(8);
     /// A read gets its timestamp on arrival: [`RequestBody::EvaluateNow`](crate::message::RequestBody).
     pub const STAMPED_READS: Version = Version(8);
+    /// The program of a scan may have joins, and answer in columns: `Output::Pipeline` of `sql`.
+    pub const PIPELINES: Version = Version(9);
 }
 
 impl Versions {
     /// What this binary speaks.
-    pub const BINARY: Versions = Versions { oldest: Version::FIRST, newest: Version::DIVIDED_SCANS };
+    pub const BINARY: Versions = Versions { oldest: Version::FIRST, newest: Version::PIPELINES };
 
     /// Returns, in one line for people, why a binary of these versions cannot work with `what`, which is at `version`.
     pub fn objection(self, what: impl fmt::Display, version: Version) -> Option<String> {

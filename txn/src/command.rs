@@ -401,6 +401,11 @@ pub trait Reply: serde::de::DeserializeOwned + Send {
         (0, 0)
     }
 
+    /// What the program of a scan has made of its rows.
+    fn pushed(&self) -> Option<&[u8]> {
+        None
+    }
+
     /// Whether the leader has stopped at a limit, and will be asked for the rest.
     fn is_partial(&self) -> bool {
         false
@@ -408,6 +413,10 @@ pub trait Reply: serde::de::DeserializeOwned + Send {
 }
 
 impl Reply for ReadReply {
+    fn pushed(&self) -> Option<&[u8]> {
+        if let ReadReply::Rows(page) = self { page.pushed.as_deref() } else { None }
+    }
+
     fn is_partial(&self) -> bool {
         matches!(self, ReadReply::Rows(page) if page.resume.is_some())
     }

@@ -49,7 +49,7 @@ impl Item for Event {
 /// Returns the events of a period in order, and their number.
 pub(super) async fn gather(client: &TxnClient, period: &Period, memory: Reservation) -> Result<(Sorted<Event>, u64)> {
     let givers = givers(client, period, memory.another()).await?;
-    let mut events = Events { sorter: Sorter::new(usize::MAX, memory), pace: Paced::new(&*client.runtime), count: 0 };
+    let mut events = Events { sorter: Sorter::new(memory), pace: Paced::new(&*client.runtime), count: 0 };
     let tables: Vec<&Published> = period.tables.values().collect();
     for table in tables.iter().filter(|table| table.actions.insert && period.fresh.contains_key(&table.relation.id)) {
         add_all_rows(client, table, period.since.next(), &mut events).await?;
@@ -74,7 +74,7 @@ pub(super) async fn gather(client: &TxnClient, period: &Period, memory: Reservat
             }
         }
     }
-    let (sorted, _) = events.sorter.finish(&Event::order, &mut events.pace).await?;
+    let sorted = events.sorter.finish(&Event::order, &mut events.pace).await?;
     Ok((sorted, events.count))
 }
 

@@ -15,7 +15,8 @@ use txn::ByteStrings;
 use super::{IndexLayout, StoredColumn, corrupt, find_field, value};
 use crate::{
     error::Result,
-    types::{DataType, Numeric, Row, Value},
+    types::{DataType, Row, Value},
+    vector::{self, Unit, Values, Vector, pick},
 };
 
 /// Some columns of the rows of a segment.
@@ -63,19 +64,6 @@ pub struct Numbers {
     null_field: Vec<u8>,
 }
 
-/// What the numbers of a column stand for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Unit {
-    Int2,
-    Int4,
-    Int8,
-    Date,
-    Time,
-    Timestamp,
-    TimestampTz,
-    Numeric { scale: u16 },
-}
-
 /// From the least number.
 enum Offsets {
     Short(Vec<u16>),
@@ -84,9 +72,10 @@ enum Offsets {
 }
 
 pub struct Dictionary {
-    /// Each value with its field.
-    pub entries: Vec<(Value, Vec<u8>)>,
-    pub codes: Vec<u8>,
+    values: Arc<Values>,
+    /// Of each value.
+    fields: ByteStrings,
+    codes: Vec<u8>,
 }
 
 /// The fields one after the other; an empty one is missing.
@@ -147,7 +136,9 @@ pub fn put_row(columns: &[&Column], row: usize, out: &mut Vec<u8>) -> Result<()>
                 Some(number) => value::put(out, numbers.id, &numbers.unit.value(number))?,
                 None => out.extend_from_slice(&numbers.null_field),
             },
-            Column::Dictionary(dictionary) => out.extend_from_slice(&dictionary.entry(row).1),
+            Column::Dictionary(dictionary) => {
+                out.extend_from_slice(dictionary.fields.get(dictionary.codes[row].into()))
+            }
             Column::Plain(plain) => out.extend_from_slice(plain.field(row)),
         }
     }
@@ -155,21 +146,20 @@ pub fn put_row(columns: &[&Column], row: usize, out: &mut Vec<u8>) -> Result<()>
 }
 
 impl Column {
-    #[inline]
-    pub fn value(&self, row: usize) -> Result<Value> {
+    /// Returns the values of some rows.
+    pub fn gather(&self, rows: &[u32]) -> Result<Vector> {
         match self {
-            Column::Numbers(numbers) => Ok(numbers.value(row)),
-            Column::Dictionary(dictionary) => Ok(dictionary.entry(row).0.clone()),
-            Column::Plain(plain) => plain.value(row),
+            Column::Numbers(numbers) => Ok(Vector::Numbers(numbers.gather(rows))),
+            Column::Dictionary(dictionary) => Ok(Vector::coded(&dictionary.values, pick(&dictionary.codes, rows))),
+            Column::Plain(plain) => rows.iter().map(|row| plain.value(*row as usize)).collect(),
         }
     }
 
     fn size_bytes(&self) -> usize {
         let content = match self {
             Column::Numbers(numbers) => numbers.offsets.size_bytes() + numbers.nulls.len(),
-            Column::Dictionary(Dictionary { entries, codes }) => {
-                let entry_bytes = |entry: &(Value, Vec<u8>)| size_of_val(entry) + entry.0.size_bytes() + entry.1.len();
-                codes.len() + entries.iter().map(entry_bytes).sum::<usize>()
+            Column::Dictionary(Dictionary { values, fields, codes }) => {
+                values.size_bytes() + fields.size_bytes() + codes.len()
             }
             Column::Plain(plain) => plain.fields.size_bytes(),
         };
@@ -189,9 +179,17 @@ impl Numbers {
         (self.nulls.get(row) != Some(&true)).then_some(self.least.wrapping_add_unsigned(offset))
     }
 
-    #[inline(always)]
-    pub fn value(&self, row: usize) -> Value {
-        self.get(row).map_or(Value::Null, |number| self.unit.value(number))
+    fn gather(&self, rows: &[u32]) -> vector::Numbers {
+        fn widened<T: Copy + Into<u64>>(offsets: &[T], least: i64, rows: &[u32]) -> Vec<i64> {
+            rows.iter().map(|row| least.wrapping_add_unsigned(offsets[*row as usize].into())).collect()
+        }
+        let numbers = match &self.offsets {
+            Offsets::Short(offsets) => widened(offsets, self.least, rows),
+            Offsets::Medium(offsets) => widened(offsets, self.least, rows),
+            Offsets::Long(offsets) => widened(offsets, self.least, rows),
+        };
+        let nulls = if self.nulls.is_empty() { Vec::new() } else { pick(&self.nulls, rows) };
+        vector::Numbers { unit: self.unit, numbers, nulls }
     }
 
     /// Returns `None` unless the values have one unit, and the fields follow from them.
@@ -221,48 +219,6 @@ impl Numbers {
     }
 }
 
-impl Unit {
-    /// Returns a value as a number, if it is one.
-    pub fn of(value: &Value) -> Option<(Unit, i64)> {
-        Some(match *value {
-            Value::Int2(number) => (Unit::Int2, number.into()),
-            Value::Int4(number) => (Unit::Int4, number.into()),
-            Value::Int8(number) => (Unit::Int8, number),
-            Value::Date(days) => (Unit::Date, days.into()),
-            Value::Time(micros) => (Unit::Time, micros),
-            Value::Timestamp(micros) => (Unit::Timestamp, micros),
-            Value::TimestampTz(micros) => (Unit::TimestampTz, micros),
-            Value::Numeric(Numeric::Small { digits, scale }) => (Unit::Numeric { scale }, digits),
-            _ => return None,
-        })
-    }
-
-    /// The inverse of [`Unit::of`], for a number between two that it has given.
-    #[inline(always)]
-    pub fn value(self, number: i64) -> Value {
-        match self {
-            Unit::Int2 => Value::Int2(number as i16),
-            Unit::Int4 => Value::Int4(number as i32),
-            Unit::Int8 => Value::Int8(number),
-            Unit::Date => Value::Date(number as i32),
-            Unit::Time => Value::Time(number),
-            Unit::Timestamp => Value::Timestamp(number),
-            Unit::TimestampTz => Value::TimestampTz(number),
-            Unit::Numeric { scale } => Value::Numeric(Numeric::Small { digits: number, scale }),
-        }
-    }
-
-    /// Returns true if SQL orders values of the two units as `Value` does.
-    pub fn is_comparable(self, other: Unit) -> bool {
-        match (self, other) {
-            (Unit::Int2 | Unit::Int4 | Unit::Int8, Unit::Int2 | Unit::Int4 | Unit::Int8)
-            | (Unit::Date | Unit::Timestamp, Unit::Date | Unit::Timestamp)
-            | (Unit::Numeric { .. }, Unit::Numeric { .. }) => true,
-            _ => self == other,
-        }
-    }
-}
-
 impl Offsets {
     fn size_bytes(&self) -> usize {
         match self {
@@ -274,25 +230,24 @@ impl Offsets {
 }
 
 impl Dictionary {
-    fn entry(&self, row: usize) -> &(Value, Vec<u8>) {
-        &self.entries[usize::from(self.codes[row])]
-    }
-
     /// Returns `None` unless the fields are few, and repeat.
     fn of(plain: &Plain) -> Result<Option<Dictionary>> {
-        let mut dictionary = Dictionary { entries: Vec::new(), codes: Vec::with_capacity(plain.len()) };
+        let (mut values, mut fields) = (Values::default(), ByteStrings::default());
+        let mut codes = Vec::with_capacity(plain.len());
         let mut known: HashMap<&[u8], usize> = HashMap::default();
         for row in 0..plain.len() {
-            let position = *known.entry(plain.field(row)).or_insert(dictionary.entries.len());
+            let position = *known.entry(plain.field(row)).or_insert(fields.len());
             let Some(code) = u8::try_from(position).ok().filter(|_| position < plain.len() / 2) else {
                 return Ok(None);
             };
-            if position == dictionary.entries.len() {
-                dictionary.entries.push((plain.value(row)?, plain.field(row).to_vec()));
+            if position == fields.len() {
+                values.push(plain.value(row)?);
+                fields.push(plain.field(row));
             }
-            dictionary.codes.push(code);
+            codes.push(code);
         }
-        Ok(Some(dictionary))
+        fields.shrink_to_fit();
+        Ok(Some(Dictionary { values: Arc::new(values), fields, codes }))
     }
 }
 

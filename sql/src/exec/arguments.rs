@@ -1,25 +1,25 @@
 //! Arguments that do not go to their aggregate as they come: DISTINCT takes each once, ORDER BY wants them sorted. They are kept for all
-//! groups together, by the number of their slot, so that one structure has to go to disk when there are many.
+//! groups and calls together, by the number of their state, so that one structure has to go to disk when there are many.
 
 use std::cmp::Ordering;
 
 use super::{
     Run,
-    aggregate::Slot,
-    basic::eval_all,
     memory::Reservation,
     seen::Firsts,
-    sort::{compare, sort_values},
+    sort::compare,
     sorter::{Sorted, Sorter},
 };
 use crate::{
     error::{Result, SqlError},
+    expr::Expr,
     plan::AggregateCall,
     types::{Row, Value},
+    vector::{Chunk, GroupTable, Keyed, Vector, filtered},
 };
 
 pub(super) struct Arguments {
-    /// DISTINCT. The rows are those of `Entry`, end to end.
+    /// DISTINCT. The keys are the number of the state and the arguments, the rows the values to sort by; both are padded with NULLs.
     firsts: Option<Firsts>,
     /// ORDER BY.
     sorter: Option<Sorter<Entry>>,
@@ -29,122 +29,133 @@ pub(super) struct Arguments {
     memory: Reservation,
 }
 
-/// The number of the slot with the values to sort by, and the arguments.
+/// The number of the state with the values to sort by, and the arguments.
 type Entry = (Row, Row);
+
+/// The groups, and their memory.
+type Fed<'g> = (&'g mut GroupTable, &'g mut Reservation);
 
 impl Arguments {
     pub fn new(memory: &Reservation) -> Arguments {
         Arguments { firsts: None, sorter: None, sorted: None, next: None, memory: memory.another() }
     }
 
-    /// Takes the arguments of a row for the slot of this number.
+    /// Takes the arguments of rows, each for the call of this number in its group.
     pub async fn take(
         &mut self,
-        (number, slot): (u64, &mut Slot),
-        row: &[Value],
-        memory: &mut Reservation,
-        aggregates: &[AggregateCall],
+        (number, calls): (usize, &[AggregateCall]),
+        (groups, rows): (&[u32], &Chunk),
+        (table, memory): Fed<'_>,
         run: &mut Run<'_>,
     ) -> Result<()> {
-        let call = &aggregates[number as usize % aggregates.len()];
-        if let Some(filter) = &call.filter
-            && !filter.eval_filter(row, run.eval)?
-        {
-            return Ok(());
+        let call = &calls[number];
+        let (groups, mut rest) = filtered(call, (groups, rows), run).await?;
+        let mut states = groups.iter().map(|group| Value::Int8((*group as usize * calls.len() + number) as i64));
+        let exprs: Vec<&Expr> = call.args.iter().chain(call.order_by.iter().map(|key| &key.expr)).collect();
+        let widest = |width: fn(&AggregateCall) -> usize| calls.iter().map(width).max().unwrap_or(0);
+        while !rest.is_empty() {
+            let values = rest.evaluate(&exprs, run).await?.keys;
+            let (len, (args, order)) = (values.len(), values.columns().split_at(call.args.len()));
+            let padded =
+                |own: &[_], width: usize| Chunk::new(len, own.to_vec()).beside(Chunk::nulls(len, width - own.len()));
+            let numbers = Chunk::new(len, [Vector::from_iter(states.by_ref().take(len))]);
+            let keys = numbers.beside(padded(args, widest(|call| call.args.len())));
+            let mut all = Keyed { keys, rows: padded(order, widest(|call| call.order_by.len())) };
+            if call.distinct {
+                let firsts = self.firsts.get_or_insert_with(|| Firsts::new(self.memory.another()));
+                all = all.gather(&firsts.pass(&all.keys, || all.rows.clone(), run).await?);
+            }
+            self.hand_on(all, (table, memory), calls, run).await?;
         }
-        let args = eval_all(&call.args, row, run.eval)?;
-        let mut keys = vec![Value::Int8(number as i64)];
-        keys.extend(sort_values(&call.order_by, row, run.eval)?);
-        if !call.distinct {
-            return self.add((keys, args), aggregates, run).await;
-        }
-        let firsts = self.firsts.get_or_insert_with(|| Firsts::new(self.memory.another()));
-        let compared = [&keys[..1], &args[..]].concat();
-        let whole = [keys, args].concat();
-        match firsts.pass(Some(compared), whole).await? {
-            Some(whole) if call.order_by.is_empty() => slot.feed(&whole[1..], run.eval, memory),
-            Some(whole) => self.add(apart(whole, aggregates)?, aggregates, run).await,
-            None => Ok(()),
-        }
+        Ok(())
     }
 
-    async fn add(&mut self, entry: Entry, aggregates: &[AggregateCall], run: &mut Run<'_>) -> Result<()> {
-        let sorter = self.sorter.get_or_insert_with(|| Sorter::new(usize::MAX, self.memory.another()));
-        sorter.push(entry, &|a: &Entry, b: &Entry| in_order(aggregates, a, b), run).await
+    /// Hands arguments to their states, or to the sorter.
+    async fn hand_on(
+        &mut self,
+        all: Keyed,
+        (table, memory): Fed<'_>,
+        calls: &[AggregateCall],
+        run: &mut Run<'_>,
+    ) -> Result<()> {
+        let mut keys = Row::new();
+        for at in 0..all.len() {
+            run.step().await?;
+            keys.clear();
+            keys.extend(all.keys.columns().iter().map(|column| column.value(at)));
+            let (call, group) = place(&keys, calls)?;
+            let args = &keys[1..=calls[call].args.len()];
+            if calls[call].order_by.is_empty() {
+                table.feed_one((call, group), args, run.eval)?;
+                continue;
+            }
+            let order = all.rows.columns().iter().take(calls[call].order_by.len()).map(|column| column.value(at));
+            let entry = (std::iter::once(keys[0].clone()).chain(order).collect(), args.to_vec());
+            let sorter = self.sorter.get_or_insert_with(|| Sorter::new(self.memory.another()));
+            sorter.push(entry, &|a: &Entry, b: &Entry| in_order(calls, a, b), run).await?;
+        }
+        memory.resize(table.size_bytes())
     }
 
     /// No more rows come: those that had to wait do now, and the rest is sorted.
     pub async fn sort(
         &mut self,
-        slots: &mut [Vec<Slot>],
-        aggregates: &[AggregateCall],
+        table: &mut GroupTable,
+        calls: &[AggregateCall],
         memory: &mut Reservation,
         run: &mut Run<'_>,
     ) -> Result<()> {
         if let Some(mut firsts) = self.firsts.take() {
-            while let Some(whole) = firsts.rest(run).await? {
-                let (position, call) = place(&whole, aggregates)?;
-                if aggregates[call].order_by.is_empty() {
-                    slots[position][call].feed(&whole[1..], run.eval, memory)?;
-                } else {
-                    self.add(apart(whole, aggregates)?, aggregates, run).await?;
-                }
+            while let Some(all) = firsts.rest(run).await? {
+                self.hand_on(all, (table, memory), calls, run).await?;
             }
         }
         if let Some(sorter) = self.sorter.take() {
-            let by_slot = |a: &Entry, b: &Entry| in_order(aggregates, a, b);
-            let (mut sorted, _) = sorter.finish(&by_slot, run).await?;
-            self.next = sorted.next(&by_slot, run).await?;
+            let by_state = |a: &Entry, b: &Entry| in_order(calls, a, b);
+            let mut sorted = sorter.finish(&by_state, run).await?;
+            self.next = sorted.next(&by_state, run).await?;
             self.sorted = Some(sorted);
         }
         Ok(())
     }
 
-    /// Feeds the slots of a group, the first of which has this number. Groups must come in their order.
+    /// Feeds the states of a group with what was sorted for them. Groups must come in their order.
     pub async fn feed(
         &mut self,
-        first: u64,
-        slots: &mut [Slot],
-        aggregates: &[AggregateCall],
+        group: usize,
+        table: &mut GroupTable,
+        calls: &[AggregateCall],
         memory: &mut Reservation,
         run: &mut Run<'_>,
     ) -> Result<()> {
         let Some(sorted) = &mut self.sorted else { return Ok(()) };
-        let by_slot = |a: &Entry, b: &Entry| in_order(aggregates, a, b);
+        let by_state = |a: &Entry, b: &Entry| in_order(calls, a, b);
         while let Some((keys, args)) = &self.next {
-            let slot = number(keys)?.checked_sub(first).and_then(|slot| slots.get_mut(slot as usize));
-            let Some(slot) = slot else { return Ok(()) };
-            slot.feed(args, run.eval, memory)?;
-            self.next = sorted.next(&by_slot, run).await?;
+            let place = place(keys, calls)?;
+            if place.1 != group {
+                return Ok(());
+            }
+            table.feed_one(place, args, run.eval)?;
+            memory.resize(table.size_bytes())?;
+            self.next = sorted.next(&by_state, run).await?;
         }
+        self.sorted = None;
         Ok(())
     }
 }
 
-fn number(keys: &[Value]) -> Result<u64> {
+/// Returns the numbers of the call and of the group.
+fn place(keys: &[Value], calls: &[AggregateCall]) -> Result<(usize, usize)> {
     match keys.first() {
-        Some(Value::Int8(number)) => Ok(*number as u64),
-        _ => Err(SqlError::internal("an argument without its slot")),
+        Some(Value::Int8(number)) => Ok((*number as usize % calls.len(), *number as usize / calls.len())),
+        _ => Err(SqlError::internal("an argument without its state")),
     }
 }
 
-/// The position of the group and of the call.
-fn place(keys: &[Value], aggregates: &[AggregateCall]) -> Result<(usize, usize)> {
-    let number = number(keys)? as usize;
-    Ok((number / aggregates.len(), number % aggregates.len()))
-}
-
-fn apart(mut whole: Row, aggregates: &[AggregateCall]) -> Result<Entry> {
-    let (_, call) = place(&whole, aggregates)?;
-    let args = whole.split_off(1 + aggregates[call].order_by.len());
-    Ok((whole, args))
-}
-
-/// By slot, then as the call of the slot wants its arguments.
-fn in_order(aggregates: &[AggregateCall], a: &Entry, b: &Entry) -> Ordering {
-    let by_slot = a.0[0].cmp(&b.0[0]);
-    by_slot.then_with(|| match place(&a.0, aggregates) {
-        Ok((_, call)) => compare(&aggregates[call].order_by, &a.0[1..], &b.0[1..]),
+/// By state, then as its call wants its arguments.
+fn in_order(calls: &[AggregateCall], a: &Entry, b: &Entry) -> Ordering {
+    a.0[0].cmp(&b.0[0]).then_with(|| match place(&a.0, calls) {
+        Ok((call, _)) => compare(&calls[call].order_by, &a.0[1..], &b.0[1..]),
         Err(_) => Ordering::Equal,
     })
 }

@@ -6,13 +6,16 @@ use super::{
     Run, mismatch,
     narrowing::{Source, slot_of},
     operator::{Batch, Held, Input, Operator},
+    piped::Route,
     sort::{compare, sort_values},
 };
 use crate::{
     error::{Result, SqlError, SqlState},
     expr::{EvalContext, Expr},
     plan::{Plan, SortKey},
+    pushdown::Step,
     types::{Row, Value},
+    vector::{Chunk, select},
 };
 
 #[derive(Default)]
@@ -85,6 +88,25 @@ impl Operator for Filter {
         Ok(output.finish())
     }
 
+    async fn next_chunk(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Chunk>> {
+        let Plan::Filter { input, predicate } = plan else { return Err(mismatch()) };
+        if predicate.calls_routine() {
+            return Ok(self.next(plan, run).await?.map(Chunk::from));
+        }
+        while let Some(chunk) = self.input.chunk(input, run).await? {
+            let passed = select(predicate, &chunk, run).await?;
+            if !passed.is_empty() {
+                return Ok(Some(chunk.gather(&passed)));
+            }
+        }
+        Ok(None)
+    }
+
+    async fn route(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Route>> {
+        let Plan::Filter { input, predicate } = plan else { return Err(mismatch()) };
+        Ok(self.input.route(input, run).await?.and_then(|route| route.with(Step::Filter(predicate.clone()), plan, run)))
+    }
+
     fn source(&mut self, plan: &Plan, slot: usize) -> Option<Source<'_>> {
         let Plan::Filter { input, .. } = plan else { return None };
         self.input.source(input, slot)
@@ -111,6 +133,20 @@ impl Operator for Project {
             }
         }
         Ok(output.finish())
+    }
+
+    async fn next_chunk(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Chunk>> {
+        let Plan::Project { input, expressions } = plan else { return Err(mismatch()) };
+        if expressions.iter().any(Expr::calls_routine) {
+            return Ok(self.next(plan, run).await?.map(Chunk::from));
+        }
+        Ok(self.input.keyed(input, &Vec::from_iter(expressions), run).await?.map(|projected| projected.keys))
+    }
+
+    async fn route(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Route>> {
+        let Plan::Project { input, expressions } = plan else { return Err(mismatch()) };
+        let route = self.input.route(input, run).await?;
+        Ok(route.and_then(|route| route.with(Step::Project(expressions.clone()), plan, run)))
     }
 
     fn source(&mut self, plan: &Plan, slot: usize) -> Option<Source<'_>> {

@@ -51,9 +51,9 @@ async fn analyze(
     let before = run.txn.stats();
     let started = run.eval.runtime.as_ref().map(|runtime| runtime.now());
     run.state.measuring = Some(Measuring::new(run.eval.runtime.clone(), options.timing));
-    run.txn.set_trace(true);
+    run.txn.begin_trace(crate::pushdown::pushed_rows);
     let outcome = execute(statement, run).await;
-    run.txn.set_trace(false);
+    run.txn.end_trace();
     let figures = run.state.measuring.take().map(Measuring::finish).unwrap_or_default();
     let rows = outcome?;
     let after = run.txn.stats();

@@ -12,16 +12,19 @@ use bytes::Bytes;
 use super::{
     Run,
     basic::row_count,
+    memory::Reservation,
     mismatch,
     operator::{Batch, Held, Operator},
-    pairs,
+    piped::Route,
+    rows::{self, Key},
     scan::project,
 };
 use crate::{
-    error::{Result, SqlState},
-    expr::{EvalContext, Expr},
+    error::Result,
+    expr::Expr,
     plan::{HashKeys, Plan, Scan},
     types::{Row, Value, row_bytes},
+    vector::{Chunk, JoinTable, Keyed},
 };
 
 /// Scans after which hashing is worth its cost.
@@ -61,7 +64,8 @@ impl Hashes {
 
 struct Table {
     layout: Layout,
-    rows: pairs::Table,
+    rows: JoinTable,
+    _memory: Reservation,
 }
 
 /// Which columns of a relation the hashed rows have.
@@ -72,9 +76,9 @@ struct Layout {
 
 impl Layout {
     /// Returns a row of the relation, with NULL for the other columns.
-    fn widened(&self, values: &Row) -> Row {
+    fn widened(&self, rows: &Chunk, at: usize) -> Row {
         let mut row = vec![Value::Null; self.width];
-        self.columns.iter().zip(values).for_each(|(slot, value)| row[*slot] = value.clone());
+        self.columns.iter().zip(rows.columns()).for_each(|(slot, column)| row[*slot] = column.value(at));
         row
     }
 }
@@ -104,39 +108,35 @@ impl Table {
     /// Reads the rows of a scan. Returns `None` if they are too many, or the key of one cannot be computed.
     async fn load(plan: &Plan, keys: &HashKeys, run: &mut Run<'_>) -> Result<Option<Table>> {
         let (all, layout) = unfiltered(plan)?;
-        let (mut input, mut rows, mut memory) = (run.build_unmeasured(&all), Vec::new(), run.reservation());
-        while let Some(batch) = input.batch(&all, run).await? {
-            memory.absorb(batch.memory);
-            rows.extend(batch.rows);
-            if memory.is_excessive() {
+        let (mut input, mut held, mut memory) = (run.build_unmeasured(&all), Keyed::default(), run.reservation());
+        while let Some(rows) = input.chunk(&all, run).await? {
+            let mut own = Vec::with_capacity(rows.len());
+            for at in 0..rows.len() {
+                run.step().await?;
+                // A scan may never meet the error of a key: another condition can come first.
+                let Ok(key) = rows::key(keys.own.iter(), &layout.widened(&rows, at), run.eval) else { return Ok(None) };
+                own.push(key.unwrap_or_else(|| Key::from_elem(Value::Null, keys.own.len())));
+            }
+            held.append(Keyed { keys: Chunk::from_rows(own), rows });
+            if memory.resize(JoinTable::bytes_for(&held)).is_err() || memory.is_excessive() {
                 return Ok(None);
             }
         }
-        // A scan may never meet the error of a key: another condition can come first.
-        let mut has_failed = false;
-        let key = |_, row: &Row, eval: &EvalContext| {
-            let key = pairs::key(keys.own.iter(), &layout.widened(row), eval);
-            has_failed |= key.is_err();
-            Ok(key.unwrap_or_default())
-        };
-        match pairs::Table::keyed(rows, memory, run, key).await {
-            Ok(rows) => Ok((!has_failed).then_some(Table { layout, rows })),
-            Err(error) if error.state() == SqlState::OUT_OF_MEMORY => Ok(None),
-            Err(error) => Err(error),
-        }
+        Ok(Some(Table { rows: JoinTable::new(held, 0, run).await?, layout, _memory: memory }))
     }
 
     /// Returns the output of the scan, where `key` is what the outer row asks for.
-    async fn find(&self, plan: &Plan, key: Option<pairs::Key>, run: &mut Run<'_>) -> Result<Batch> {
-        let Plan::Scan(scan) = plan else { return run.charged(self.rows.with_key(key).cloned().collect()) };
+    async fn find(&self, plan: &Plan, key: Option<Key>, run: &mut Run<'_>) -> Result<Batch> {
+        let (held, candidates) = (&self.rows.held().rows, key.map(|key| self.rows.with_key(key)).into_iter().flatten());
+        let Plan::Scan(scan) = plan else { return run.charged(candidates.map(|at| held.row(at)).collect()) };
         let limit = row_count(scan.limit.as_ref(), "LIMIT", run.eval)?;
         let mut found = Batch { rows: Vec::new(), memory: run.reservation() };
-        for row in self.rows.with_key(key) {
+        for at in candidates {
             if limit == Some(found.rows.len() as u64) {
                 break;
             }
             run.step().await?;
-            let row = self.layout.widened(row);
+            let row = self.layout.widened(held, at);
             if scan.filter.as_ref().map_or(Ok(true), |filter| filter.eval_filter(&row, run.eval))? {
                 let row = project(scan, row, Bytes::new());
                 found.memory.add_bytes(row_bytes(&row))?;
@@ -167,6 +167,12 @@ impl Operator for HashedScan {
             None => self.scan.next(plan, run).await,
         }
     }
+
+    async fn route(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Route>> {
+        // Whether the route is taken or not, no rows come from a hash table then.
+        self.is_started = !run.state.hashes.is_due(&self.keys);
+        if self.is_started { self.scan.route(plan, run).await } else { Ok(None) }
+    }
 }
 
 impl HashedScan {
@@ -183,12 +189,12 @@ impl HashedScan {
         if run.state.hashes.is_due(keys) && matches!(run.state.hashes.state(keys), State::Scanned { .. }) {
             let table = Table::load(plan, keys, run).await?;
             if let Some(table) = &table {
-                run.tell(plan, "Hashed", || format!("{} rows", table.rows.rows.len()));
+                run.tell(plan, "Hashed", || format!("{} rows", table.rows.held().len()));
             }
             *run.state.hashes.state(keys) = table.map_or(State::Unfit, |table| State::Hashed(Arc::new(table)));
         }
         let State::Hashed(table) = run.state.hashes.state(keys) else { return Ok(None) };
-        let Ok(key) = pairs::key(keys.outer.iter(), &[], run.eval) else { return Ok(None) };
+        let Ok(key) = rows::key(keys.outer.iter(), &[], run.eval) else { return Ok(None) };
         Arc::clone(table).find(plan, key, run).await.map(Some)
     }
 }

@@ -7,19 +7,23 @@ use bytes::Bytes;
 use txn::{LockMode, WaitPolicy};
 
 use super::{
-    Run, mismatch,
+    Run,
+    join::probing_left,
+    memory::Reservation,
+    mismatch,
     narrowing::Source,
-    operator::{Batch, Held, Input, Operator, Output},
-    pairs::{Key, Pairing, Probe, Table, key},
-    recheck, rows,
+    operator::{Batch, Held, Input, Operator},
+    recheck,
+    rows::{self, Key, key},
     scan::{project, project_columns, rows_with_prefix},
 };
 use crate::{
     encode::IndexLayout,
     error::Result,
     expr::Expr,
-    plan::{self, Access, JoinKind, Plan, Scan},
+    plan::{self, Access, Plan, Scan},
     types::{Row, Value, row_bytes},
+    vector::{Chunk, JoinTable, Keyed, Probing},
 };
 
 /// Keys whose rows are held at a time, where each may have many.
@@ -193,22 +197,36 @@ pub(super) fn point_values(scan: &Scan, run: &Run<'_>) -> Result<Vec<Vec<Value>>
 
 pub(crate) struct LookupJoin {
     input: Box<Input>,
-    /// A batch of the input whose partners have been looked up.
-    looked_up: Option<LookedUp>,
-    /// Rows of the input so far.
+    /// A batch of the input, which goes on accounting for it, and the first of its rows that has not been looked up.
+    batch: (Keyed, usize),
+    /// Rows of the input that are being paired, their partners, and the memory of those.
+    looked_up: Option<(Probing, JoinTable, Reservation)>,
+    /// Rows that have been looked up so far.
     taken: usize,
-}
-
-struct LookedUp {
-    rows: std::vec::IntoIter<(Row, Option<Key>)>,
-    table: Table,
-    /// The row that is being paired.
-    probe: Option<Probe>,
 }
 
 impl LookupJoin {
     pub fn new(input: Box<Input>) -> LookupJoin {
-        LookupJoin { input, looked_up: None, taken: 0 }
+        LookupJoin { input, batch: Default::default(), looked_up: None, taken: 0 }
+    }
+
+    /// Returns the rows that are looked up together, and their different keys. `None`: the input has ended.
+    async fn portion(&mut self, join: &plan::LookupJoin, run: &mut Run<'_>) -> Result<Option<(Keyed, BTreeSet<Row>)>> {
+        if self.batch.1 == self.batch.0.len() {
+            let Some(next) = self.input.keyed(&join.input, &Vec::from_iter(&join.keys), run).await? else {
+                return Ok(None);
+            };
+            self.batch = (next, 0);
+        }
+        let ((batch, next), mut keys) = (&mut self.batch, BTreeSet::new());
+        let (first, rows_max) = (*next, join.first_rows.map_or(usize::MAX, |first| first.max(self.taken).max(1)));
+        while *next < batch.len() && *next - first < rows_max && (keys.len() < PREFIXES_MAX || is_by_full_key(join)) {
+            run.step().await?;
+            keys.extend((!batch.keys.has_null(*next)).then(|| batch.keys.row(*next)));
+            *next += 1;
+        }
+        self.taken += *next - first;
+        Ok(Some((batch.slice(first..*next), keys)))
     }
 }
 
@@ -217,8 +235,8 @@ fn is_by_full_key(join: &plan::LookupJoin) -> bool {
     join.keys.len() == layout.columns().len() && layout.is_unique()
 }
 
-/// The rows for each distinct key.
-async fn partners(join: &plan::LookupJoin, keys: BTreeSet<Vec<Value>>, run: &mut Run<'_>) -> Result<Table> {
+/// The rows for each distinct key, and their memory.
+async fn partners(join: &plan::LookupJoin, keys: BTreeSet<Row>, run: &mut Run<'_>) -> Result<(JoinTable, Reservation)> {
     let layout = &join.layouts[join.index];
     let mut gathered = run.reservation();
     let mut found = if let Some(pinned) = run.pinned(join.mark) {
@@ -242,84 +260,35 @@ async fn partners(join: &plan::LookupJoin, keys: BTreeSet<Vec<Value>>, run: &mut
         run.step().await?;
         if join.filter.as_ref().map_or(Ok(true), |filter: &Expr| filter.eval_filter(&row, run.eval))? {
             let columns = layout.columns().iter().take(join.keys.len());
-            let values: Row = columns.map(|column| row[column.slot].clone()).collect();
-            let output = project_columns(&join.columns, join.with_key, &mut row, key);
-            memory.add_bytes(row_bytes(&values) + row_bytes(&output))?;
-            row_keys.push(Some(Key::from_vec(values)));
-            rows.push(output);
+            row_keys.push(Key::from_iter(columns.map(|column| row[column.slot].clone())));
+            rows.push(project_columns(&join.columns, join.with_key, &mut row, key));
         }
     }
-    Table::keyed(rows, memory, run, |position, _, _| Ok(row_keys[position].take())).await
-}
-
-impl LookedUp {
-    /// Takes rows of one batch of the input, which goes on accounting for them. `None`: it has ended.
-    async fn new(
-        join: &plan::LookupJoin,
-        input: &mut Input,
-        taken: usize,
-        run: &mut Run<'_>,
-    ) -> Result<Option<LookedUp>> {
-        let (mut rows, mut keys) = (Vec::new(), BTreeSet::new());
-        while (rows.is_empty() || input.has_rows_at_hand())
-            && join.first_rows.is_none_or(|first| rows.len() < first.max(taken))
-            && (keys.len() < PREFIXES_MAX || is_by_full_key(join))
-            && let Some(row) = input.row(&join.input, run).await?
-        {
-            let key = key(join.keys.iter(), &row, run.eval)?;
-            keys.extend(key.as_deref().map(Vec::from));
-            rows.push((row, key));
-        }
-        if rows.is_empty() {
-            return Ok(None);
-        }
-        let table = partners(join, keys, run).await?;
-        Ok(Some(LookedUp { rows: rows.into_iter(), table, probe: None }))
-    }
-
-    /// Pairs the rows of the batch; false when the output was full before that was all.
-    async fn fill(&mut self, output: &mut Output, pairing: Pairing<'_>, run: &mut Run<'_>) -> Result<bool> {
-        loop {
-            if let Some(probe) = &mut self.probe
-                && !probe.fill(output, &mut self.table, pairing, run).await?
-            {
-                return Ok(false);
-            }
-            let Some((row, key)) = self.rows.next() else { return Ok(true) };
-            self.probe = Some(self.table.probe(row, |_| Ok(key))?);
-        }
-    }
+    let held = Keyed { keys: Chunk::from_rows(row_keys), rows: Chunk::from_rows(rows) };
+    memory.add_bytes(JoinTable::bytes_for(&held))?;
+    Ok((JoinTable::new(held, join.columns.len() + usize::from(join.with_key), run).await?, memory))
 }
 
 #[async_trait]
 impl Operator for LookupJoin {
     async fn next(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Batch>> {
+        let chunk = self.next_chunk(plan, run).await?;
+        run.rows_of(chunk)
+    }
+
+    async fn next_chunk(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Chunk>> {
         let Plan::LookupJoin(join) = plan else { return Err(mismatch()) };
-        let pairing = Pairing {
-            kind: join.kind,
-            on: join.on.as_ref(),
-            held_first: false,
-            held_width: join.columns.len() + usize::from(join.with_key),
-            keeps_probes: join.kind == JoinKind::Left,
-            is_last: true,
-        };
-        let mut output = run.output();
-        while output.is_empty() {
-            let looked_up = match &mut self.looked_up {
-                Some(looked_up) => looked_up,
-                None => {
-                    let Some(next) = LookedUp::new(join, &mut self.input, self.taken, run).await? else {
-                        return Ok(None);
-                    };
-                    self.taken += next.rows.len();
-                    self.looked_up.insert(next)
-                }
-            };
-            if looked_up.fill(&mut output, pairing, run).await? {
-                self.looked_up = None;
+        loop {
+            if let Some((probing, table, _)) = &mut self.looked_up
+                && let Some(made) = probing.next(table, (probing_left(join.kind), join.on.as_ref()), run).await?
+            {
+                return Ok(Some(made));
             }
+            self.looked_up = None;
+            let Some((rows, keys)) = self.portion(join, run).await? else { return Ok(None) };
+            let (table, memory) = partners(join, keys, run).await?;
+            self.looked_up = Some((Probing::new(rows, &table), table, memory));
         }
-        Ok(output.finish())
     }
 
     fn source(&mut self, plan: &Plan, slot: usize) -> Option<Source<'_>> {

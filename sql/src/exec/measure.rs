@@ -10,6 +10,7 @@ use super::{
     Run,
     narrowing::Source,
     operator::{Batch, Operator},
+    piped::Route,
 };
 use crate::{
     error::Result,
@@ -17,6 +18,7 @@ use crate::{
         Plan,
         figures::{Figures, NodeKey},
     },
+    vector::Chunk,
 };
 
 /// The nodes that are at work, outermost first, and what all have taken so far.
@@ -90,7 +92,7 @@ impl Run<'_> {
     /// Something that a node has to say of its work, where EXPLAIN ANALYZE asks.
     pub fn tell(&mut self, plan: &Plan, name: &'static str, text: impl FnOnce() -> String) {
         if let Some(measuring) = &mut self.state.measuring {
-            measuring.figures.of(NodeKey::from(plan)).told = Some((name, text()));
+            measuring.figures.of(NodeKey::from(plan)).told.insert(name, text());
         }
     }
 }
@@ -109,6 +111,21 @@ impl Operator for Measured {
         let rows = result.as_ref().ok().and_then(Option::as_ref).map_or(0, |batch| batch.rows.len());
         run.leave(stage, rows as u64, !std::mem::replace(&mut self.started, true));
         result
+    }
+
+    async fn next_chunk(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Chunk>> {
+        let stage = run.enter(NodeKey::from(plan));
+        let result = self.inner.next_chunk(plan, run).await;
+        let rows = result.as_ref().ok().and_then(Option::as_ref).map_or(0, Chunk::len);
+        run.leave(stage, rows as u64, !std::mem::replace(&mut self.started, true));
+        result
+    }
+
+    async fn route(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Route>> {
+        let stage = run.enter(NodeKey::from(plan));
+        let route = self.inner.route(plan, run).await;
+        run.leave(stage, 0, false);
+        route
     }
 
     fn source(&mut self, plan: &Plan, slot: usize) -> Option<Source<'_>> {

@@ -142,6 +142,11 @@ impl Reservation {
         self.account.workspace.as_ref()
     }
 
+    /// Returns the bytes that may be added to a hash table between two looks at its size: a small part of what it may take.
+    pub fn batch_bytes(&self) -> usize {
+        self.workspace().map_or(usize::MAX, |workspace| workspace.memory_bytes / 8).min(super::BATCH_BYTES)
+    }
+
     pub fn add(&mut self, rows: &[Row]) -> Result<()> {
         self.add_bytes(rows.iter().map(row_bytes).sum())
     }

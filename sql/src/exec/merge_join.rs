@@ -1,128 +1,255 @@
 //! Joins of two inputs that come in the order of their keys: inner, left, semi and anti. Both stream, and the output has the order of the
-//! left one. Only the right rows of one key are held, on disk if they are many. A row with a NULL in its key may come anywhere.
+//! left one. Only a *window* of right rows is held: whole groups of equal keys, about a batch of them, or one group, on disk if it is
+//! large. A row with a NULL in its key may come anywhere.
 
-use std::{cmp::Ordering, sync::Arc};
+use std::sync::Arc;
 
 use async_trait::async_trait;
 
 use super::{
-    Run, mismatch,
+    Run,
+    join::{Side, probing_left},
+    memory::Reservation,
+    mismatch,
     narrowing::Source,
-    operator::{Batch, Input, Operator, Output},
-    pairs::{Key, key},
-    spill::TapeReader,
-    spool::{Shared, Spool},
+    operator::{Batch, Input, Operator},
+    parted::Batches,
+    spill::{File, Tape, TapeWriter},
 };
 use crate::{
     error::{Result, SqlError},
     plan::{Join, JoinKind, Plan},
-    types::{Row, Value},
+    vector::{Chunk, JoinTable, Keyed, Probing, SortOrder, positions_where},
 };
 
 pub(crate) struct MergeJoin {
-    left: Side,
-    right: Side,
-    /// The right row that has been read and is in no group yet.
-    ahead: Option<(Row, Key)>,
-    /// The right rows with the key of the last left row, if there are any.
-    group: Option<(Key, Arc<Shared<Row>>)>,
-    /// The left row that is being paired.
-    probe: Option<Probe>,
+    left: Sorted,
+    right: Sorted,
+    orders: Vec<SortOrder>,
+    /// Since the first left row.
+    window: Option<Window>,
+    /// The left rows that are being paired.
+    probing: Option<Probing>,
 }
 
-struct Side {
+/// An input, and the rows that have been read of it.
+struct Sorted {
     input: Box<Input>,
     is_left: bool,
-    /// The last key without a NULL; empty before the first.
-    last: Key,
+    rows: Keyed,
+    taken: usize,
+    /// The last key without a NULL; no row before the first.
+    last: Chunk,
     is_exhausted: bool,
 }
 
-struct Probe {
-    row: Row,
-    partners: Partners,
-    found: bool,
+struct Window {
+    /// Its rows; of a group on disk, those that are looked at now.
+    table: JoinTable,
+    /// No right row up to this key is still to come. `None`: none at all is.
+    bound: Option<Chunk>,
+    large: Option<LargeGroup>,
+    memory: Reservation,
 }
 
-/// The rows of a group that a left row has not met yet.
-enum Partners {
-    None,
-    Memory(Arc<Shared<Row>>, usize),
-    Disk(Box<TapeReader<Row>>),
+/// The left rows of its key are paired one at a time, which keeps their order.
+struct LargeGroup {
+    tape: Arc<Tape<Keyed>>,
+    /// The left row that is being paired, and the right rows that it has not met yet.
+    under_way: Option<(Keyed, Batches<Keyed>)>,
 }
 
 impl MergeJoin {
-    pub fn new(left: Box<Input>, right: Box<Input>) -> MergeJoin {
-        let side = |input, is_left| Side { input, is_left, last: Key::new(), is_exhausted: false };
-        MergeJoin { left: side(left, true), right: side(right, false), ahead: None, group: None, probe: None }
+    pub fn new(join: &Join, run: &Run<'_>) -> MergeJoin {
+        let side = |plan, is_left| {
+            let (rows, last) = Default::default();
+            Sorted { input: run.build(plan), is_left, rows, taken: 0, last, is_exhausted: false }
+        };
+        let orders = join.merged.iter().map(|&descending| SortOrder { descending, nulls_first: false }).collect();
+        MergeJoin { left: side(&join.left, true), right: side(&join.right, false), orders, window: None, probing: None }
     }
 
-    /// Makes `group` that of a key, and passes over the right rows before it.
-    async fn seek(&mut self, join: &Join, wanted: Key, run: &mut Run<'_>) -> Result<()> {
-        if self.group.as_ref().is_some_and(|(key, _)| *key == wanted) {
-            return Ok(());
+    /// Returns the next left rows, ready for the window; `None` where no more can give anything.
+    async fn next_probing(&mut self, join: &Join, run: &mut Run<'_>) -> Result<Option<Probing>> {
+        if let Some(window) = &mut self.window
+            && let Some(probing) = window.next_piece(self.probing.take(), run).await?
+        {
+            return Ok(Some(probing));
         }
-        self.group = None;
+        loop {
+            let is_over =
+                |window: &Window| window.bound.is_none() && matches!(join.kind, JoinKind::Inner | JoinKind::Semi);
+            if self.window.as_ref().is_some_and(is_over) || !self.left.fill(join, &self.orders, run).await? {
+                return Ok(None);
+            }
+            let Some(window) =
+                self.window.as_mut().filter(|window| window.covers(&self.left, self.left.taken, &self.orders))
+            else {
+                self.window = None;
+                self.window = Some(self.next_window(join, run).await?);
+                continue;
+            };
+            let (keys, first) = (&self.left.rows.keys, self.left.taken);
+            let (Some(large), Some(bound)) = (&mut window.large, &window.bound) else {
+                let end = (first..keys.len()).find(|at| !window.covers(&self.left, *at, &self.orders));
+                return Ok(Some(Probing::new(self.left.take_until(end.unwrap_or(keys.len())), &window.table)));
+            };
+            let is_partner = keys.equals(first, (bound, 0));
+            let row = self.left.take_until(first + 1);
+            if !is_partner {
+                return Ok(Some(Probing::new(row, &window.table)));
+            }
+            large.under_way = Some((row, Batches::new(&large.tape, &window.memory)));
+            return window.next_piece(None, run).await;
+        }
+    }
+
+    /// Returns the window that begins at the key of the next left row, or behind it.
+    async fn next_window(&mut self, join: &Join, run: &mut Run<'_>) -> Result<Window> {
+        let (mut memory, orders) = (run.reservation(), &self.orders[..]);
+        let wanted = (&self.left.rows.keys, self.left.taken);
+        while self.right.fill(join, orders, run).await? {
+            // A left key with a NULL says nothing about those behind it.
+            if !wanted.0.has_null(wanted.1) {
+                self.right.taken = self.right.first_not(|keys, at| keys.compare(at, wanted, orders).is_lt());
+            }
+            let Some(last) = self.right.rows.len().checked_sub(1).filter(|last| *last >= self.right.taken) else {
+                continue;
+            };
+            // The last group may go on in the next rows.
+            let end = self.right.first_not(|keys, at| !keys.equals(at, (keys, last)));
+            let (held, tape) = match end > self.right.taken {
+                true => (self.right.take_until(end), None),
+                false => self.right.take_group(join, orders, &mut memory, run).await?,
+            };
+            memory.resize(JoinTable::bytes_for(&held))?;
+            let bound = Some(held.keys.slice(held.len() - 1..held.len()));
+            let large = tape.map(|tape| LargeGroup { tape, under_way: None });
+            return Ok(Window { table: JoinTable::new(held, 0, run).await?, bound, large, memory });
+        }
+        let table = JoinTable::new(Keyed::default(), join.right.width(), run).await?;
+        Ok(Window { table, bound: None, large: None, memory })
+    }
+}
+
+impl Window {
+    /// Returns true if a left row has no partner behind the window.
+    fn covers(&self, left: &Sorted, at: usize, orders: &[SortOrder]) -> bool {
+        let keys = &left.rows.keys;
+        self.bound.as_ref().is_none_or(|bound| keys.compare(at, (bound, 0), orders).is_le() || keys.has_null(at))
+    }
+
+    /// Goes on to the next rows of a large group, if a left row is under way through one. `before`: how it did with the last ones.
+    async fn next_piece(&mut self, before: Option<Probing>, run: &mut Run<'_>) -> Result<Option<Probing>> {
+        let Some(LargeGroup { under_way, .. }) = &mut self.large else { return Ok(None) };
+        let Some((row, pieces)) = under_way else { return Ok(None) };
+        let Some(piece) = pieces.next().await? else {
+            *under_way = None;
+            return Ok(None);
+        };
+        self.memory.resize(JoinTable::bytes_for(&piece))?;
+        self.table = JoinTable::new(piece, 0, run).await?;
+        let mut probing = Probing::new(row.clone(), &self.table);
+        probing.found = before.map_or(probing.found, |before| before.found);
+        probing.is_last = pieces.is_over();
+        Ok(Some(probing))
+    }
+}
+
+impl Sorted {
+    /// Sees that there are rows at hand; false at the end. Rows out of order are an error, and never a wrong answer.
+    async fn fill(&mut self, join: &Join, orders: &[SortOrder], run: &mut Run<'_>) -> Result<bool> {
+        while self.taken == self.rows.len() && !self.is_exhausted {
+            let next = Side::of(join, &mut self.input, self.is_left).next(run).await?;
+            self.is_exhausted = next.is_none();
+            let rows = next.unwrap_or_default();
+            let complete = positions_where(rows.len(), |at| !rows.keys.has_null(at));
+            let keys = rows.keys.gather(&complete);
+            let before = |at: usize| at.checked_sub(1).map_or((&self.last, 0), |before| (&keys, before));
+            if (0..keys.len()).any(|at| keys.compare(at, before(at), orders).is_lt()) {
+                return Err(SqlError::internal("the input of a merge join is out of order"));
+            }
+            if !keys.is_empty() {
+                self.last = keys.slice(keys.len() - 1..keys.len());
+            }
+            (self.rows, self.taken) = (if self.is_left { rows } else { rows.gather(&complete) }, 0);
+        }
+        Ok(!self.is_exhausted)
+    }
+
+    /// Returns the first row at hand that is not among those at the beginning which pass.
+    fn first_not(&self, passes: impl Fn(&Chunk, usize) -> bool) -> usize {
+        let mut rest = self.taken..self.rows.len();
+        while !rest.is_empty() {
+            let middle = rest.start.midpoint(rest.end);
+            rest = if passes(&self.rows.keys, middle) { middle + 1..rest.end } else { rest.start..middle };
+        }
+        rest.start
+    }
+
+    fn take_until(&mut self, end: usize) -> Keyed {
+        self.rows.slice(std::mem::replace(&mut self.taken, end)..end)
+    }
+
+    /// Takes all rows that have the key of the next one. If they are too many for `memory` it returns the first, and all on a tape.
+    async fn take_group(
+        &mut self,
+        join: &Join,
+        orders: &[SortOrder],
+        memory: &mut Reservation,
+        run: &mut Run<'_>,
+    ) -> Result<(Keyed, Option<Arc<Tape<Keyed>>>)> {
         // Without a further condition, a semi or anti join needs one partner only.
         let needs_all = join.on.is_some() || matches!(join.kind, JoinKind::Inner | JoinKind::Left);
-        let mut rows = Spool::new(run.reservation());
-        loop {
-            let (row, key) = match self.ahead.take() {
-                Some(ahead) => ahead,
-                None => match self.right.next(join, run).await? {
-                    Some((row, Some(key))) => (row, key),
-                    Some((_, None)) => continue,
-                    None => break,
-                },
-            };
-            match compare(join, &key, &wanted) {
-                Ordering::Equal if needs_all || rows.is_empty() => rows.push(row).await?,
-                Ordering::Less | Ordering::Equal => {}
-                Ordering::Greater => {
-                    self.ahead = Some((row, key));
-                    break;
+        let first = self.take_until(self.taken + 1);
+        let (mut pieces, mut tape) = (vec![first.clone()], None);
+        while self.fill(join, orders, run).await? && self.rows.keys.equals(self.taken, (&first.keys, 0)) {
+            let more = self.take_until(self.first_not(|keys, at| keys.equals(at, (&first.keys, 0))));
+            if needs_all {
+                memory.add_bytes(JoinTable::bytes_for(&more))?;
+                pieces.push(more);
+            }
+            if tape.is_none() && memory.is_excessive() {
+                tape = Some(TapeWriter::new(&File::create(memory).await?, memory));
+            }
+            if let Some(tape) = &mut tape {
+                for piece in pieces.drain(..) {
+                    tape.push(&piece).await?;
                 }
+                memory.clear();
             }
         }
-        if !rows.is_empty() {
-            self.group = Some((wanted, rows.share().await?));
+        if let Some(tape) = tape {
+            return Ok((first, Some(tape.finish().await?)));
         }
-        Ok(())
-    }
-
-    /// Whether no left row that is still to come can give anything.
-    fn is_over(&self, join: &Join) -> bool {
-        self.right.is_exhausted && self.group.is_none() && matches!(join.kind, JoinKind::Inner | JoinKind::Semi)
+        let mut all = Keyed::default();
+        pieces.into_iter().for_each(|piece| all.append(piece));
+        Ok((all, None))
     }
 }
 
 #[async_trait]
 impl Operator for MergeJoin {
     async fn next(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Batch>> {
+        let chunk = self.next_chunk(plan, run).await?;
+        run.rows_of(chunk)
+    }
+
+    async fn next_chunk(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Chunk>> {
         let Plan::Join(join) = plan else { return Err(mismatch()) };
-        let (mut output, right_width) = (run.output(), join.right.width());
+        let how = (probing_left(join.kind), join.on.as_ref());
         loop {
-            if let Some(probe) = &mut self.probe
-                && !probe.fill(join, right_width, &mut output, run).await?
+            if let (Some(probing), Some(window)) = (&mut self.probing, &mut self.window)
+                && let Some(made) = probing.next(&mut window.table, how, run).await?
             {
-                break;
+                return Ok(Some(made));
             }
-            self.probe = None;
-            if self.is_over(join) || !self.left.input.may_fill(&output) {
-                break;
+            self.probing = self.next_probing(join, run).await?;
+            if self.probing.is_none() {
+                self.window.take_if(|window| window.bound.is_some());
+                return Ok(None);
             }
-            let Some((row, key)) = self.left.next(join, run).await? else {
-                (self.group, self.ahead) = (None, None);
-                break;
-            };
-            let mut partners = Partners::None;
-            if let Some(key) = key {
-                self.seek(join, key, run).await?;
-                partners = self.group.as_ref().map_or(Partners::None, |(_, rows)| Partners::of(rows));
-            }
-            self.probe = Some(Probe { row, partners, found: false });
         }
-        Ok(output.finish())
     }
 
     fn source(&mut self, plan: &Plan, slot: usize) -> Option<Source<'_>> {
@@ -133,85 +260,4 @@ impl Operator for MergeJoin {
             Some(_) => None,
         }
     }
-}
-
-impl Side {
-    /// Returns the next row, with its key unless that has a NULL. Rows out of order are an error, and never a wrong answer.
-    async fn next(&mut self, join: &Join, run: &mut Run<'_>) -> Result<Option<(Row, Option<Key>)>> {
-        let (is_left, plan) = (self.is_left, if self.is_left { &join.left } else { &join.right });
-        let row = if self.is_exhausted { None } else { self.input.row(plan, run).await? };
-        let Some(row) = row else {
-            self.is_exhausted = true;
-            return Ok(None);
-        };
-        let key = key(join.keys.iter().map(|(left, right)| if is_left { left } else { right }), &row, run.eval)?;
-        if let Some(key) = key.as_ref().filter(|key| **key != self.last) {
-            if compare(join, key, &self.last).is_lt() {
-                return Err(SqlError::internal("the input of a merge join is out of order"));
-            }
-            self.last = key.clone();
-        }
-        Ok(Some((row, key)))
-    }
-}
-
-impl Probe {
-    /// Puts out what this row gives; false when the output was full before that was all.
-    async fn fill(&mut self, join: &Join, right_width: usize, output: &mut Output, run: &mut Run<'_>) -> Result<bool> {
-        let is_existence = matches!(join.kind, JoinKind::Semi | JoinKind::Anti);
-        while !(is_existence && self.found) {
-            if output.is_full() {
-                return Ok(false);
-            }
-            run.step().await?;
-            let Some(pair) = self.partners.next_pair(&self.row).await? else { break };
-            if let Some(on) = &join.on
-                && !run.holds(on, &pair).await?
-            {
-                continue;
-            }
-            self.found = true;
-            if !is_existence {
-                output.push(pair)?;
-            }
-        }
-        let mut row = std::mem::take(&mut self.row);
-        match (join.kind, self.found) {
-            (JoinKind::Semi, true) | (JoinKind::Anti, false) => output.push(row)?,
-            (JoinKind::Left, false) => {
-                row.resize(row.len() + right_width, Value::Null);
-                output.push(row)?;
-            }
-            _ => {}
-        }
-        Ok(true)
-    }
-}
-
-impl Partners {
-    fn of(group: &Arc<Shared<Row>>) -> Partners {
-        match &**group {
-            Shared::Memory { .. } => Partners::Memory(Arc::clone(group), 0),
-            Shared::Disk(tape, memory) => Partners::Disk(Box::new(tape.read(memory))),
-        }
-    }
-
-    /// Returns the left row with the columns of the next partner behind it.
-    async fn next_pair(&mut self, left: &[Value]) -> Result<Option<Row>> {
-        match self {
-            Partners::None => Ok(None),
-            Partners::Memory(group, next) => {
-                let Shared::Memory { items, .. } = &**group else { return Err(mismatch()) };
-                *next += 1;
-                Ok(items.get(*next - 1).map(|right| [left, &right[..]].concat()))
-            }
-            Partners::Disk(tape) => Ok(tape.next().await?.map(|right| [left, &right[..]].concat())),
-        }
-    }
-}
-
-/// Compares keys in the order in which they come.
-fn compare(join: &Join, a: &[Value], b: &[Value]) -> Ordering {
-    let mut each = a.iter().zip(b).zip(&join.merged).map(|((a, b), descending)| a.cmp_sort(b, *descending, false));
-    each.find(|order| order.is_ne()).unwrap_or(Ordering::Equal)
 }

@@ -1,12 +1,12 @@
-//! Runs plans. An operator is a state machine that gives batches of rows; it owns neither plan nor transaction: both come
+//! Runs plans. An operator is a state machine that gives batches of rows, or of columns (`crate::vector`); it owns neither plan nor transaction: both come
 //! with each call, so that a portal can be left half run and a plan can be shared by many executions.
 //!
 //! Two promises hold for every operator, by the way in which rows go from one to the next (`operator`): a statement gives way
 //! after about a millisecond (`pace`), and what it keeps in memory is counted until it is gone (`memory`).
 //!
-//! Reading order: `operator` (the trait, rows on their way, from plan to operators), `pace`, `memory`, `spill` and `spool` (what is too
-//! much for memory), `scan`, `hashed` and `lookup` (rows from the cluster), `rows` (what is known of a table's keys and values), `recheck` (locked
-//! rows that are newer), `earlier` (rows before a change behind WITH), `basic`, `project_set`, `pairs`, `join` and `parts`, `merge_join`, `apply`, `aggregate` and `arguments`, `sorting`, `sorter` and
+//! Reading order: `operator` (the trait, rows on their way, from plan to operators), `pace`, `memory`, `spill`, `parted` and `spool` (what is too
+//! much for memory), `scan`, `piped`, `hashed` and `lookup` (rows from the cluster), `rows` (what is known of a table's keys and values), `recheck` (locked
+//! rows that are newer), `earlier` (rows before a change behind WITH), `basic`, `project_set`, `join` and `parts`, `merge_join`, `apply`, `aggregate` and `arguments`, `sorting`, `sorter` and
 //! `sort`, `seen` and `set`, `cte`, `recursive`, `window`, `partition` and `frame`, then `change`; `explain` and `measure` tell about the others.
 
 mod aggregate;
@@ -30,9 +30,10 @@ mod merge_join;
 mod narrowing;
 mod operator;
 pub(crate) mod pace;
-mod pairs;
+mod parted;
 mod partition;
 mod parts;
+mod piped;
 mod point;
 mod project_set;
 mod recheck;
@@ -78,6 +79,7 @@ use crate::{
     interrupt,
     plan::{Plan, Statement, size::Size},
     types::{Row, Value},
+    vector::{BATCH_BYTES, BATCH_ROWS},
 };
 
 pub(crate) use self::{
@@ -94,10 +96,6 @@ pub use self::{
     memory::MemoryPool,
     spill::{DiskQuota, Workspace},
 };
-
-/// Rows handed on at a time, and their bytes, as soon as there is one row.
-const BATCH_ROWS: usize = 1024;
-const BATCH_BYTES: usize = 256 << 10;
 
 /// What a running statement works with.
 pub struct Context<'a> {

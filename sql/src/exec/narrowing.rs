@@ -1,13 +1,13 @@
 //! A hash join tells the scans of its streaming side which keys it holds (`pushdown::KeyFilter`). That only saves work: the scan reads,
 //! and protects, the same span as it would without.
 
-use super::operator::Input;
+use super::join::Side;
 use crate::{
     expr::Expr,
     optimize::access::column,
-    plan::{self, JoinKind, Plan, Scan},
+    plan::{self, JoinKind, Scan},
     pushdown::{KeyFilter, KeyFilterBuilder},
-    types::Value,
+    vector::Chunk,
 };
 
 /// A smaller table is not worth a filter.
@@ -34,41 +34,37 @@ impl<'a> Source<'a> {
         let distinct = statistics.columns.get(&scan.relation.columns().get(column)?.id)?.distinct;
         Some(Source { column, distinct, filters })
     }
-
-    /// Those of all columns of the scan.
-    pub(super) fn filters(&self) -> KeyFilters {
-        self.filters.clone()
-    }
 }
 
 /// Filters that are being filled, each for a position in the key of a join.
 pub(super) struct Narrowing(Vec<(usize, KeyFilterBuilder)>);
 
 impl Narrowing {
-    pub fn new(join: &plan::Join, (streaming, plan): (&mut Input, &Plan)) -> Narrowing {
+    pub fn new(join: &plan::Join, streaming: &mut Side<'_>) -> Narrowing {
         let keeps_streaming = match join.holds_left {
             true => join.kind.keeps_right(),
             false => join.kind.keeps_left() || join.kind == JoinKind::Anti,
         };
         let builder = |position| {
-            let source = streaming.source(plan, streaming_slot(join, position)?)?;
+            let source = streaming.input.source(streaming.plan, streaming_slot(join, position)?)?;
             Some((position, KeyFilterBuilder::new((source.distinct * KEYS_SHARE_MAX) as usize)))
         };
         Narrowing((0..join.keys.len()).filter(|_| !keeps_streaming).filter_map(builder).collect())
     }
 
-    /// Takes in the key of a held row.
-    pub fn insert(&mut self, key: &[Value]) {
+    /// Takes in the keys of held rows.
+    pub fn insert(&mut self, keys: &Chunk) {
         for (position, builder) in &mut self.0 {
-            builder.insert(&key[*position]);
+            (0..keys.len()).for_each(|at| builder.insert(&keys.columns()[*position].get(at)));
         }
     }
 
     /// Hands the filters to their scans, once all held rows are in.
-    pub fn finish(self, join: &plan::Join, (streaming, plan): (&mut Input, &Plan)) {
+    pub fn finish(self, join: &plan::Join, streaming: &mut Side<'_>) {
         for (position, builder) in self.0 {
             if let Some(filter) = builder.finish()
-                && let Some(source) = streaming_slot(join, position).and_then(|slot| streaming.source(plan, slot))
+                && let Some(source) =
+                    streaming_slot(join, position).and_then(|slot| streaming.input.source(streaming.plan, slot))
             {
                 source.filters.push((source.column, filter));
             }

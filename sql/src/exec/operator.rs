@@ -1,16 +1,22 @@
 //! The operator trait, how rows go from one operator to the next, and from plans to operators.
+//!
+//! Who takes rows chooses their form, once for all of them. Joins, aggregates, sorts and set operations ask for columns and work on
+//! columns; scans, filters and projections give what is asked for. What calls functions of users, locks or writes works row by row, and so
+//! does a statement that has none of the former.
 
 use async_trait::async_trait;
 
 use super::{
     BATCH_BYTES, BATCH_ROWS, Run, aggregate, apply, basic, change, cte, earlier::AsBefore, hashed::HashedScan, join,
-    lock, lookup, measure::Measured, memory::Reservation, merge_join::MergeJoin, narrowing::Source, project_set,
-    recursive, scan, search, sequence, set, settled::SettledScan, sort, window,
+    lock, lookup, measure::Measured, memory::Reservation, merge_join::MergeJoin, narrowing::Source, piped::Route,
+    project_set, recursive, scan, search, sequence, set, settled::SettledScan, sort, window,
 };
 use crate::{
     error::Result,
+    expr::{EvalContext, Expr},
     plan::{Access, Plan, SetOp},
-    types::{Row, row_bytes},
+    types::{Row, Value, row_bytes},
+    vector::{Chunk, Evaluator, Keyed, Remainder},
 };
 
 /// The state of one plan node. `plan` is always the node that the operator was built from.
@@ -18,6 +24,16 @@ use crate::{
 pub(crate) trait Operator: Send {
     /// The next rows; `None` at the end, and again when asked again.
     async fn next(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Batch>>;
+
+    /// As [`Operator::next`], in columns. Whoever asks accounts for them.
+    async fn next_chunk(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Chunk>> {
+        Ok(self.next(plan, run).await?.map(Chunk::from))
+    }
+
+    /// Returns how range leaders could make its rows, before the first of them is asked for (see `piped`).
+    async fn route(&mut self, _plan: &Plan, _run: &mut Run<'_>) -> Result<Option<Route>> {
+        Ok(None)
+    }
 
     /// Returns the scan that an output column comes from unchanged, if it has not begun, and if a row that is missing there does
     /// nothing but leave out the rows that it would have led to here.
@@ -35,6 +51,12 @@ pub(crate) trait Operator: Send {
 pub(crate) struct Batch {
     pub rows: Vec<Row>,
     pub memory: Reservation,
+}
+
+impl From<Batch> for Chunk {
+    fn from(batch: Batch) -> Chunk {
+        Chunk::from_rows(batch.rows)
+    }
 }
 
 /// A batch in the making. It takes memory with each row, and is full when it has enough rows or bytes.
@@ -97,12 +119,54 @@ impl From<Batch> for Held {
 /// An operator as the one above it sees it. Its rows are to be had here only, and whoever takes one gives way when it is time.
 pub(crate) struct Input {
     operator: Box<dyn Operator>,
-    /// What is left of a batch, and the memory of all of it.
+    /// What is left of a batch, in either form, and the memory of all of it.
     rows: std::vec::IntoIter<Row>,
+    columns: Remainder,
     memory: Reservation,
+    /// See [`Input::will_drain`].
+    is_drained: bool,
 }
 
 impl Input {
+    /// Says that all its columns will be taken, whatever LIMIT stands above.
+    pub fn will_drain(&mut self) {
+        self.is_drained = true;
+    }
+
+    /// The next rows in columns, at least one. They are accounted for until the next call.
+    pub async fn chunk(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Chunk>> {
+        Ok(self.has_columns(plan, run).await?.then(|| self.columns.take()))
+    }
+
+    /// As [`Input::chunk`], with the values of `exprs` for keys.
+    pub async fn keyed(&mut self, plan: &Plan, exprs: &[&Expr], run: &mut Run<'_>) -> Result<Option<Keyed>> {
+        if !self.has_columns(plan, run).await? {
+            return Ok(None);
+        }
+        self.columns.evaluate(exprs, run).await.map(Some)
+    }
+
+    async fn has_columns(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<bool> {
+        if self.columns.is_empty() {
+            self.columns = Remainder::default();
+            self.memory.clear();
+            let was_limited = run.state.is_limited;
+            run.state.is_limited &= !self.is_drained;
+            let next = self.operator.next_chunk(plan, run).await;
+            run.state.is_limited = was_limited;
+            let Some(chunk) = next? else { return Ok(false) };
+            self.memory.add_bytes(chunk.size_bytes())?;
+            run.steps(chunk.len()).await?;
+            self.columns = Remainder::new(chunk);
+        }
+        run.step().await.map(|()| true)
+    }
+
+    /// See [`Operator::route`].
+    pub async fn route(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Route>> {
+        self.operator.route(plan, run).await
+    }
+
     /// The next row. It is the caller's, who accounts for it where it is kept.
     pub async fn row(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Row>> {
         run.step().await?;
@@ -177,7 +241,8 @@ impl Run<'_> {
     }
 
     fn input(&self, operator: Box<dyn Operator>) -> Box<Input> {
-        Box::new(Input { operator, rows: Vec::new().into_iter(), memory: self.reservation() })
+        let (rows, columns) = Default::default();
+        Box::new(Input { operator, rows, columns, memory: self.reservation(), is_drained: false })
     }
 
     /// Memory for what an operator keeps.
@@ -190,6 +255,11 @@ impl Run<'_> {
         let mut memory = self.reservation();
         memory.add(&rows)?;
         Ok(Batch { rows, memory })
+    }
+
+    /// The rows of an operator that works on columns.
+    pub(crate) fn rows_of(&self, chunk: Option<Chunk>) -> Result<Option<Batch>> {
+        chunk.map(|chunk| self.charged(chunk.into_rows())).transpose()
     }
 
     pub(crate) fn output(&self) -> Output {
@@ -220,11 +290,11 @@ impl Run<'_> {
             Plan::Filter { input, .. } => Box::new(basic::Filter { input: build(input) }),
             Plan::Project { input, .. } => Box::new(basic::Project { input: build(input) }),
             Plan::Limit { input, .. } => Box::new(basic::Limit::new(build(input))),
-            Plan::Join(node) if node.is_merge() => Box::new(MergeJoin::new(build(&node.left), build(&node.right))),
-            Plan::Join(node) => Box::new(join::HashJoin::new(build(&node.left), build(&node.right))),
+            Plan::Join(node) if node.is_merge() => Box::new(MergeJoin::new(node, self)),
+            Plan::Join(node) => Box::new(join::HashJoin::new(node, self)),
             Plan::LookupJoin(node) => Box::new(lookup::LookupJoin::new(build(&node.input))),
             Plan::Apply { input, .. } => Box::new(apply::Apply::new(build(input))),
-            Plan::Aggregate { input, .. } => Box::new(aggregate::Aggregate::new(build(input), memory())),
+            Plan::Aggregate { input, .. } => Box::new(aggregate::Aggregate::new(plan, build(input))),
             Plan::Distinct { input, .. } => Box::new(set::Distinct::new(build(input), memory())),
             Plan::Sort { input, .. } => Box::new(sort::Sort::new(build(input))),
             Plan::SetOperation { op: SetOp::Union, left, right, .. } => {
@@ -240,5 +310,25 @@ impl Run<'_> {
             Plan::Recursive { initial, .. } => Box::new(recursive::Recursive::new(build(initial), memory())),
             Plan::Change(_) => Box::new(change::ChangeOperator::new()),
         }
+    }
+}
+
+impl Evaluator for Run<'_> {
+    fn context(&self) -> &EvalContext {
+        self.eval
+    }
+
+    async fn value_on(&mut self, expr: &Expr, row: &[Value]) -> Result<Value> {
+        self.step().await?;
+        self.value(expr, row).await
+    }
+
+    async fn holds_on(&mut self, condition: &Expr, row: &[Value]) -> Result<bool> {
+        self.step().await?;
+        self.holds(condition, row).await
+    }
+
+    async fn worked(&mut self, rows: usize) -> Result<()> {
+        self.steps(rows).await
     }
 }

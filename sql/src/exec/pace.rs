@@ -2,7 +2,7 @@
 //! before each: when a slice of time is over it lets the other sessions run. That is also when a cancellation, a timeout and
 //! the end of the client are noticed, by those who poll the statement.
 //!
-//! Operators need not remember it: rows come out of their inputs by `Input::row` only, which is a step. Loops that do more than
+//! Operators need not remember it: rows come out of their inputs by `Input` only, which takes the steps. Loops that do more than
 //! one thing for each row (pairs, frames, sorting) take steps of their own.
 
 use std::time::Duration;
@@ -96,6 +96,17 @@ impl Run<'_> {
             }
             None => self.look_up().await,
         }
+    }
+
+    /// Stands behind a loop over a batch, or before it. Such a loop is short, so each of its rows need not be a look at the clock.
+    pub async fn steps(&mut self, rows: usize) -> Result<()> {
+        let (pace, rows) = (&mut self.state.pace, u32::try_from(rows).unwrap_or(u32::MAX).clamp(1, SLICE_STEPS));
+        if let Some(left) = pace.left.checked_sub(rows) {
+            pace.left = left;
+            return Ok(());
+        }
+        pace.steps += rows;
+        self.look_up().await
     }
 
     async fn look_up(&mut self) -> Result<()> {

@@ -6,18 +6,17 @@ use std::sync::Arc;
 
 use super::{
     Run,
-    join::{held_key, probe_key},
+    join::Side,
     memory::Reservation,
     narrowing::Narrowing,
-    operator::{Batch, Input},
-    pairs::Key,
+    parted::{Batches, Partitions},
     seen::Usage,
-    spill::{Partitions, Tape, TapeReader},
+    spill::Tape,
 };
 use crate::{
     error::Result,
-    plan::{self, JoinKind, Plan},
-    types::{Row, row_bytes},
+    plan,
+    vector::{JoinTable, Keyed, Probing},
 };
 
 /// How often rows are parted. What is still too much then has few keys.
@@ -25,7 +24,7 @@ const LEVELS_MAX: u32 = 4;
 
 pub(super) struct Parts {
     /// Held rows, rows that stream past them, and how often they have been parted.
-    waiting: Vec<(Arc<Tape<Row>>, Arc<Tape<Row>>, u32)>,
+    waiting: Vec<(Arc<Tape<Keyed>>, Arc<Tape<Keyed>>, u32)>,
     now: Option<Part>,
     memory: Reservation,
     usage: Usage,
@@ -33,52 +32,44 @@ pub(super) struct Parts {
 
 /// The part that is looked at.
 struct Part {
-    held: TapeReader<Row>,
-    streaming: Arc<Tape<Row>>,
-    probes: TapeReader<Row>,
-    /// By number of the streaming row: whether it has found a partner. Empty where all held rows fit into memory.
+    held: Batches<Keyed>,
+    streaming: Arc<Tape<Keyed>>,
+    probes: Batches<Keyed>,
+    /// By number of the streaming row: whether it has found a partner in an earlier piece.
     found: Vec<bool>,
-    /// Of the next streaming row.
+    /// Of the first streaming row that is being paired.
     number: usize,
+    /// For `found`.
     memory: Reservation,
 }
 
 impl Parts {
-    /// `held`: what has been read of the held side already.
+    /// `held`: what has been read of the held side already, and `narrowing` has seen.
     pub async fn new(
         join: &plan::Join,
-        held: Batch,
-        holding: (&mut Box<Input>, &Plan),
-        streaming: (&mut Box<Input>, &Plan),
+        held: (Keyed, Reservation),
+        (mut holding, mut streaming): (Side<'_>, Side<'_>),
+        mut narrowing: Narrowing,
         run: &mut Run<'_>,
     ) -> Result<Parts> {
-        let memory = run.reservation();
-        let mut parted = Partitions::new(0, &memory).await?;
-        let mut narrowing = Narrowing::new(join, (streaming.0, streaming.1));
-        let mut key_of = |row: &Row, run: &Run<'_>| {
-            let key = held_key(join, row, run.eval)?;
-            key.iter().for_each(|key| narrowing.insert(key));
-            Result::Ok(key)
-        };
-        for row in held.rows {
-            run.step().await?;
-            put(&mut parted, key_of(&row, run)?, row).await?;
+        let mut parts = Parts { waiting: Vec::new(), now: None, memory: run.reservation(), usage: Usage::default() };
+        let mut parted = Partitions::new(0, &parts.memory).await?;
+        parted.push(&held.0, run).await?;
+        drop(held);
+        while let Some(more) = holding.next(run).await? {
+            narrowing.insert(&more.keys);
+            parted.push(&more, run).await?;
         }
-        drop(held.memory);
-        let mut parts = Parts { waiting: Vec::new(), now: None, memory, usage: Usage::default() };
-        while let Some(row) = holding.0.row(holding.1, run).await? {
-            put(&mut parted, key_of(&row, run)?, row).await?;
-        }
-        narrowing.finish(join, (streaming.0, streaming.1));
+        narrowing.finish(join, &mut streaming);
         let mut others = Partitions::new(0, &parts.memory).await?;
-        while let Some(row) = streaming.0.row(streaming.1, run).await? {
-            put(&mut others, probe_key(join, &row, run.eval)?, row).await?;
+        while let Some(more) = streaming.next(run).await? {
+            others.push(&more, run).await?;
         }
         parts.add(parted, others).await?;
         Ok(parts)
     }
 
-    async fn add(&mut self, held: Partitions<Row>, streaming: Partitions<Row>) -> Result<()> {
+    async fn add(&mut self, held: Partitions<Keyed>, streaming: Partitions<Keyed>) -> Result<()> {
         let level = held.level + 1;
         let pairs = held.finish().await?.into_iter().zip(streaming.finish().await?);
         let pairs: Vec<_> = pairs.filter(|(held, streaming)| !held.is_empty() || !streaming.is_empty()).collect();
@@ -90,91 +81,62 @@ impl Parts {
         Ok(())
     }
 
-    /// The held rows that are looked at next; `None`: that was all.
-    pub async fn next_held(&mut self, join: &plan::Join, run: &mut Run<'_>) -> Result<Option<Batch>> {
+    /// Returns the held rows that are looked at next, and charges `memory` for their table; `None`: that was all.
+    pub async fn next_held(
+        &mut self,
+        join: &plan::Join,
+        memory: &mut Reservation,
+        run: &mut Run<'_>,
+    ) -> Result<Option<Keyed>> {
         loop {
-            if let Some(part) = self.now.as_mut().filter(|part| part.held.left() > 0) {
-                let held = part.piece(run).await?;
-                part.begin_again();
-                return Ok(Some(held));
+            if let Some(part) = self.now.as_mut().filter(|part| !part.held.is_over()) {
+                (part.probes, part.number) = (Batches::new(&part.streaming, &self.memory), 0);
+                return part.piece(memory, run).await.map(Some);
             }
-            let Some((held, streaming, level)) = self.waiting.pop() else {
-                self.now = None;
-                return Ok(None);
-            };
-            let (probes, memory) = (streaming.read(&self.memory), self.memory.another());
-            let held = held.read(&self.memory);
-            let mut part = Part { held, streaming, probes, found: Vec::new(), number: 0, memory };
-            let first = part.piece(run).await?;
-            self.usage.add(first.memory.bytes());
-            if part.held.left() == 0 {
+            self.now = None;
+            let Some((held, streaming, level)) = self.waiting.pop() else { return Ok(None) };
+            let [held, probes] = [&held, &streaming].map(|tape| Batches::new(tape, &self.memory));
+            let mut part = Part { held, streaming, probes, found: Vec::new(), number: 0, memory: memory.another() };
+            let first = part.piece(memory, run).await?;
+            self.usage.add(memory.bytes());
+            if part.held.is_over() || level >= LEVELS_MAX || join.keys.is_empty() {
                 self.now = Some(part);
                 return Ok(Some(first));
             }
-            if level < LEVELS_MAX && !join.keys.is_empty() {
-                self.part_again(join, first, part, level, run).await?;
-                continue;
+            let mut parted = [Partitions::new(level, memory).await?, Partitions::new(level, memory).await?];
+            parted[0].push(&first, run).await?;
+            drop(first);
+            memory.clear();
+            for (parted, rest) in parted.iter_mut().zip([&mut part.held, &mut part.probes]) {
+                while let Some(more) = rest.next().await? {
+                    parted.push(&more, run).await?;
+                }
             }
-            let streaming = part.streaming.len() as usize;
-            part.memory.add_bytes(streaming)?;
-            part.found = vec![false; streaming];
-            self.now = Some(part);
-            return Ok(Some(first));
+            let [held, streaming] = parted;
+            self.add(held, streaming).await?;
         }
     }
 
-    async fn part_again(
-        &mut self,
-        join: &plan::Join,
-        first: Batch,
-        mut now: Part,
-        level: u32,
-        run: &mut Run<'_>,
-    ) -> Result<()> {
-        let mut held = Partitions::new(level, &self.memory).await?;
-        for row in first.rows {
-            run.step().await?;
-            put(&mut held, held_key(join, &row, run.eval)?, row).await?;
-        }
-        drop(first.memory);
-        while let Some(row) = now.held.next().await? {
-            run.step().await?;
-            put(&mut held, held_key(join, &row, run.eval)?, row).await?;
-        }
-        let mut streaming = Partitions::new(level, &self.memory).await?;
-        while let Some(row) = now.probes.next().await? {
-            run.step().await?;
-            put(&mut streaming, probe_key(join, &row, run.eval)?, row).await?;
-        }
-        self.add(held, streaming).await
-    }
-
-    /// Whether no other held rows follow for those that stream now.
-    pub fn is_last(&self) -> bool {
-        self.now.as_ref().is_none_or(|part| part.held.left() == 0)
-    }
-
-    /// The next row that looks for partners, and whether it has found one before.
-    pub async fn next_probe(&mut self, join: &plan::Join, run: &mut Run<'_>) -> Result<Option<(Row, bool)>> {
+    /// Returns the next rows that look for partners among the held ones.
+    pub async fn next_probing(&mut self, table: &JoinTable) -> Result<Option<Probing>> {
         let Some(part) = &mut self.now else { return Ok(None) };
-        while let Some(row) = part.probes.next().await? {
-            run.step().await?;
-            let found = part.found.get(part.number).copied().unwrap_or(false);
-            part.number += 1;
-            // One partner tells all there is to know.
-            if !(found && !join.holds_left && matches!(join.kind, JoinKind::Semi | JoinKind::Anti)) {
-                return Ok(Some((row, found)));
-            }
+        let Some(probes) = part.probes.next().await? else { return Ok(None) };
+        let numbers = part.number..part.number + probes.len();
+        let mut probing = Probing::new(probes, table);
+        probing.is_last = part.held.is_over();
+        if !probing.is_last && part.found.len() < numbers.end {
+            part.memory.resize(numbers.end)?;
+            part.found.resize(numbers.end, false);
         }
-        Ok(None)
+        probing.found.iter_mut().zip(part.found.iter().skip(numbers.start)).for_each(|(now, before)| *now = *before);
+        Ok(Some(probing))
     }
 
-    /// Whether the row that came last has found a partner by now.
-    pub fn note(&mut self, found: bool) {
-        if let Some(part) = &mut self.now
-            && let Some(known) = part.number.checked_sub(1).and_then(|number| part.found.get_mut(number))
-        {
-            *known = found;
+    /// Notes which of the rows that came last have found a partner by now.
+    pub fn note(&mut self, probing: &Probing) {
+        if let Some(part) = &mut self.now {
+            part.found.iter_mut().skip(part.number).zip(&probing.found).for_each(|(known, now)| *known = *now);
+            part.number += probing.found.len();
         }
     }
 
@@ -185,26 +147,15 @@ impl Parts {
 
 impl Part {
     /// As many held rows as memory has room for.
-    async fn piece(&mut self, run: &mut Run<'_>) -> Result<Batch> {
-        let mut piece = Batch { rows: Vec::new(), memory: self.memory.another() };
-        while !piece.memory.is_excessive()
-            && let Some(row) = self.held.next().await?
+    async fn piece(&mut self, memory: &mut Reservation, run: &mut Run<'_>) -> Result<Keyed> {
+        let mut piece = Keyed::default();
+        while !memory.is_excessive()
+            && let Some(more) = self.held.next().await?
         {
-            run.step().await?;
-            piece.memory.add_bytes(row_bytes(&row))?;
-            piece.rows.push(row);
+            run.steps(more.len()).await?;
+            piece.append(more);
+            memory.resize(JoinTable::bytes_for(&piece))?;
         }
         Ok(piece)
     }
-
-    /// The streaming rows come once more.
-    fn begin_again(&mut self) {
-        (self.probes, self.number) = (self.streaming.read(&self.memory), 0);
-    }
-}
-
-/// Rows with a NULL in their key (`None`) have no partner; they are kept for the sake of outer joins.
-async fn put(parted: &mut Partitions<Row>, key: Option<Key>, row: Row) -> Result<()> {
-    let place = parted.place_of(&key);
-    parted.push(place, &row).await
 }

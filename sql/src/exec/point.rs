@@ -6,7 +6,11 @@ use std::slice;
 use bytes::Bytes;
 use txn::{Glance, Txn};
 
-use super::{basic::row_count, change, mismatch, pairs::key, rows};
+use super::{
+    basic::row_count,
+    change, mismatch,
+    rows::{self, key},
+};
 use crate::{
     error::Result,
     expr::{EvalContext, Expr},

@@ -2,10 +2,12 @@
 //! `encode`).
 
 use bytes::Bytes;
+use smallvec::SmallVec;
 
 use crate::{
     encode::IndexLayout,
     error::Result,
+    expr::{EvalContext, Expr},
     types::{Row, Value},
 };
 
@@ -35,4 +37,19 @@ pub(crate) fn primary_key(layouts: &[IndexLayout], index: usize, key: &[u8], val
     let mut row = layouts[index].empty_row();
     layouts[index].decode(key, value, &mut row, None)?;
     layouts[0].encode_key(&row)
+}
+
+/// The values that a row is looked up by. Most often there is one, which takes no allocation.
+pub(super) type Key = SmallVec<[Value; 1]>;
+
+/// The values of the key expressions; `None` when one is NULL, which equals nothing.
+pub(super) fn key<'e>(exprs: impl Iterator<Item = &'e Expr>, row: &[Value], eval: &EvalContext) -> Result<Option<Key>> {
+    let mut values = Key::new();
+    for expr in exprs {
+        match expr.eval(row, eval)? {
+            Value::Null => return Ok(None),
+            value => values.push(value),
+        }
+    }
+    Ok(Some(values))
 }

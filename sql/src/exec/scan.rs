@@ -15,15 +15,17 @@ use super::{
     mismatch,
     narrowing::{KeyFilters, Source},
     operator::{self, Batch, Operator},
+    piped::{Pipe, Rest, Route},
     recheck, rows,
 };
 use crate::{
     encode::IndexLayout,
     error::Result,
     expr::{EvalContext, Expr},
-    plan::{Access, AggregateCall, Bound, Plan, Scan},
-    pushdown::{Group, Output, Program, decode_pushed},
+    plan::{Access, Bound, Plan, Scan, figures::NodeKey},
+    pushdown::{Output, Pipeline, Program, decode_pushed},
     types::{Row, Value},
+    vector::Chunk,
 };
 
 /// What an entry costs besides its bytes.
@@ -37,6 +39,8 @@ pub(crate) struct RangeScan {
     state: State,
     /// From joins above, until it begins.
     key_filters: KeyFilters,
+    /// Since it was asked for a route.
+    rest: Option<Rest>,
 }
 
 #[derive(Default)]
@@ -44,6 +48,8 @@ enum State {
     #[default]
     Unstarted,
     Running(Box<Running>),
+    /// In columns; with what is left of a leader's answer.
+    Piped(Box<Pipe>, std::vec::IntoIter<Chunk>),
     Done,
 }
 
@@ -87,7 +93,7 @@ impl Operator for RangeScan {
                 let row = recheck::scan(scan, reaches, pinned, run)?;
                 return row.map(|row| run.charged(vec![row])).transpose();
             }
-            self.state = match start(scan, std::mem::take(&mut self.key_filters), run)? {
+            self.state = match start(scan, self.extent(scan, run.eval)?, std::mem::take(&mut self.key_filters), run)? {
                 Some(running) => State::Running(Box::new(running)),
                 None => State::Done,
             };
@@ -106,6 +112,27 @@ impl Operator for RangeScan {
         Ok(None)
     }
 
+    async fn next_chunk(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Chunk>> {
+        // A page of columns has many more rows than one of entries: too many for who may want a few.
+        if !run.state.is_limited
+            && let Some(route) = self.own_route(plan, run)?
+        {
+            self.state = State::Piped(Box::new(route.take(None, run)?), Default::default());
+        }
+        let State::Piped(pipe, chunks) = &mut self.state else {
+            return Ok(self.next(plan, run).await?.map(Chunk::from));
+        };
+        while chunks.len() == 0 {
+            let Some(piped) = pipe.next(true, run).await? else { break };
+            *chunks = piped.chunks.into_iter();
+        }
+        Ok(chunks.next())
+    }
+
+    async fn route(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Route>> {
+        self.own_route(plan, run)
+    }
+
     fn source(&mut self, plan: &Plan, slot: usize) -> Option<Source<'_>> {
         let (Plan::Scan(scan), State::Unstarted) = (plan, &self.state) else { return None };
         Source::of(scan, slot, &mut self.key_filters)
@@ -116,10 +143,60 @@ impl Operator for RangeScan {
     }
 }
 
+/// The span of a scan, and its frozen filter.
+type Extent = (Span, Option<Expr>);
+
+impl RangeScan {
+    /// Returns `None` once it has begun, or unless the leaders have all that it takes: the index has the columns, they can evaluate the
+    /// filter, and the transaction has written nothing there.
+    fn own_route(&mut self, plan: &Plan, run: &Run<'_>) -> Result<Option<Route>> {
+        let (Plan::Scan(scan), State::Unstarted) = (plan, &self.state) else { return Ok(None) };
+        let is_plain = scan.limit.is_none() && !scan.with_key && scan.is_covered() && run.pinned(scan.mark).is_none();
+        if !is_plain || !run.txn.has_pipelines() {
+            return Ok(None);
+        }
+        let (span, filter) = self.extent(scan, run.eval)?.unzip();
+        let filter = filter.flatten();
+        if !filter.as_ref().is_none_or(Expr::is_pushable)
+            || span.as_ref().is_some_and(|span| run.txn.has_writes_in(span))
+        {
+            return Ok(None);
+        }
+        let columns = scan.columns.iter().map(|slot| Some(*slot).filter(|slot| !scan.unread.contains(slot))).collect();
+        Ok(Some(Route {
+            request: span.map(|span| ScanRequest { span, reverse: scan.reverse, limit_rows: 0, pushdown: None }),
+            layout: scan.layouts[scan.index].clone(),
+            filter,
+            key_filters: self.key_filters.clone(),
+            pipeline: Pipeline { columns, steps: Vec::new(), aggregation: None },
+            nodes: vec![NodeKey::from(plan)],
+            table_rows: scan.statistics.as_ref().map(|statistics| statistics.rows),
+            rest: Rest::clone(self.rest.get_or_insert_default()),
+        }))
+    }
+
+    /// Returns `None` where span and filter show that no row can match.
+    fn extent(&self, scan: &Scan, eval: &EvalContext) -> Result<Option<Extent>> {
+        let Access::Range { prefix, lower, upper } = &scan.access else { return Err(mismatch()) };
+        let span = match self.rest.as_ref().and_then(|rest| rest.get()) {
+            Some(rest) => Some(rest.clone()),
+            None => span(&scan.layouts[scan.index], prefix, lower.as_ref(), upper.as_ref(), eval)?,
+        };
+        let filter = scan.filter.clone().map(|filter| filter.freeze(eval));
+        let is_impossible = filter.as_ref().is_some_and(Expr::is_never_true);
+        Ok(span.filter(|span| !span.is_empty() && !is_impossible).map(|span| (span, filter)))
+    }
+}
+
 /// `None`: nothing can match.
-fn start(scan: &Scan, mut key_filters: KeyFilters, run: &mut Run<'_>) -> Result<Option<Running>> {
+fn start(
+    scan: &Scan,
+    extent: Option<Extent>,
+    mut key_filters: KeyFilters,
+    run: &mut Run<'_>,
+) -> Result<Option<Running>> {
     let layout = &scan.layouts[scan.index];
-    let Some((span, mut filter)) = extent(scan, run.eval)? else { return Ok(None) };
+    let Some((span, mut filter)) = extent else { return Ok(None) };
     let left = row_count(scan.limit.as_ref(), "LIMIT", run.eval)?;
     if left == Some(0) {
         return Ok(None);
@@ -161,15 +238,6 @@ fn start(scan: &Scan, mut key_filters: KeyFilters, run: &mut Run<'_>) -> Result<
     let request = Some(ScanRequest { span, reverse: scan.reverse, limit_rows, pushdown: program });
     let page = PageRows { entries: RowsLeft::default(), memory: run.reservation() };
     Ok(Some(Running { request, page, left, filter, needed, row: layout.empty_row(), incomplete, is_divided: false }))
-}
-
-/// Returns the span of a scan and its frozen filter; `None` where these show that no row can match.
-fn extent(scan: &Scan, eval: &EvalContext) -> Result<Option<(Span, Option<Expr>)>> {
-    let Access::Range { prefix, lower, upper } = &scan.access else { return Err(mismatch()) };
-    let span = span(&scan.layouts[scan.index], prefix, lower.as_ref(), upper.as_ref(), eval)?;
-    let filter = scan.filter.clone().map(|filter| filter.freeze(eval));
-    let is_impossible = filter.as_ref().is_some_and(Expr::is_never_true);
-    Ok(span.filter(|span| !span.is_empty() && !is_impossible).map(|span| (span, filter)))
 }
 
 impl Running {
@@ -368,77 +436,4 @@ pub(super) async fn rows_with_prefix(
         found.extend(page);
     }
     Ok(found)
-}
-
-/// A scan that is aggregated at the leaders.
-pub(super) struct Partial {
-    /// Of the next page; `None`: there is none.
-    request: Option<ScanRequest>,
-    memory: Reservation,
-}
-
-impl Partial {
-    /// `None` where that cannot be done.
-    pub fn new(
-        input: &Plan,
-        (groups, aggregates): (&[Expr], &[AggregateCall]),
-        key_filters: KeyFilters,
-        run: &mut Run<'_>,
-    ) -> Result<Option<Partial>> {
-        let Plan::Scan(scan) = input else { return Ok(None) };
-        let layout = &scan.layouts[scan.index];
-        if !matches!(scan.access, Access::Range { .. })
-            || scan.limit.is_some()
-            || scan.with_key
-            || !scan.is_covered()
-            || scan.hash_keys.as_ref().is_some_and(|keys| run.state.hashes.is_due(keys))
-        {
-            return Ok(None);
-        }
-        let memory = run.reservation();
-        let Some((span, filter)) = extent(scan, run.eval)? else {
-            return Ok(Some(Partial { request: None, memory }));
-        };
-        if run.txn.has_writes_in(&span) || run.state.earlier.has_changed(scan.relation.id) {
-            return Ok(None);
-        }
-        // The program sees storage rows.
-        let stored = |expr: &Expr| {
-            expr.clone().transform(&mut |part| match part {
-                Expr::Column { slot, ty } => Expr::Column { slot: scan.columns[slot], ty },
-                other => other,
-            })
-        };
-        let calls = aggregates.iter().map(|call| AggregateCall {
-            args: call.args.iter().map(&stored).collect(),
-            filter: call.filter.as_ref().map(&stored),
-            ..call.clone()
-        });
-        let output = Output::Aggregate { group_by: groups.iter().map(&stored).collect(), aggregates: calls.collect() };
-        let program = Program::new(layout.clone(), filter, output, run.eval);
-        if !program.is_pushable() {
-            return Ok(None);
-        }
-        let pushdown = Some(program.encode_with(&key_filters)?);
-        let request = ScanRequest { span, reverse: false, limit_rows: 0, pushdown };
-        Ok(Some(Partial { request: Some(request), memory }))
-    }
-
-    /// The groups of the next page.
-    pub async fn next(&mut self, run: &mut Run<'_>) -> Result<Option<Vec<Group>>> {
-        run.step().await?;
-        self.memory.clear();
-        let Some(request) = self.request.take() else { return Ok(None) };
-        let page = run.txn.scan(&request).await?;
-        run.state.scanned += page.scanned;
-        // Once as it came, and at least as much as groups.
-        self.memory.add_bytes(2 * page.pushed.iter().map(Bytes::len).sum::<usize>())?;
-        let mut groups = Vec::new();
-        for pushed in &page.pushed {
-            run.step().await?;
-            groups.extend(decode_pushed(pushed)?);
-        }
-        self.request = page.resume.map(|span| ScanRequest { span, ..request });
-        Ok(Some(groups))
-    }
 }

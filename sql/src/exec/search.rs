@@ -14,7 +14,7 @@ use super::{
     lookup::{Read, fetch},
     mismatch,
     operator::{Batch, Operator},
-    pairs, rows,
+    rows,
     scan::{RangeScan, project, span},
 };
 use crate::{
@@ -129,7 +129,7 @@ fn places(scan: &Scan, index: usize, access: &Access, eval: &EvalContext) -> Res
             values.map(|value| beginning_with(std::slice::from_ref(value))).collect::<Result<_>>().map(Search::Any)
         }
         Access::Points(keys) => {
-            let keys = keys.iter().filter_map(|exprs| pairs::key(exprs.iter(), &[], eval).transpose());
+            let keys = keys.iter().filter_map(|exprs| rows::key(exprs.iter(), &[], eval).transpose());
             keys.map(|key| beginning_with(&key?)).collect::<Result<_>>().map(Search::Any)
         }
         Access::Range { prefix, lower, upper } => {

@@ -1,18 +1,19 @@
 //! Which rows have come before: for DISTINCT, UNION, and changes that meet a row once however often a join brings it.
 
-use std::{collections::HashSet, sync::Arc};
+use std::collections::HashSet;
 
 use super::{
     Run,
     memory::Reservation,
-    spill::{Partitions, Tape, TapeReader},
+    parted::{Batches, Rounds},
 };
 use crate::{
     error::Result,
     types::{Row, row_bytes},
+    vector::{Chunk, KeySet, Keyed, NONE, positions_where},
 };
 
-/// Rows that have been met, in memory.
+/// Rows that have been met one at a time, in memory.
 pub(super) struct Seen {
     rows: HashSet<Row>,
     memory: Reservation,
@@ -37,20 +38,13 @@ impl Seen {
 /// Lets rows pass that come for the first time. When there are too many to remember, those that are not known yet wait on disk, and
 /// are looked at in rounds, each of which has to remember a part of them only.
 pub(super) struct Firsts {
-    seen: Seen,
-    /// Since memory was full.
-    waiting: Option<Partitions<Compared>>,
-    /// Rounds to come.
-    rounds: Vec<(Arc<Tape<Compared>>, u32)>,
+    seen: KeySet,
+    memory: Reservation,
+    rounds: Rounds<Keyed>,
     /// The round that is under way; `None`: the first one, whose rows come from outside.
-    round: Option<TapeReader<Compared>>,
-    level: u32,
+    round: Option<Batches<Keyed>>,
     is_over: bool,
-    usage: Usage,
 }
-
-/// What is compared, where that is not the row itself, and the row.
-type Compared = (Option<Row>, Row);
 
 /// What a hash table took, as EXPLAIN ANALYZE tells it.
 #[derive(Clone, Copy, Debug, Default)]
@@ -81,65 +75,54 @@ impl std::fmt::Display for Usage {
 
 impl Firsts {
     pub fn new(memory: Reservation) -> Firsts {
-        let (waiting, rounds, round) = (None, Vec::new(), None);
-        Firsts { seen: Seen::new(memory), waiting, rounds, round, level: 0, is_over: false, usage: Usage::default() }
+        Firsts { seen: KeySet::default(), memory, rounds: Rounds::new(), round: None, is_over: false }
     }
 
-    /// Gives the row back if it is the first of its kind; else it is dropped, or may come yet ([`Firsts::rest`]). `key`: what is
-    /// compared instead of the row.
-    pub async fn pass(&mut self, key: Option<Row>, row: Row) -> Result<Option<Row>> {
-        let compared = key.as_ref().unwrap_or(&row);
-        let Some(waiting) = &mut self.waiting else {
-            let is_new = self.seen.is_new(compared)?;
-            if self.seen.memory.is_excessive() {
-                self.waiting = Some(Partitions::new(self.level, &self.seen.memory).await?);
-            }
-            return Ok(is_new.then_some(row));
-        };
-        if !self.seen.rows.contains(compared) {
-            let place = waiting.place_of(compared);
-            waiting.push(place, &(key, row)).await?;
+    /// Returns the positions of the keys that are the first of their kind. The others are dropped, or may come yet with their `rows`
+    /// ([`Firsts::rest`]).
+    pub async fn pass(
+        &mut self,
+        keys: &Chunk,
+        rows: impl FnOnce() -> Chunk + Send,
+        run: &mut Run<'_>,
+    ) -> Result<Vec<u32>> {
+        run.steps(keys.len()).await?;
+        if self.seen.len() == 0 || !self.rounds.is_full(&self.memory) {
+            let (_, first) = self.seen.insert(keys);
+            return self.memory.resize(self.seen.size_bytes()).map(|()| first);
         }
-        Ok(None)
+        let known = self.seen.find(keys);
+        let new = positions_where(known.len(), |at| known[at] == NONE);
+        self.rounds.postpone(&Keyed { keys: keys.clone(), rows: rows() }.gather(&new), run).await?;
+        Ok(Vec::new())
     }
 
-    /// When no more rows come: the next one of those that had to wait.
-    pub async fn rest(&mut self, run: &mut Run<'_>) -> Result<Option<Row>> {
+    /// As [`Firsts::pass`], for rows that are their own keys. Returns those that pass.
+    pub async fn pass_whole(&mut self, rows: Chunk, run: &mut Run<'_>) -> Result<Chunk> {
+        Ok(rows.gather(&self.pass(&rows, || Chunk::nulls(rows.len(), 0), run).await?))
+    }
+
+    /// When no more rows come: the next of those that had to wait.
+    pub async fn rest(&mut self, run: &mut Run<'_>) -> Result<Option<Keyed>> {
         while !self.is_over {
-            let next = match &mut self.round {
-                Some(round) => round.next().await?,
-                None => None,
-            };
-            if let Some((key, row)) = next {
-                run.step().await?;
-                if let Some(row) = self.pass(key, row).await? {
-                    return Ok(Some(row));
+            let next = if let Some(round) = &mut self.round { round.next().await? } else { None };
+            if let Some(all) = next {
+                let first = self.pass(&all.keys, || all.rows.clone(), run).await?;
+                if !first.is_empty() {
+                    return Ok(Some(all.gather(&first)));
                 }
-            } else {
-                self.next_round().await?;
+                continue;
             }
+            self.rounds.end(self.memory.bytes()).await?;
+            self.seen = KeySet::default();
+            self.memory.clear();
+            self.round = self.rounds.begin(&self.memory);
+            self.is_over = self.round.is_none();
         }
         Ok(None)
-    }
-
-    async fn next_round(&mut self) -> Result<()> {
-        self.usage.add(self.seen.memory.bytes());
-        self.seen = Seen::new(self.seen.memory.another());
-        if let Some(waiting) = self.waiting.take() {
-            let level = waiting.level + 1;
-            for tape in waiting.finish().await?.into_iter().filter(|tape| !tape.is_empty()) {
-                self.usage.disk_bytes += tape.disk_bytes();
-                self.rounds.push((tape, level));
-            }
-        }
-        match self.rounds.pop() {
-            Some((tape, level)) => (self.round, self.level) = (Some(tape.read(&self.seen.memory)), level),
-            None => self.is_over = true,
-        }
-        Ok(())
     }
 
     pub fn usage(&self) -> Usage {
-        self.usage
+        self.rounds.usage
     }
 }

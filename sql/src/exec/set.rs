@@ -1,150 +1,165 @@
 //! DISTINCT and set operations.
 
-use std::{collections::HashMap, sync::Arc};
-
 use async_trait::async_trait;
+use serde::{Deserialize, Serialize};
 
 use super::{
     Run,
-    basic::eval_all,
     memory::Reservation,
     mismatch,
     operator::{Batch, Input, Operator},
-    seen::{Firsts, Usage},
-    spill::{Partitions, Tape, TapeReader},
+    parted::{Batches, Divisible, Rounds},
+    seen::Firsts,
+    spill::Item,
 };
 use crate::{
     error::Result,
     plan::{Plan, SetOp},
-    types::{Row, row_bytes},
+    vector::{Chunk, KeySet, Keyed, NONE, positions_where},
 };
 
 pub(crate) struct Distinct {
     input: Box<Input>,
     firsts: Firsts,
-    ended: bool,
+    is_exhausted: bool,
 }
 
 impl Distinct {
     pub fn new(input: Box<Input>, memory: Reservation) -> Distinct {
-        Distinct { input, firsts: Firsts::new(memory), ended: false }
+        Distinct { input, firsts: Firsts::new(memory), is_exhausted: false }
     }
 }
 
 #[async_trait]
 impl Operator for Distinct {
     async fn next(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Batch>> {
+        let chunk = self.next_chunk(plan, run).await?;
+        run.rows_of(chunk)
+    }
+
+    async fn next_chunk(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Chunk>> {
         let Plan::Distinct { input, on } = plan else { return Err(mismatch()) };
-        let mut output = run.output();
-        while !self.ended && self.input.may_fill(&output) {
-            let Some(row) = self.input.row(input, run).await? else {
-                self.ended = true;
-                break;
+        while !self.is_exhausted {
+            let next = self.input.keyed(input, &Vec::from_iter(on.iter().flatten()), run).await?;
+            self.is_exhausted = next.is_none();
+            let Keyed { keys, rows } = next.unwrap_or_default();
+            let first = match on {
+                Some(_) => rows.gather(&self.firsts.pass(&keys, || rows.clone(), run).await?),
+                None => self.firsts.pass_whole(rows, run).await?,
             };
-            let key = on.as_ref().map(|on| eval_all(on, &row, run.eval)).transpose()?;
-            if let Some(row) = self.firsts.pass(key, row).await? {
-                output.push(row)?;
+            if !first.is_empty() {
+                return Ok(Some(first));
             }
         }
-        if self.ended {
-            fill_with_rest(&mut self.firsts, &mut output, plan, run).await?;
-        }
-        Ok(output.finish())
+        Ok(rest(&mut self.firsts, plan, run).await?.map(|rest| if on.is_some() { rest.rows } else { rest.keys }))
     }
 }
 
-/// Puts out rows that had to wait until all others had come.
-async fn fill_with_rest(
-    firsts: &mut Firsts,
-    output: &mut super::operator::Output,
-    plan: &Plan,
-    run: &mut Run<'_>,
-) -> Result<()> {
-    while !output.is_full() {
-        match firsts.rest(run).await? {
-            Some(row) => output.push(row)?,
-            None => {
-                run.tell(plan, "Batches", || firsts.usage().to_string());
-                return Ok(());
-            }
-        }
+/// Returns rows that had to wait until all others had come.
+async fn rest(firsts: &mut Firsts, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Keyed>> {
+    let rest = firsts.rest(run).await?;
+    if rest.is_none() {
+        run.tell(plan, "Batches", || firsts.usage().to_string());
     }
-    Ok(())
+    Ok(rest)
 }
 
 /// UNION.
 pub(crate) struct Union {
-    left: Box<Input>,
-    right: Box<Input>,
-    left_done: bool,
-    right_done: bool,
+    inputs: [Box<Input>; 2],
+    /// How many of them have ended.
+    ended: usize,
     /// Without ALL.
     firsts: Firsts,
 }
 
 impl Union {
     pub fn new(left: Box<Input>, right: Box<Input>, memory: Reservation) -> Union {
-        Union { left, right, left_done: false, right_done: false, firsts: Firsts::new(memory) }
-    }
-
-    async fn all(&mut self, left: &Plan, right: &Plan, run: &mut Run<'_>) -> Result<Option<Batch>> {
-        if !self.left_done {
-            if let Some(batch) = self.left.batch(left, run).await? {
-                return Ok(Some(batch));
-            }
-            self.left_done = true;
-        }
-        self.right.batch(right, run).await
+        Union { inputs: [left, right], ended: 0, firsts: Firsts::new(memory) }
     }
 }
 
 #[async_trait]
 impl Operator for Union {
     async fn next(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Batch>> {
+        let Plan::SetOperation { all: true, left, right, .. } = plan else {
+            let chunk = self.next_chunk(plan, run).await?;
+            return run.rows_of(chunk);
+        };
+        while let Some(input) = self.inputs.get_mut(self.ended) {
+            match input.batch([left, right][self.ended], run).await? {
+                Some(batch) => return Ok(Some(batch)),
+                None => self.ended += 1,
+            }
+        }
+        Ok(None)
+    }
+
+    async fn next_chunk(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Chunk>> {
         let Plan::SetOperation { all, left, right, .. } = plan else { return Err(mismatch()) };
-        if *all {
-            return self.all(left, right, run).await;
-        }
-        let mut output = run.output();
-        while !self.right_done {
-            let (input, plan) = if self.left_done { (&mut self.right, right) } else { (&mut self.left, left) };
-            if !input.may_fill(&output) {
-                return Ok(output.finish());
-            }
-            match input.row(plan, run).await? {
-                Some(row) => {
-                    if let Some(row) = self.firsts.pass(None, row).await? {
-                        output.push(row)?;
-                    }
-                }
-                None => self.right_done = std::mem::replace(&mut self.left_done, true),
+        while let Some(input) = self.inputs.get_mut(self.ended) {
+            let Some(rows) = input.chunk([left, right][self.ended], run).await? else {
+                self.ended += 1;
+                continue;
+            };
+            let rows = if *all { rows } else { self.firsts.pass_whole(rows, run).await? };
+            if !rows.is_empty() {
+                return Ok(Some(rows));
             }
         }
-        fill_with_rest(&mut self.firsts, &mut output, plan, run).await?;
-        Ok(output.finish())
+        if *all { Ok(None) } else { Ok(rest(&mut self.firsts, plan, run).await?.map(|rest| rest.keys)) }
     }
 }
 
 /// INTERSECT and EXCEPT: the rows of the right side are counted, then those of the left one meet them. When there are too many to
-/// count, those that are not known yet wait on disk on both sides, apart by hash, and are looked at in rounds.
+/// count, those that are not known yet wait on disk, apart by hash, and are looked at in rounds.
 pub(crate) struct Matching {
-    left: Box<Input>,
-    right: Box<Input>,
-    counts: HashMap<Row, Count>,
+    /// The right one and the left one, and how many of them have ended.
+    inputs: [Box<Input>; 2],
+    ended: usize,
+    known: KeySet,
+    /// By the numbers of the known rows.
+    counts: Vec<Count>,
     memory: Reservation,
-    /// The right side of this round has been counted.
-    counted: bool,
-    /// Since memory was full: of the right side and of the left one.
-    waiting: Option<[Partitions<Row>; 2]>,
-    rounds: Vec<([Arc<Tape<Row>>; 2], u32)>,
+    rounds: Rounds<Sided>,
     /// The round that is under way; `None`: the first one, over the inputs.
-    round: Option<[TapeReader<Row>; 2]>,
-    level: u32,
-    usage: Usage,
+    round: Option<Batches<Sided>>,
+    is_over: bool,
+}
+
+/// Rows of one side. Those of the right one come first, also on a tape.
+#[derive(Serialize, Deserialize)]
+struct Sided {
+    rows: Chunk,
+    is_left: bool,
+}
+
+impl Item for Sided {
+    fn size_bytes(&self) -> usize {
+        self.rows.size_bytes()
+    }
+}
+
+impl Divisible for Sided {
+    fn keys(&self) -> &Chunk {
+        &self.rows
+    }
+
+    fn gather(&self, positions: &[u32]) -> Sided {
+        Sided { rows: self.rows.gather(positions), is_left: self.is_left }
+    }
+
+    fn append(&mut self, other: Sided) -> Option<Sided> {
+        if self.is_left != other.is_left {
+            return Some(other);
+        }
+        self.rows.append(other.rows);
+        None
+    }
 }
 
 /// What is known of a row.
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Count {
     /// How often it is on the right side; with ALL, without those that have met one of the left.
     right: u64,
@@ -152,111 +167,86 @@ struct Count {
     is_out: bool,
 }
 
-impl Matching {
-    pub fn new(left: Box<Input>, right: Box<Input>, memory: Reservation) -> Matching {
-        let (counts, rounds) = (HashMap::new(), Vec::new());
-        let (waiting, round, usage) = (None, None, Usage::default());
-        Matching { left, right, counts, memory, counted: false, waiting, rounds, round, level: 0, usage }
-    }
-
-    async fn count(&mut self, right: &Plan, run: &mut Run<'_>) -> Result<()> {
-        loop {
-            run.step().await?;
-            let row = match &mut self.round {
-                Some([tape, _]) => tape.next().await?,
-                None => self.right.row(right, run).await?,
-            };
-            let Some(row) = row else { return Ok(()) };
-            match (self.counts.get_mut(&row), &mut self.waiting) {
-                (Some(count), _) => count.right += 1,
-                (None, Some([waiting, _])) => waiting.push(waiting.place_of(&row), &row).await?,
-                (None, None) => self.remember(row, Count { right: 1, is_out: false }).await?,
-            }
-        }
-    }
-
-    async fn remember(&mut self, row: Row, count: Count) -> Result<()> {
-        self.memory.add_bytes(row_bytes(&row) + size_of::<(Row, Count)>())?;
-        self.counts.insert(row, count);
-        if self.memory.is_excessive() && self.waiting.is_none() {
-            let right = Partitions::new(self.level, &self.memory).await?;
-            self.waiting = Some([right, Partitions::new(self.level, &self.memory).await?]);
-        }
-        Ok(())
-    }
-
-    /// Whether a row of the left side comes out. One that has to wait does not, in this round.
-    async fn passes(&mut self, row: &Row, (op, all): (SetOp, bool)) -> Result<bool> {
-        let Some(count) = self.counts.get_mut(row) else {
-            if let Some([_, waiting]) = &mut self.waiting {
-                waiting.push(waiting.place_of(row), row).await?;
-                return Ok(false);
-            }
-            let comes_out = op == SetOp::Except;
-            if comes_out && !all {
-                self.remember(row.clone(), Count { right: 0, is_out: true }).await?;
-            }
-            return Ok(comes_out);
-        };
-        let is_there = count.right > 0;
+impl Count {
+    /// Returns true if a row of the left side comes out.
+    fn meet(&mut self, (op, all): (SetOp, bool)) -> bool {
+        let is_there = self.right > 0;
         if all {
             // Each row of the right side meets one of the left.
-            count.right = count.right.saturating_sub(1);
+            self.right = self.right.saturating_sub(1);
         }
-        Ok(is_there == (op == SetOp::Intersect) && (all || !std::mem::replace(&mut count.is_out, true)))
+        is_there == (op == SetOp::Intersect) && (all || !std::mem::replace(&mut self.is_out, true))
+    }
+}
+
+impl Matching {
+    pub fn new(left: Box<Input>, mut right: Box<Input>, memory: Reservation) -> Matching {
+        right.will_drain();
+        let (known, counts, rounds) = (KeySet::default(), Vec::new(), Rounds::new());
+        Matching { inputs: [right, left], ended: 0, known, counts, memory, rounds, round: None, is_over: false }
     }
 
-    /// False: there is none.
-    async fn next_round(&mut self) -> Result<bool> {
-        self.usage.add(self.memory.bytes());
-        self.counts = HashMap::new();
-        self.memory.clear();
-        if let Some([right, left]) = self.waiting.take() {
-            let level = right.level + 1;
-            let pairs = right.finish().await?.into_iter().zip(left.finish().await?);
-            // Without a left side nothing comes out.
-            for (right, left) in pairs.filter(|(_, left)| !left.is_empty()) {
-                self.usage.disk_bytes += right.disk_bytes() + left.disk_bytes();
-                self.rounds.push(([right, left], level));
+    /// Returns the next rows of this round.
+    async fn read(&mut self, plans: [&Plan; 2], run: &mut Run<'_>) -> Result<Option<Sided>> {
+        while let Some(input) = self.inputs.get_mut(self.ended) {
+            match input.chunk(plans[self.ended], run).await? {
+                Some(rows) => return Ok(Some(Sided { rows, is_left: self.ended == 1 })),
+                None => self.ended += 1,
             }
         }
-        let Some((sides, level)) = self.rounds.pop() else { return Ok(false) };
-        self.round = Some(sides.map(|side| side.read(&self.memory)));
-        (self.level, self.counted) = (level, false);
-        Ok(true)
+        if let Some(round) = &mut self.round { round.next().await } else { Ok(None) }
+    }
+
+    /// Returns the rows that come out in this round.
+    async fn meet(&mut self, sided: Sided, how: (SetOp, bool), run: &mut Run<'_>) -> Result<Chunk> {
+        // Of the left side only EXCEPT needs to remember anything: what has come out.
+        let remembers = !sided.is_left || how == (SetOp::Except, false);
+        let is_full = self.known.len() > 0 && self.rounds.is_full(&self.memory);
+        let must_wait = is_full && (remembers || self.rounds.has_postponed());
+        let numbers =
+            if remembers && !is_full { self.known.insert(&sided.rows).0 } else { self.known.find(&sided.rows) };
+        self.counts.resize(self.known.len(), Count::default());
+        self.memory.resize(self.known.size_bytes() + size_of_val(&self.counts[..]))?;
+        run.steps(numbers.len()).await?;
+        if must_wait {
+            self.rounds.postpone(&sided.gather(&positions_where(numbers.len(), |at| numbers[at] == NONE)), run).await?;
+        }
+        let comes_out = |at: usize| match self.counts.get_mut(numbers[at] as usize) {
+            Some(count) if sided.is_left => count.meet(how),
+            Some(count) => {
+                count.right += 1;
+                false
+            }
+            None => !must_wait && Count::default().meet(how),
+        };
+        Ok(sided.rows.gather(&positions_where(numbers.len(), comes_out)))
     }
 }
 
 #[async_trait]
 impl Operator for Matching {
     async fn next(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Batch>> {
+        let chunk = self.next_chunk(plan, run).await?;
+        run.rows_of(chunk)
+    }
+
+    async fn next_chunk(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Chunk>> {
         let Plan::SetOperation { op, all, left, right } = plan else { return Err(mismatch()) };
-        let mut output = run.output();
-        loop {
-            if !self.counted {
-                self.count(right, run).await?;
-                self.counted = true;
-            }
-            loop {
-                let row = match &mut self.round {
-                    _ if output.is_full() => return Ok(output.finish()),
-                    Some([_, tape]) => tape.next().await?,
-                    None if self.left.may_fill(&output) => self.left.row(left, run).await?,
-                    None => return Ok(output.finish()),
-                };
-                run.step().await?;
-                let Some(row) = row else { break };
-                if self.passes(&row, (*op, *all)).await? {
-                    output.push(row)?;
+        while !self.is_over {
+            if let Some(sided) = self.read([right, left], run).await? {
+                let rows = self.meet(sided, (*op, *all), run).await?;
+                if !rows.is_empty() {
+                    return Ok(Some(rows));
                 }
+                continue;
             }
-            if !output.is_empty() {
-                return Ok(output.finish());
-            }
-            if !self.next_round().await? {
-                run.tell(plan, "Batches", || self.usage.to_string());
-                return Ok(None);
-            }
+            self.rounds.end(self.memory.bytes()).await?;
+            (self.known, self.counts) = Default::default();
+            self.memory.clear();
+            self.round = self.rounds.begin(&self.memory);
+            self.is_over = self.round.is_none();
         }
+        run.tell(plan, "Batches", || self.rounds.usage.to_string());
+        Ok(None)
     }
 }

@@ -3,7 +3,6 @@
 use std::{cmp::Ordering, sync::Arc};
 
 use super::{
-    BATCH_ROWS,
     memory::Reservation,
     pace::Steps,
     sorting::sort_by,
@@ -14,23 +13,12 @@ use crate::error::Result;
 pub(crate) struct Sorter<T> {
     items: Vec<T>,
     memory: Reservation,
-    /// Only so many are wanted: the first ones.
-    most: usize,
-    runs: Vec<Arc<Tape<T>>>,
-    /// Where the runs lie.
-    file: Option<Arc<File>>,
-}
-
-/// How the items were sorted, as EXPLAIN ANALYZE tells it.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Method {
-    Memory { is_top: bool, bytes: usize },
-    Disk { bytes: u64 },
+    runs: Runs<T>,
 }
 
 impl<T: Item> Sorter<T> {
-    pub fn new(most: usize, memory: Reservation) -> Sorter<T> {
-        Sorter { items: Vec::new(), memory, most, runs: Vec::new(), file: None }
+    pub fn new(memory: Reservation) -> Sorter<T> {
+        Sorter { items: Vec::new(), runs: Runs::new(memory.another()), memory }
     }
 
     /// Items that compare equal come out in the order in which they were pushed.
@@ -42,44 +30,11 @@ impl<T: Item> Sorter<T> {
     ) -> Result<()> {
         self.memory.add_bytes(item.size_bytes())?;
         self.items.push(item);
-        let is_excessive = self.memory.is_excessive();
-        // Keep a top-N within twice its size.
-        if !is_excessive && self.items.len() <= self.most.max(BATCH_ROWS).saturating_mul(2) {
-            return Ok(());
+        if self.memory.is_excessive() {
+            let items = sort_by(std::mem::take(&mut self.items), self.memory.another(), run, compare).await?;
+            self.runs.write(items.into_iter(), run).await?;
+            self.memory.clear();
         }
-        let before = self.memory.bytes();
-        self.sort(compare, run).await?;
-        // What is left of a top-N may be little.
-        if is_excessive && self.memory.bytes() > before / 2 {
-            self.write_run(run).await?;
-        }
-        Ok(())
-    }
-
-    async fn sort(
-        &mut self,
-        compare: &(impl Fn(&T, &T) -> Ordering + Send + Sync),
-        run: &mut impl Steps,
-    ) -> Result<()> {
-        self.items = sort_by(std::mem::take(&mut self.items), self.memory.another(), run, compare).await?;
-        if self.most < self.items.len() {
-            self.memory.free_bytes(self.items.drain(self.most..).map(|item| item.size_bytes()).sum());
-        }
-        Ok(())
-    }
-
-    async fn write_run(&mut self, run: &mut impl Steps) -> Result<()> {
-        let file = match &mut self.file {
-            Some(file) => file,
-            None => self.file.insert(File::create(&self.memory).await?),
-        };
-        let mut tape = TapeWriter::new(file, &self.memory);
-        for item in std::mem::take(&mut self.items) {
-            run.step().await?;
-            tape.push(&item).await?;
-        }
-        self.memory.clear();
-        self.runs.push(tape.finish().await?);
         Ok(())
     }
 
@@ -87,40 +42,21 @@ impl<T: Item> Sorter<T> {
         mut self,
         compare: &(impl Fn(&T, &T) -> Ordering + Send + Sync),
         run: &mut impl Steps,
-    ) -> Result<(Sorted<T>, Method)> {
-        self.sort(compare, run).await?;
+    ) -> Result<Sorted<T>> {
+        let items = sort_by(self.items, self.memory.another(), run, compare).await?.into_iter();
         if self.runs.is_empty() {
-            let method = Method::Memory { is_top: self.most < usize::MAX, bytes: self.memory.bytes() };
-            return Ok((Sorted::Memory(self.items.into_iter(), self.memory), method));
+            return Ok(Sorted::Memory(items, self.memory));
         }
-        self.write_run(run).await?;
-        let bytes = self.file.as_ref().map_or(0, |file| file.bytes());
-        let at_once = self.memory.workspace().map_or(2, |workspace| workspace.tapes_at_once());
-        while self.runs.len() > at_once {
-            // All of a pass in one file: the one of the last pass goes.
-            let file = File::create(&self.memory).await?;
-            let mut longer = Vec::with_capacity(self.runs.len().div_ceil(at_once));
-            for runs in self.runs.chunks(at_once) {
-                let mut merge = Merge::new(runs, compare, &self.memory).await?;
-                let mut tape = TapeWriter::new(&file, &self.memory);
-                while let Some(item) = merge.next(compare).await? {
-                    run.step().await?;
-                    tape.push(&item).await?;
-                }
-                longer.push(tape.finish().await?);
-            }
-            (self.runs, self.file) = (longer, None);
-        }
-        let merge = Merge::new(&self.runs, compare, &self.memory).await?;
-        Ok((Sorted::Disk(merge, self.most), Method::Disk { bytes }))
+        self.runs.write(items, run).await?;
+        drop(self.memory);
+        self.runs.merge(compare, run).await.map(Sorted::Disk)
     }
 }
 
 /// Items in order.
 pub(crate) enum Sorted<T> {
     Memory(std::vec::IntoIter<T>, Reservation),
-    /// And how many of them are still wanted.
-    Disk(Merge<T>, usize),
+    Disk(Merge<T>),
 }
 
 impl<T: Item> Sorted<T> {
@@ -136,12 +72,69 @@ impl<T: Item> Sorted<T> {
                 memory.free_bytes(item.as_ref().map_or(0, Item::size_bytes));
                 Ok(item)
             }
-            Sorted::Disk(_, 0) => Ok(None),
-            Sorted::Disk(merge, left) => {
-                *left -= 1;
-                merge.next(compare).await
-            }
+            Sorted::Disk(merge) => merge.next(compare).await,
         }
+    }
+}
+
+/// Sorted tapes in one file.
+pub(super) struct Runs<T> {
+    tapes: Vec<Arc<Tape<T>>>,
+    file: Option<Arc<File>>,
+    memory: Reservation,
+}
+
+impl<T: Item> Runs<T> {
+    pub fn new(memory: Reservation) -> Runs<T> {
+        Runs { tapes: Vec::new(), file: None, memory }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.tapes.is_empty()
+    }
+
+    pub fn disk_bytes(&self) -> u64 {
+        self.file.as_ref().map_or(0, |file| file.bytes())
+    }
+
+    /// Adds a run of items that are in order.
+    pub async fn write(&mut self, items: impl Iterator<Item = T> + Send, run: &mut impl Steps) -> Result<()> {
+        let file = match &mut self.file {
+            Some(file) => file,
+            None => self.file.insert(File::create(&self.memory).await?),
+        };
+        let mut tape = TapeWriter::new(file, &self.memory);
+        for item in items {
+            run.step().await?;
+            tape.push(&item).await?;
+        }
+        self.tapes.push(tape.finish().await?);
+        Ok(())
+    }
+
+    /// Of equal items those of earlier runs come first.
+    pub async fn merge(
+        mut self,
+        compare: &(impl Fn(&T, &T) -> Ordering + Send + Sync),
+        run: &mut impl Steps,
+    ) -> Result<Merge<T>> {
+        let at_once = self.memory.workspace().map_or(2, |workspace| workspace.tapes_at_once());
+        while self.tapes.len() > at_once {
+            // All of a pass in one file: the one of the last pass goes.
+            let file = File::create(&self.memory).await?;
+            let mut longer = Vec::with_capacity(self.tapes.len().div_ceil(at_once));
+            for runs in self.tapes.chunks(at_once) {
+                let mut merge = Merge::new(runs, compare, &self.memory).await?;
+                let mut tape = TapeWriter::new(&file, &self.memory);
+                while let Some(item) = merge.next(compare).await? {
+                    run.step().await?;
+                    tape.push(&item).await?;
+                }
+                longer.push(tape.finish().await?);
+            }
+            (self.tapes, self.file) = (longer, None);
+        }
+        Merge::new(&self.tapes, compare, &self.memory).await
     }
 }
 
@@ -168,7 +161,7 @@ impl<T: Item> Merge<T> {
         Ok(merge)
     }
 
-    async fn next(&mut self, compare: &(impl Fn(&T, &T) -> Ordering + Send + Sync)) -> Result<Option<T>> {
+    pub(super) async fn next(&mut self, compare: &(impl Fn(&T, &T) -> Ordering + Send + Sync)) -> Result<Option<T>> {
         let Some(number) = self.heads.first().map(|(_, number)| *number) else { return Ok(None) };
         let least = match self.tapes[number].next().await? {
             Some(item) => std::mem::replace(&mut self.heads[0], (item, number)),

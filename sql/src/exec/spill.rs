@@ -13,7 +13,6 @@
 //! Reading and writing gives way by itself, as every block is waited for.
 
 use std::{
-    hash::{DefaultHasher, Hash, Hasher},
     io,
     marker::PhantomData,
     sync::{
@@ -36,8 +35,6 @@ use crate::{
 const BLOCKS: usize = 128;
 const BLOCK_BYTES_MIN: usize = 4 << 10;
 const BLOCK_BYTES_MAX: usize = 64 << 10;
-/// Tapes that rows are parted into.
-const PARTS: usize = 32;
 
 /// What a statement may use besides the memory of its gateway.
 #[derive(Clone, Debug)]
@@ -353,39 +350,6 @@ impl<T: Item> TapeReader<T> {
     /// Items that have not been read yet.
     pub fn left(&self) -> u64 {
         self.tape.items - self.taken
-    }
-}
-
-/// Items on disk, apart by a hash of what is compared: equal ones are on the same tape, in their order.
-pub(crate) struct Partitions<T> {
-    tapes: Vec<TapeWriter<T>>,
-    /// How often they have been parted: each time by another hash.
-    pub level: u32,
-}
-
-impl<T: Item> Partitions<T> {
-    pub async fn new(level: u32, memory: &Reservation) -> Result<Partitions<T>> {
-        let file = File::create(memory).await?;
-        Ok(Partitions { tapes: (0..PARTS).map(|_| TapeWriter::new(&file, memory)).collect(), level })
-    }
-
-    /// The place of all items whose compared values are equal to this one.
-    pub fn place_of(&self, compared: &impl Hash) -> usize {
-        let mut hasher = DefaultHasher::new();
-        (self.level, compared).hash(&mut hasher);
-        (hasher.finish() % PARTS as u64) as usize
-    }
-
-    pub async fn push(&mut self, place: usize, item: &T) -> Result<()> {
-        self.tapes[place].push(item).await
-    }
-
-    pub async fn finish(self) -> Result<Vec<Arc<Tape<T>>>> {
-        let mut tapes = Vec::with_capacity(self.tapes.len());
-        for tape in self.tapes {
-            tapes.push(tape.finish().await?);
-        }
-        Ok(tapes)
     }
 }
 

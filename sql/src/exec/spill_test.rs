@@ -83,13 +83,3 @@ fn tapes_share_a_file_and_are_read_from_anywhere() {
     drop(reader);
     assert_eq!(scratch.bytes(), 0);
 }
-
-#[test]
-fn equal_keys_are_in_one_part_whatever_their_type() {
-    let (_, memory) = memory(0);
-    let parts = [0, 1].map(|level| now(Partitions::<Row>::new(level, &memory)));
-    let places =
-        |part: &Partitions<Row>| (0..100).map(|key| part.place_of(&vec![Value::Int4(key)])).collect::<Vec<_>>();
-    assert_eq!(parts[0].place_of(&vec![Value::Int8(5)]), places(&parts[0])[5]);
-    assert_ne!(places(&parts[0]), places(&parts[1]), "the next level parts what this one has not");
-}

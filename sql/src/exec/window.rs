@@ -50,7 +50,7 @@ impl Window {
     async fn start(&mut self, input: &Plan, calls: &[WindowCall], run: &mut Run<'_>) -> Result<Pass> {
         let mut windows = windows(calls).into_iter();
         let first = windows.next().ok_or_else(mismatch)?;
-        let mut sorter = Sorter::new(usize::MAX, run.reservation());
+        let mut sorter = Sorter::new(run.reservation());
         let order = &calls[first[0]];
         while let Some(mut row) = self.input.row(input, run).await? {
             // Places for the values.
@@ -59,7 +59,7 @@ impl Window {
         }
         let mut pass = Pass::new(first, sorter, calls, run).await?;
         for window in windows {
-            let mut sorter = Sorter::new(usize::MAX, run.reservation());
+            let mut sorter = Sorter::new(run.reservation());
             let order = &calls[window[0]];
             while let Some(row) = pass.row(calls, run).await? {
                 sorter.push(entry(order, row, run)?, &|a: &Entry, b: &Entry| in_order(order, a, b), run).await?;
@@ -119,7 +119,7 @@ impl Pass {
     async fn new(window: Vec<usize>, sorter: Sorter<Entry>, calls: &[WindowCall], run: &mut Run<'_>) -> Result<Pass> {
         let order = &calls[window[0]];
         let by_window = |a: &Entry, b: &Entry| in_order(order, a, b);
-        let (mut sorted, _) = sorter.finish(&by_window, run).await?;
+        let mut sorted = sorter.finish(&by_window, run).await?;
         let next = sorted.next(&by_window, run).await?;
         Ok(Pass { calls: window, sorted, next, partition: None })
     }

@@ -111,6 +111,11 @@ pub fn resolve(name: &str, schema: Option<&str>, args: Vec<Expr>) -> Result<Aggr
 }
 
 impl AggregateCall {
+    /// Returns the slots that it reads, some of them more than once.
+    pub fn columns(&self) -> impl Iterator<Item = usize> {
+        self.args.iter().chain(&self.filter).chain(self.order_by.iter().map(|key| &key.expr)).flat_map(Expr::columns)
+    }
+
     pub fn kind(&self) -> Result<Kind> {
         match function::get(self.function).body {
             Body::Aggregate(kind) => Ok(kind),
@@ -281,6 +286,24 @@ impl State {
             Data::Json(state) => state.update(args, self.element, context.format())?,
         }
         Ok(())
+    }
+
+    /// Takes in a row whose argument, if it has one, is an integer or the digits of a numeric of this `scale`. Returns false, having
+    /// done nothing, unless that is a mere addition.
+    #[inline(always)]
+    pub(crate) fn add_number(&mut self, number: i64, scale: Option<u16>) -> bool {
+        match &mut self.data {
+            Data::Count(count) => *count += 1,
+            Data::Integers { count, sum } => (*count, *sum) = (*count + 1, *sum + i128::from(number)),
+            Data::Numerics { count, sum: Numeric::Small { digits, scale: own }, .. }
+                if scale == Some(*own) && !matches!(self.kind, Kind::Spread { .. }) =>
+            {
+                let Some(sum) = digits.checked_add(number) else { return false };
+                (*count, *digits) = (*count + 1, sum);
+            }
+            _ => return false,
+        }
+        true
     }
 
     /// The size of the value that it keeps, if it keeps one.

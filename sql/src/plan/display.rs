@@ -95,7 +95,7 @@ impl Output {
 
     /// What the node had to say of its work.
     fn told(&mut self, plan: NodeKey) {
-        if let Some((name, text)) = self.figures.as_ref().and_then(|figures| figures.told(plan)) {
+        for (name, text) in self.figures.as_ref().map(|figures| figures.told(plan)).unwrap_or_default() {
             self.note(name, text);
         }
     }

@@ -40,8 +40,8 @@ pub struct Took {
     pub time: Duration,
     /// What it asked of ranges itself, without its inputs.
     pub ranges: BTreeMap<RangeId, RangeWork>,
-    /// How it has sorted or hashed its rows, and what that took: a name and what stands behind it.
-    pub told: Option<(&'static str, String)>,
+    /// How it has sorted or hashed its rows, and what that took: names and what stands behind them.
+    pub told: BTreeMap<&'static str, String>,
 }
 
 /// What PostgreSQL tells of a node that has run: one loop on the average.
@@ -77,8 +77,8 @@ impl Figures {
     }
 
     /// What the node itself has to say.
-    pub(super) fn told(&self, node: NodeKey) -> Option<(&'static str, String)> {
-        self.nodes.get(&node)?.told.clone()
+    pub(super) fn told(&self, node: NodeKey) -> BTreeMap<&'static str, String> {
+        self.nodes.get(&node).map(|took| took.told.clone()).unwrap_or_default()
     }
 
     /// A line for each range that the node asked.

@@ -1,8 +1,7 @@
 //! A program over the columns of a segment. Each condition narrows a list of rows, the *selection* (Boncz, Zukowski and Nes, 2005):
 //!
-//! - a comparison of numbers in a loop of its own;
-//! - a condition on one column with a dictionary once for each value;
-//! - any other row by row, as ever.
+//! - a comparison of numbers with a constant where they lie;
+//! - any other on vectors of the rows that are left (`crate::vector`).
 //!
 //! The conditions keep their order, so one that can fail meets the same rows as it would in the store.
 
@@ -13,10 +12,11 @@ use txn::{ColumnSink, Verdict};
 
 use super::{Output, Sink};
 use crate::{
-    encode::columns::{self, Column, Columns, Numbers, Transposer, Unit},
+    encode::columns::{self, Column, Columns, Numbers, Transposer},
     error::{Result, SqlError},
     expr::{Expr, predicates},
     types::Value,
+    vector::{self, Chunk, Unit, Vector, at_once, pick, positions, retain},
 };
 
 /// Ascending rows of a segment.
@@ -44,7 +44,7 @@ impl ColumnSink for Sink {
         for (slot, source) in self.sources() {
             slots[*slot] = Some(own(columns).and_then(|columns| columns.get(source)).ok_or("a column is missing")?);
         }
-        let mut selection = rows.map(|row| row as u32).collect();
+        let mut selection = positions(rows);
         let passed = self.attempt(|sink| {
             select(sink, &slots, &mut selection)?;
             put_out(sink, &slots, &selection, kept).map(|()| selection.len())
@@ -67,16 +67,13 @@ fn own(columns: &dyn txn::Columns) -> Option<&Columns> {
     (columns as &dyn Any).downcast_ref()
 }
 
-fn select(sink: &mut Sink, slots: &Slots<'_>, selection: &mut Selection) -> Result<()> {
-    let Sink { program, context, row, key_filters, .. } = sink;
-    let conditions = program.filter.as_ref().map_or(&[][..], predicates::parts);
+fn select(sink: &Sink, slots: &Slots<'_>, selection: &mut Selection) -> Result<()> {
+    let conditions = sink.program.filter.as_ref().map_or(&[][..], predicates::parts);
     // These are quicker than key filters, and cannot fail.
     let done = conditions.iter().take_while(|condition| compare(condition, slots, selection)).count();
-    for (slot, keys) in key_filters.iter() {
-        match slots.get(*slot).copied().flatten() {
-            Some(Column::Numbers(numbers)) => retain(selection, |at| keys.may_contain(&numbers.value(at))),
-            Some(column) => retain_values(column, selection, |value| Ok(keys.may_contain(&value)))?,
-            None => {}
+    for (slot, keys) in &sink.key_filters {
+        if let Some(column) = slots.get(*slot).copied().flatten() {
+            *selection = pick(selection, &keys.select(&column.gather(selection)?));
         }
     }
     for condition in &conditions[done..] {
@@ -84,25 +81,18 @@ fn select(sink: &mut Sink, slots: &Slots<'_>, selection: &mut Selection) -> Resu
             continue;
         }
         let read = condition.columns();
-        match present(slots, |slot| read.contains(&slot))[..] {
-            [(slot, column)] => retain_values(column, selection, |value| {
-                row[slot] = value;
-                condition.eval_filter(row, context)
-            }),
-            ref columns => try_retain(selection, |at| {
-                load(columns, at, row)?;
-                condition.eval_filter(row, context)
-            }),
-        }?;
+        let rows = gather(slots, (0..slots.len()).map(|slot| read.contains(&slot).then_some(slot)), selection)?;
+        *selection = pick(selection, &at_once(vector::select(condition, &rows, &mut &sink.context))?);
     }
     Ok(())
 }
 
 fn put_out(sink: &mut Sink, slots: &Slots<'_>, selection: &Selection, kept: &mut Vec<(usize, Verdict)>) -> Result<()> {
     let rows = selection.iter().map(|at| *at as usize);
-    match &sink.program.output {
-        Output::Rows => kept.extend(rows.map(|at| (at, Verdict::Keep))),
-        Output::Columns(_) => {
+    match (&sink.program.output, &mut sink.flow) {
+        _ if selection.is_empty() => {}
+        (_, Some(flow)) => flow.push_chunk(gather(slots, flow.columns().iter().copied(), selection)?, &sink.context)?,
+        (Output::Columns(_), None) => {
             let stored = sink.program.layout.stored_slots(&sink.output_slots);
             let stored: Option<Vec<&Column>> = stored.into_iter().map(|slot| slots[slot]).collect();
             let stored = stored.ok_or_else(|| SqlError::internal("a stored column without a source"))?;
@@ -111,39 +101,25 @@ fn put_out(sink: &mut Sink, slots: &Slots<'_>, selection: &Selection, kept: &mut
                 kept.push((at, Verdict::Replace(Bytes::copy_from_slice(&sink.projected))));
             }
         }
-        Output::Aggregate { group_by, aggregates } => {
-            let columns = present(slots, |slot| sink.output_slots[slot]);
-            for at in rows {
-                load(&columns, at, &mut sink.row)?;
-                sink.groups.update(group_by, aggregates, &sink.row, &sink.context)?;
-            }
-        }
+        (_, None) => kept.extend(rows.map(|at| (at, Verdict::Keep))),
     }
     Ok(())
 }
 
-fn present<'c>(slots: &Slots<'c>, is_wanted: impl Fn(usize) -> bool) -> Vec<(usize, &'c Column)> {
-    let wanted = slots.iter().enumerate().filter(|(slot, _)| is_wanted(*slot));
-    wanted.filter_map(|(slot, column)| Some((slot, (*column)?))).collect()
+/// Returns the selected rows with the columns of some slots. `None` is a column of NULLs.
+fn gather(slots: &Slots<'_>, wanted: impl Iterator<Item = Option<usize>>, selection: &Selection) -> Result<Chunk> {
+    let nulls = Arc::new(Vector::Nulls(selection.len()));
+    let vector = |slot: Option<usize>| match slot.and_then(|slot| *slots.get(slot)?) {
+        Some(column) => column.gather(selection).map(Arc::new),
+        None => Ok(Arc::clone(&nulls)),
+    };
+    Ok(Chunk::new(selection.len(), wanted.map(vector).collect::<Result<Vec<_>>>()?))
 }
 
-#[inline]
-fn load(columns: &[(usize, &Column)], at: usize, row: &mut [Value]) -> Result<()> {
-    for (slot, column) in columns {
-        row[*slot] = column.value(at)?;
-    }
-    Ok(())
-}
-
-/// Applies a comparison of numbers with a constant or with each other. Returns false, having done nothing, for any other condition.
+/// Applies a comparison of numbers with a constant. Returns false, having done nothing, for any other condition.
 fn compare(condition: &Expr, slots: &Slots<'_>, selection: &mut Selection) -> bool {
     let Some((operator, left, right)) = predicates::comparison(condition) else { return false };
-    let accepts = |order: Ordering| match order {
-        Ordering::Less => operator.contains('<'),
-        Ordering::Equal => operator.contains('='),
-        Ordering::Greater => operator.contains('>'),
-    };
-    let [less, equal, greater] = [Ordering::Less, Ordering::Equal, Ordering::Greater].map(accepts);
+    let [less, equal, greater] = ['<', '=', '>'].map(|sign| operator.contains(sign));
     let numbers = |expr: &Expr| match expr {
         Expr::Column { slot, .. } => match slots.get(*slot) {
             Some(Some(Column::Numbers(numbers))) => Some(numbers),
@@ -152,11 +128,6 @@ fn compare(condition: &Expr, slots: &Slots<'_>, selection: &mut Selection) -> bo
         _ => None,
     };
     match ((numbers(left), left), (numbers(right), right)) {
-        ((Some(left), _), (Some(right), _)) if left.unit == right.unit => {
-            let holds = |(a, b): (i64, i64)| (less & (a < b)) | (equal & (a == b)) | (greater & (a > b));
-            retain(selection, |at| left.get(at).zip(right.get(at)).is_some_and(holds));
-            true
-        }
         ((Some(numbers), _), (_, Expr::Const { value, .. })) => {
             bound(numbers, [less, equal, greater], value, selection)
         }
@@ -191,40 +162,4 @@ fn bound(numbers: &Numbers, [less, equal, greater]: [bool; 3], constant: &Value,
         retain(selection, |at| numbers.get(at).is_some_and(|number| number.wrapping_sub(first) as u64 <= width));
     }
     true
-}
-
-/// Keeps the rows whose values pass. Equal fields of a dictionary are asked about once.
-fn retain_values(
-    column: &Column,
-    selection: &mut Selection,
-    mut passes: impl FnMut(Value) -> Result<bool>,
-) -> Result<()> {
-    let Column::Dictionary(dictionary) = column else { return try_retain(selection, |at| passes(column.value(at)?)) };
-    let mut verdicts = [None; 256];
-    for at in selection.iter() {
-        let code = usize::from(dictionary.codes[*at as usize]);
-        if verdicts[code].is_none() {
-            verdicts[code] = Some(passes(dictionary.entries[code].0.clone())?);
-        }
-    }
-    retain(selection, |at| verdicts[usize::from(dictionary.codes[at])] == Some(true));
-    Ok(())
-}
-
-fn try_retain(selection: &mut Selection, mut passes: impl FnMut(usize) -> Result<bool>) -> Result<()> {
-    let mut failure = None;
-    retain(selection, |at| failure.is_none() && passes(at).map_err(|error| failure = Some(error)) == Ok(true));
-    failure.map_or(Ok(()), Err)
-}
-
-/// As `Vec::retain`, but without a branch on the verdict, which no processor could predict.
-#[inline(always)]
-fn retain(selection: &mut Selection, mut passes: impl FnMut(usize) -> bool) {
-    let mut kept = 0;
-    for position in 0..selection.len() {
-        let at = selection[position];
-        selection[kept] = at;
-        kept += usize::from(passes(at as usize));
-    }
-    selection.truncate(kept);
 }

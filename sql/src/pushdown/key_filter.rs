@@ -8,7 +8,10 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use crate::types::{Value, compare::split_mix};
+use crate::{
+    types::{Value, compare::split_mix},
+    vector::{Vector, positions_where},
+};
 
 /// 256 KiB: a filter is sent with the request for each page.
 const WORDS_MAX: usize = 32 << 10;
@@ -24,8 +27,22 @@ pub struct KeyFilter {
 impl KeyFilter {
     /// Returns false only if no key that was put in equals `value`.
     pub fn may_contain(&self, value: &Value) -> bool {
+        fingerprint(value).map_or(!value.is_null(), |fingerprint| self.has(fingerprint))
+    }
+
+    /// Returns the positions of the values that it [may contain](KeyFilter::may_contain).
+    pub(crate) fn select(&self, values: &Vector) -> Vec<u32> {
+        match values {
+            Vector::Numbers(own) if own.unit.is_integer() && own.nulls.is_empty() => {
+                positions_where(values.len(), |at| self.has(of_integer(own.numbers[at])))
+            }
+            _ => positions_where(values.len(), |at| self.may_contain(&values.get(at))),
+        }
+    }
+
+    #[inline]
+    fn has(&self, fingerprint: u64) -> bool {
         let (words, _) = self.words.as_chunks::<8>();
-        let Some(fingerprint) = fingerprint(value) else { return !value.is_null() };
         let (word, bits) = place(fingerprint, words.len());
         words.get(word).is_none_or(|word| u64::from_le_bytes(*word) & bits == bits)
     }
@@ -88,10 +105,15 @@ fn fingerprint(value: &Value) -> Option<u64> {
         Value::Text(text) => Some(of_bytes(text.as_bytes())),
         Value::Uuid(bytes) => Some(of_bytes(bytes)),
         // A date equals its midnight.
-        Value::Date(_) | Value::Timestamp(_) => value.as_moment().map(|micros| split_mix(micros as u64)),
-        Value::TimestampTz(micros) => Some(split_mix(*micros as u64)),
-        other => other.as_integer().map(|integer| split_mix(integer as u64)),
+        Value::Date(_) | Value::Timestamp(_) => value.as_moment().map(of_integer),
+        Value::TimestampTz(micros) => Some(of_integer(*micros)),
+        other => other.as_integer().map(of_integer),
     }
+}
+
+#[inline]
+fn of_integer(integer: i64) -> u64 {
+    split_mix(integer as u64)
 }
 
 #[cfg(test)]
@@ -112,6 +134,8 @@ mod tests {
             let others = (0..10_000).filter(|key| filter.may_contain(&Value::Int4(key * 2 + 1))).count();
             assert!(others <= others_max, "{others} of 10,000 pass a filter of {count}");
             assert!(!filter.may_contain(&Value::Null));
+            let passed = positions_where(10_000, |key| filter.may_contain(&Value::Int4(key as i32)));
+            assert_eq!(filter.select(&(0..10_000).map(Value::Int8).collect()), passed);
         }
     }
 

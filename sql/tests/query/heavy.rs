@@ -69,13 +69,18 @@ impl Meter {
     }
 }
 
+/// Returns the steps that so many rows count for in columns: the clock is looked at once for a batch, as once for a stride.
+const fn in_columns(rows: u64) -> u64 {
+    rows * 16 / 1024
+}
+
 /// A line of the plan, a statement in whose plan it stands, and the steps that its work takes at least.
 const STATEMENTS: &[(&str, &str, u64)] = &[
-    ("Nested Loop (inner)", "select count(*) from s a, s b where a.i + b.i < 0", 90_000),
-    ("Nested Loop (left)", "select count(*) from s a left join s b on a.i + b.i < 0", 90_000),
-    ("Nested Loop (full)", "select count(*) from s a full join s b on a.i + b.i < 0", 90_000),
-    ("Hash Join (inner)", "select count(*) from s a join s b on a.i % 2 = b.i % 2", 45_000),
-    ("Hash Join (left)", "select count(*) from s a left join s b on a.i % 2 = b.i % 2", 45_000),
+    ("Nested Loop (inner)", "select count(*) from s a, s b where a.i + b.i < 0", in_columns(90_000)),
+    ("Nested Loop (left)", "select count(*) from s a left join s b on a.i + b.i < 0", in_columns(90_000)),
+    ("Nested Loop (full)", "select count(*) from s a full join s b on a.i + b.i < 0", in_columns(90_000)),
+    ("Hash Join (inner)", "select count(*) from s a join s b on a.i % 2 = b.i % 2", in_columns(45_000)),
+    ("Hash Join (left)", "select count(*) from s a left join s b on a.i % 2 = b.i % 2", in_columns(45_000)),
     (
         "Hash Join (semi)",
         "select count(*) from s a where exists (select 1 from s b where b.i % 2 = a.i % 2 and b.i + a.i < 0)",
@@ -89,7 +94,7 @@ const STATEMENTS: &[(&str, &str, u64)] = &[
     (
         "Lookup Join (inner)",
         "select count(*) from (values (1), (2)) v (i) join t on t.a = v.i join s on s.i + t.a > 0",
-        600,
+        300,
     ),
     ("Apply (any)", "select count(*) from s a where (a.i > any (select b.i + 1000 from s b)) is not null", 90_000),
     ("Apply (any)", "select count(*) from s a where (a.i not in (select b.i + 1000 from s b)) is not null", 600),
@@ -104,16 +109,16 @@ const STATEMENTS: &[(&str, &str, u64)] = &[
         15_000,
     ),
     ("Aggregate", "select string_agg(i::text, ',' order by -i), array_agg(i) from generate_series(1, 5000) i", 15_000),
-    ("Distinct", "select distinct i / 2 from generate_series(1, 10000) i", 20_000),
+    ("Distinct", "select distinct i / 2 from generate_series(1, 10000) i", 10_000),
     ("Sort", "select i from generate_series(1, 5000) i order by (i * 7919) % 5003", 15_000),
     ("Top-N Sort", "select i from generate_series(1, 20000) i order by (i * 7919) % 20011 limit 5", 20_000),
-    ("Union", "select i from generate_series(1, 5000) i union select i from generate_series(2, 5001) i", 15_000),
+    ("Union", "select i from generate_series(1, 5000) i union select i from generate_series(2, 5001) i", 10_000),
     (
         "Intersect",
         "select i from generate_series(1, 5000) i intersect select i from generate_series(2, 5001) i",
-        15_000,
+        10_000,
     ),
-    ("Except", "select i from generate_series(1, 5000) i except all select i from generate_series(2, 5001) i", 15_000),
+    ("Except", "select i from generate_series(1, 5000) i except all select i from generate_series(2, 5001) i", 10_000),
     ("Window", "select sum(i::float8) over (order by i rows 100 preceding) from generate_series(1, 1000) i", 90_000),
     (
         "Window",
@@ -123,7 +128,7 @@ const STATEMENTS: &[(&str, &str, u64)] = &[
     (
         "CTE Scan on x",
         "with x as (select i from generate_series(1, 5000) i) select count(*) from x union all select count(*) from x",
-        20_000,
+        15_000,
     ),
     (
         "Recursive Union n",

@@ -1,5 +1,5 @@
 //! The column cache changes no answer. The same random statements run in a world without it, and in one where segments have a few rows:
-//! between writes, changes of the columns, open transactions and old snapshots.
+//! between writes, changes of the columns, open transactions and old snapshots. Nor does it matter whether leaders join and aggregate.
 
 use std::{sync::Arc, time::Duration};
 
@@ -65,6 +65,19 @@ const QUERIES: [&str; 9] = [
     "SELECT a, sum FROM few LEFT JOIN (SELECT a, sum(n) FROM t WHERE ? GROUP BY a) AS sums USING (a)",
 ];
 
+/// Each of them is joined and aggregated by the leaders, the last ones only until that has turned out to save little.
+const PIPED: [&str; 9] = [
+    "SELECT name, count(*), sum(n * (1 - weight)), max(x) FROM t JOIN kinds ON id = s WHERE ? GROUP BY name",
+    "SELECT name, c, count(id), sum(b), avg(n) FROM t LEFT JOIN kinds ON id = s AND weight * 9 < n WHERE ? GROUP BY 1, 2",
+    "SELECT e, min(d), sum(m) FROM t WHERE EXISTS (SELECT FROM kinds WHERE id = s AND id <> a % 4) AND ? GROUP BY e",
+    "SELECT count(*), max(at) FROM t WHERE NOT EXISTS (SELECT FROM kinds WHERE id = s) AND ?",
+    "SELECT p.name, q.name, count(*) FROM t JOIN kinds p ON p.id = s JOIN kinds q ON q.id = a % 5 WHERE ? GROUP BY 1, 2",
+    "SELECT sum(n) FILTER (WHERE name < 'c' OR s IS NULL), sum(b / 2 + s) FROM t LEFT JOIN kinds ON id = s WHERE ?",
+    "SELECT a, k, count(*), sum(weight) FROM t LEFT JOIN kinds ON id = s WHERE ? GROUP BY a, k",
+    "SELECT x, a % 2000, count(name) FROM t LEFT JOIN kinds ON id = s WHERE ? GROUP BY 1, 2",
+    "SELECT a, sum(n), min(x) FROM t WHERE ? GROUP BY a",
+];
+
 const WRITES: [&str; 6] = [
     "UPDATE t SET s = s + 1, n = n + 0.01, x = NULL WHERE a = ?",
     "UPDATE t SET c = 'Z' WHERE a IN (?, 699 - ?)",
@@ -90,6 +103,36 @@ fn answers_are_the_same_with_and_without() {
             assert!(transcript(seed, &self::cache(64 << 20, true)) != plain, "the planted fault went unnoticed");
         }
     }
+}
+
+/// A transaction that has written to a table gets its rows one by one, and does all the work itself.
+#[test]
+fn answers_are_the_same_wherever_rows_are_joined_and_aggregated() {
+    in_world(&cache(64 << 20, false), async move |[mut reader, mut writer, _]| {
+        let setup = "
+            CREATE TABLE kinds AS SELECT g AS id, chr(100 + g % 3) AS name, nullif(g, 2) / 10.0 AS weight FROM generate_series(-3, 4) g;
+            INSERT INTO t SELECT a + 700 * g, k, s, b, n, m, d, at, f, c, x, e FROM t, generate_series(1, 7) g;
+            ANALYZE;
+            SET enable_nestloop = off";
+        assert_eq!(answer(&mut reader, setup).await, [""; 0]);
+        answer(&mut writer, "BEGIN; UPDATE t SET s = s WHERE a IN (0, 200, 250, 333, 699, 2099)").await;
+        let mut rng = Rng::new(7);
+        for (number, query) in PIPED.into_iter().enumerate() {
+            let explain = format!("EXPLAIN ANALYZE {}", query.replace('?', "true"));
+            let (theirs, own) =
+                (answer(&mut reader, &explain).await.concat(), answer(&mut writer, &explain).await.concat());
+            assert!(theirs.contains("Range Leaders") && !own.contains("Range Leaders"), "{theirs}\n{own}");
+            assert!(number < 6 || !theirs.contains("groups of 16800 rows"), "{theirs}");
+            for filter in
+                (0..5).map(|_| filter(&mut rng)).chain(["true".to_owned()]).filter(|own| !own.contains("10 /"))
+            {
+                let query = query.replace('?', &filter);
+                let rows = answer(&mut reader, &query).await;
+                assert!(rows.iter().all(|row| row.starts_with('[')), "{query}: {rows:?}");
+                assert_eq!(rows, answer(&mut writer, &query).await, "{query}");
+            }
+        }
+    });
 }
 
 #[test]

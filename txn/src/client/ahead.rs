@@ -2,23 +2,25 @@
 //! begin with theirs. These are the requests that would have been sent later, and at the same timestamp they have the same answers,
 //! unless the transaction itself writes early in between.
 
-use base::{Span, trace};
+use std::{collections::BTreeMap, sync::Arc};
+
+use base::{RangeId, Span, trace};
 use bytes::Bytes;
 use futures::{StreamExt, channel::mpsc};
 use parking_lot::Mutex;
 use storage::Route;
 
 use crate::{
-    client::{TxnClient, cuts::Pieces},
+    client::{RangeWork, TxnClient, cuts::Pieces, trace::Trace},
     command::{Command, Page, Read, ReadBody, ReadReply},
 };
 
 /// Ranges, or pieces of a divided scan, that are read beyond the one that a scan is in.
 pub(super) const RANGES: usize = 2;
-/// Each of them stops when it has brought so much.
-pub(super) const RANGE_BYTES: usize = 4 << 20;
-/// Of all scans of a transaction. The oldest makes room for another.
-const STREAMS_MAX: usize = 2 * (RANGES + 1);
+/// Together they stop when they have brought so much.
+pub(super) const BYTES: usize = 8 << 20;
+/// Scans of a transaction that can read ahead at the same time. The oldest stream makes room for another.
+const SCANS_MAX: usize = 2;
 
 #[derive(Default)]
 pub(super) struct ReadAhead {
@@ -32,23 +34,23 @@ pub(super) struct ReadAhead {
 struct Stream {
     /// The request that its next page answers.
     next: Command,
-    /// Each with the request for the page behind it, if that was sent as well.
-    pages: mpsc::UnboundedReceiver<(Page, Option<Command>)>,
+    pages: mpsc::UnboundedReceiver<Arrived>,
+}
+
+struct Arrived {
+    page: Page,
+    /// The request for the page behind it, if that was sent as well.
+    next: Option<Command>,
+    /// For the trace. It counts when the page is taken, and so for whoever has wanted it.
+    work: BTreeMap<RangeId, RangeWork>,
 }
 
 impl ReadAhead {
     /// Sends a scan in the background, unless it is under way. It goes on page after page while less than `bytes_max` has come.
     pub fn start(&self, client: &TxnClient, route: Route, command: Command, bytes_max: usize) {
-        let mut streams = self.streams.lock();
-        if streams.iter().any(|stream| stream.next == command) {
-            return;
-        }
-        if streams.len() == STREAMS_MAX {
-            streams.remove(0);
-        }
-        let (sender, pages) = mpsc::unbounded();
-        streams.push(Stream { next: command.clone(), pages });
-        let (runtime, client) = (&client.runtime, client.clone());
+        let Some(sender) = self.open(client, &command) else { return };
+        let own_trace = client.trace.as_ref().map(|trace| Arc::new(Trace::new(trace.pushed_rows)));
+        let (runtime, client) = (&client.runtime, TxnClient { trace: own_trace, ..client.clone() });
         runtime.spawn(Box::pin(trace::inherit(async move {
             let (mut next, mut bytes) = (Some(command), 0);
             while let Some(command) = next.take()
@@ -56,18 +58,43 @@ impl ReadAhead {
             {
                 bytes += size_bytes(&page);
                 next = page.resume.as_ref().filter(|_| bytes < bytes_max).and_then(|rest| continued(command, rest));
-                if sender.unbounded_send((page, next.clone())).is_err() {
+                let work = client.trace.as_ref().map(|trace| trace.take()).unwrap_or_default();
+                if sender.unbounded_send(Arrived { page, next: next.clone(), work }).is_err() {
                     return;
                 }
             }
         })));
     }
 
+    /// Keeps the answer to a scan that has come before its turn.
+    pub fn keep(&self, client: &TxnClient, command: &Command, page: Page) {
+        if let Some(sender) = self.open(client, command) {
+            let _may_have_made_room = sender.unbounded_send(Arrived { page, next: None, work: BTreeMap::new() });
+        }
+    }
+
+    /// Adds a stream, unless there is one for this command.
+    fn open(&self, client: &TxnClient, command: &Command) -> Option<mpsc::UnboundedSender<Arrived>> {
+        let mut streams = self.streams.lock();
+        if streams.iter().any(|stream| stream.next == *command) {
+            return None;
+        }
+        if streams.len() >= SCANS_MAX * (client.options.pieces_at_once.max(RANGES) + 1) {
+            streams.remove(0);
+        }
+        let (sender, pages) = mpsc::unbounded();
+        streams.push(Stream { next: command.clone(), pages });
+        Some(sender)
+    }
+
     /// Returns the page, if this very command was sent ahead and has brought one.
-    pub async fn take(&self, command: &Command) -> Option<Page> {
+    pub async fn take(&self, client: &TxnClient, command: &Command) -> Option<Page> {
         let mut stream = self.streams.lock().extract_if(.., |stream| stream.next == *command).next()?;
-        let (page, next) = stream.pages.next().await?;
+        let Arrived { page, next, work } = stream.pages.next().await?;
         self.streams.lock().extend(next.map(|next| Stream { next, ..stream }));
+        if let Some(trace) = &client.trace {
+            work.into_iter().for_each(|(range, work)| trace.note(range, work));
+        }
         Some(page)
     }
 

@@ -13,7 +13,10 @@ use crate::{
     error::Result,
 };
 
-/// The pieces that lie before the last divided scan, the nearest first.
+/// Pieces that are remembered: enough for several scans that take turns.
+const PIECES_MAX: usize = 512;
+
+/// The pieces of the transaction's divided scans, the oldest first.
 #[derive(Default)]
 pub(super) struct Pieces(VecDeque<Span>);
 
@@ -24,19 +27,17 @@ impl Pieces {
         client: &TxnClient,
         stats: &mut TxnStats,
         ranges: Vec<(Route, Span)>,
-        count: usize,
+        (count, piece_bytes): (usize, u64),
         deadline: Monotonic,
     ) -> Result<Vec<(Route, Span)>> {
-        if let Some((_, nearest)) = ranges.first() {
-            self.pass_to(&nearest.start);
-        }
+        self.0.drain(..self.0.len().saturating_sub(PIECES_MAX));
         let mut found = Vec::with_capacity(count);
         for (route, mut rest) in ranges {
             while found.len() < count {
                 if !self.hold(&rest.start) {
                     stats.round_trips += 1;
                     stats.range_requests += 1;
-                    let Some(cuts) = ask_for_cuts(client, &route, &rest, deadline).await? else {
+                    let Some(cuts) = ask_for_cuts(client, &route, (&rest, piece_bytes), deadline).await? else {
                         // The scan will learn of the change too, and the next page has the new routes.
                         found.push((route, rest));
                         return Ok(found);
@@ -60,10 +61,9 @@ impl Pieces {
         self.0.iter().any(|piece| piece.contains(key))
     }
 
-    /// Forgets those before the one that holds the key; all, if none does.
-    fn pass_to(&mut self, key: &Key) {
-        let passed = self.0.iter().take_while(|piece| !piece.contains(key)).count();
-        self.0.drain(..passed);
+    /// Adds a piece that no leader has cut.
+    pub(super) fn push(&mut self, piece: Span) {
+        self.0.push_back(piece);
     }
 
     /// Adds the pieces of a span, at least one. Cuts that are outside of it or out of order are left out.
@@ -87,8 +87,13 @@ impl Pieces {
 }
 
 /// Returns `None` if the range has changed.
-async fn ask_for_cuts(client: &TxnClient, route: &Route, span: &Span, deadline: Monotonic) -> Result<Option<Cuts>> {
-    let command = Command::Cuts { span: span.clone(), piece_bytes: client.options.piece_bytes };
+async fn ask_for_cuts(
+    client: &TxnClient,
+    route: &Route,
+    (span, piece_bytes): (&Span, u64),
+    deadline: Monotonic,
+) -> Result<Option<Cuts>> {
+    let command = Command::Cuts { span: span.clone(), piece_bytes };
     match client.send::<Cuts>(route, &command, deadline).await {
         Ok((cuts, _)) => Ok(Some(cuts)),
         Err(storage::Error::RangeChanged(_)) => Ok(None),

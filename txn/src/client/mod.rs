@@ -250,9 +250,13 @@ impl Txn {
         self.stats
     }
 
-    /// Begins, or ends, to note what is asked of each range.
-    pub fn set_trace(&mut self, on: bool) {
-        self.client.trace = on.then(Arc::default);
+    /// Begins to note what is asked of each range. `pushed_rows` counts the rows in the answer of a program ([`ScanPage::pushed`]).
+    pub fn begin_trace(&mut self, pushed_rows: fn(&[u8]) -> u64) {
+        self.client.trace = Some(Arc::new(Trace::new(pushed_rows)));
+    }
+
+    pub fn end_trace(&mut self) {
+        self.client.trace = None;
     }
 
     /// What was asked of the ranges since the last call, while noting was on.

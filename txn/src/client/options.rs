@@ -16,6 +16,8 @@ pub struct Options {
     pub run_bytes: usize,
     /// Size of the pieces of a divided scan, as the leader's engine counts: compressed ([`crate::Txn::scan_divided`]).
     pub piece_bytes: u64,
+    /// Pieces of one scan that are worked on at the same time, at least 1 ([`crate::Txn::scan_widely`]).
+    pub pieces_at_once: usize,
     /// A commit over several ranges lists at most so many keys in its primary; with more it writes them first, as if early.
     pub staged_keys_max: usize,
     /// An open transaction that holds locks or intents says so this often. Well below the leaders' patience.
@@ -57,6 +59,7 @@ impl Default for Options {
             stream_rows_min: 500,
             run_bytes: 2 << 20,
             piece_bytes: 1 << 20,
+            pieces_at_once: 8,
             staged_keys_max: 1024,
             heartbeat_interval: Duration::from_secs(1),
             orphan_grace: Duration::from_secs(1),

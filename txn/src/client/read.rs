@@ -23,6 +23,8 @@ use crate::{
 const PAGE_BYTES: usize = 256 << 10;
 /// Ranges that work on a pushed-down scan at the same time.
 const WAVE_RANGES: usize = 8;
+/// How much larger the pieces of [`Reach::Wide`] are.
+const WIDE_FACTOR: u64 = 4;
 
 /// How far a scan will go.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -30,6 +32,8 @@ pub(super) enum Reach {
     Unknown,
     /// To the end of its span, forward: it is divided where it is long (`cuts`).
     End,
+    /// The same with a program that leaves little of its rows: in larger pieces, more of them at once.
+    Wide,
 }
 
 impl Txn {
@@ -47,9 +51,24 @@ impl Txn {
     /// As [`Txn::scan`], for who will go on to the end of the span and is worth several threads of a leader. Only a scan that goes
     /// forward and has no limit is divided, and only once it has turned out to be long.
     pub fn scan_divided<'a>(&'a mut self, request: &'a ScanRequest) -> BoxFuture<'a, Result<ScanPage>> {
+        self.scan_to_end(request, Reach::End)
+    }
+
+    /// As [`Txn::scan_divided`], for a program that leaves little of its rows: [`Options::pieces_at_once`](crate::Options) threads, of
+    /// one leader or of several, work on it.
+    pub fn scan_widely<'a>(&'a mut self, request: &'a ScanRequest) -> BoxFuture<'a, Result<ScanPage>> {
+        self.scan_to_end(request, Reach::Wide)
+    }
+
+    fn scan_to_end<'a>(&'a mut self, request: &'a ScanRequest, reach: Reach) -> BoxFuture<'a, Result<ScanPage>> {
         let can_divide =
             !request.reverse && request.limit_rows == 0 && self.client.cluster.version() >= Version::DIVIDED_SCANS;
-        Box::pin(self.read_page(request, At::Snapshot, if can_divide { Reach::End } else { Reach::Unknown }))
+        Box::pin(self.read_page(request, At::Snapshot, if can_divide { reach } else { Reach::Unknown }))
+    }
+
+    /// Returns true if all nodes understand the programs of [`Version::PIPELINES`].
+    pub fn has_pipelines(&self) -> bool {
+        self.client.cluster.version() >= Version::PIPELINES
     }
 
     /// The timestamp for a read. What is read as of now waits for no lock, but comes after all that were granted.
@@ -206,11 +225,9 @@ impl Txn {
             None => Arc::clone(&self.writes),
         };
         let page = self.assemble(request, read_ts, &writes, reach, deadline).await?;
-        let covered = match &page.resume {
-            Some(rest) => overlay::without(&request.span, rest, request.reverse),
-            None => Some(request.span.clone()),
+        let Some(covered) = covered(request.span.clone(), page.resume.as_ref(), request.reverse) else {
+            return Ok(page);
         };
-        let Some(covered) = covered else { return Ok(page) };
         let request = ScanRequest { span: covered.clone(), limit_rows: 0, ..request.clone() };
         if self.is_premise(at) && self.premises.add_scan(request, &page.rows, &self.writes) {
             return Ok(page);
@@ -233,7 +250,12 @@ impl Txn {
         let mut whole = ScanPage::default();
         // Where the leaders swallow most rows, ranges work at the same time; else one page fills up from the first.
         let parallel = request.pushdown.is_some() && request.limit_rows == 0;
-        let is_divided = reach == Reach::End;
+        let (is_divided, is_wide) = (reach != Reach::Unknown, reach == Reach::Wide);
+        let options = &self.client.options;
+        let (at_once, piece_bytes) = match is_wide {
+            true => (options.pieces_at_once, WIDE_FACTOR * options.piece_bytes),
+            false => (1 + ahead::RANGES, options.piece_bytes),
+        };
         let mut is_dense = self.ahead.dense.take().is_some_and(|rest| rest == request.span);
         // Other scans may have come between two pages.
         is_dense |= is_divided && self.ahead.pieces.hold(&request.span.start);
@@ -243,40 +265,36 @@ impl Txn {
             }
             let count = match (parallel, is_dense) {
                 (true, false) => WAVE_RANGES,
-                (_, true) if parallel || is_divided => 1 + ahead::RANGES,
+                (_, true) if parallel || is_divided => at_once,
                 _ => 1,
             };
             let mut routes = self.nearest_ranges(&rest, request.reverse, count, deadline).await?;
             if is_divided && is_dense {
-                routes =
-                    Box::pin(self.ahead.pieces.nearest(&self.client, &mut self.stats, routes, count, deadline)).await?;
+                let wanted = (count, piece_bytes);
+                routes = Box::pin(self.ahead.pieces.nearest(&self.client, &mut self.stats, routes, wanted, deadline))
+                    .await?;
             }
             let scans = routes.into_iter().map(|(route, span)| RangeScan {
                 route,
                 reads_ahead: is_dense && wanted == 0,
-                scan: Scan {
-                    span,
-                    reverse: request.reverse,
-                    limit_rows: wanted,
-                    limit_bytes: 0,
-                    is_long: is_dense,
-                    pushdown: request.pushdown.clone(),
-                },
+                goes_on: parallel && (is_dense || !is_wide),
+                scan: Scan { limit_rows: wanted, is_long: is_dense, ..long_scan(request, span) },
             });
             let mut scans: Vec<RangeScan> = scans.collect();
             if is_dense {
                 for RangeScan { route, scan, .. } in scans.drain(scans.len().min(1)..) {
-                    self.ahead.start(&self.client, route, self.scan_command(scan, read_ts), ahead::RANGE_BYTES);
+                    self.ahead.start(&self.client, route, self.scan_command(scan, read_ts), ahead::BYTES / (count - 1));
                 }
             }
             let answers = self.scan_wave(scans, read_ts, deadline).await?;
             let last_of_first = answers.first().and_then(|(_, pages)| pages.last());
-            is_dense =
-                is_dense && (parallel || is_divided) || last_of_first.is_some_and(|(_, page)| page.resume.is_some());
+            let was_cut_short = last_of_first.is_some_and(|(_, page)| page.resume.is_some());
+            is_dense = is_dense && (parallel || is_divided) || was_cut_short;
             for (asked, pages) in answers {
                 // After a page that ended early the others are not next any more.
                 if assembly.rest().is_none_or(|rest| !begins(rest, &asked, request.reverse)) {
-                    break;
+                    is_dense |= is_wide && self.keep_early(request, pages, read_ts);
+                    continue;
                 }
                 for (asked, mut page) in pages {
                     whole.scanned += page.scanned;
@@ -288,6 +306,17 @@ impl Txn {
         (whole.rows, whole.resume) = assembly.finish();
         self.ahead.dense = whole.resume.clone().filter(|_| is_dense);
         Ok(whole)
+    }
+
+    /// Makes what these pages have covered pieces of a divided scan, whose answers are there. Returns true if there were any.
+    fn keep_early(&mut self, request: &ScanRequest, pages: Vec<(Span, Page)>, read_ts: Timestamp) -> bool {
+        let has_any = !pages.is_empty();
+        for (asked, mut page) in pages {
+            let Some(covered) = covered(asked, page.resume.take().as_ref(), request.reverse) else { continue };
+            self.ahead.keep(&self.client, &self.scan_command(long_scan(request, covered.clone()), read_ts), page);
+            self.ahead.pieces.push(covered);
+        }
+        has_any
     }
 
     /// Scans several ranges at once; each answers with its pages. A range that has changed answers none: it is asked anew.
@@ -343,7 +372,7 @@ impl Txn {
                 self.scan_command(Scan { span: span.clone(), is_long, ..scan.scan.clone() }, read_ts)
             };
             let command = request(&span);
-            let answer = match self.ahead.take(&command).await {
+            let answer = match self.ahead.take(&self.client, &command).await {
                 Some(page) => Ok((ReadReply::Rows(page), false)),
                 None => self.client.send::<ReadReply>(&scan.route, &command, deadline).await,
             };
@@ -356,8 +385,7 @@ impl Txn {
                     // Aggregation may leave as much as there was.
                     size_bytes += pushed_bytes(&page.pushed);
                     let progress = page.resume.as_ref() != Some(&span);
-                    if progress && scan.scan.pushdown.is_some() && scan.scan.limit_rows == 0 && size_bytes < PAGE_BYTES
-                    {
+                    if progress && scan.goes_on && size_bytes < PAGE_BYTES {
                         rest = page.resume.clone();
                     }
                     outcome.pages.push((span, page));
@@ -422,6 +450,25 @@ impl Txn {
     }
 }
 
+/// Returns the part of a span that a page has covered, if any.
+fn covered(asked: Span, resume: Option<&Span>, reverse: bool) -> Option<Span> {
+    match resume {
+        Some(rest) => overlay::without(&asked, rest, reverse),
+        None => Some(asked),
+    }
+}
+
+fn long_scan(request: &ScanRequest, span: Span) -> Scan {
+    Scan {
+        span,
+        reverse: request.reverse,
+        limit_rows: 0,
+        limit_bytes: 0,
+        is_long: true,
+        pushdown: request.pushdown.clone(),
+    }
+}
+
 /// A key a little less than `end`: no complete key of ours is likely to lie between.
 fn just_before(end: &Bytes) -> Bytes {
     let mut key = end.to_vec();
@@ -452,6 +499,8 @@ pub(super) fn unexpected_reply() -> Error {
 struct RangeScan {
     route: Route,
     reads_ahead: bool,
+    /// Page after page, while little has come.
+    goes_on: bool,
     scan: Scan,
 }
 

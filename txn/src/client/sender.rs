@@ -126,6 +126,7 @@ impl TxnClient {
         let reply: R = decode(&evaluated.reply)?;
         if let (Some(trace), Some(begun)) = (&self.trace, begun) {
             let (scanned, rows) = reply.rows();
+            let rows = rows + reply.pushed().map_or(0, trace.pushed_rows);
             let time = self.runtime.now().since(begun);
             trace.note(route.descriptor.id, RangeWork { requests: 1, scanned, rows, time });
         }

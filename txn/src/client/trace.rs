@@ -26,12 +26,17 @@ impl RangeWork {
     }
 }
 
-#[derive(Default)]
 pub(crate) struct Trace {
     ranges: Mutex<BTreeMap<RangeId, RangeWork>>,
+    /// Counts the rows in the answer of a program.
+    pub pushed_rows: fn(&[u8]) -> u64,
 }
 
 impl Trace {
+    pub fn new(pushed_rows: fn(&[u8]) -> u64) -> Trace {
+        Trace { ranges: Mutex::default(), pushed_rows }
+    }
+
     pub fn note(&self, range: RangeId, work: RangeWork) {
         self.ranges.lock().entry(range).or_default().add(work);
     }

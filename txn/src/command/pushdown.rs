@@ -14,7 +14,11 @@ pub trait Pushdown: Send + Sync {
 /// Receives the visible rows of a scan in key order.
 pub trait RowSink {
     fn row(&mut self, key: &[u8], value: &[u8]) -> Result<Verdict, String>;
-    /// What was swallowed, if anything (partial aggregates of this page).
+    /// Returns about how much [`RowSink::finish`] would give now. It counts for the size of the page.
+    fn size_bytes(&self) -> usize {
+        0
+    }
+    /// What was swallowed, if anything (columns or partial aggregates of this page).
     fn finish(&mut self) -> Result<Option<Bytes>, String>;
     /// The same sink for rows in columns, if it takes such. A page may have rows of both kinds.
     fn columnar(&mut self) -> Option<&mut dyn ColumnSink> {

@@ -170,8 +170,9 @@ impl Output<'_, '_> {
     }
 
     fn is_full(&mut self) -> bool {
+        let swallowed_bytes = self.sink.as_ref().map_or(0, |sink| sink.size_bytes());
         self.page.rows.len() as u64 >= self.request.rows_max
-            || self.page.rows.data_bytes() as u64 >= self.request.bytes_max
+            || (self.page.rows.data_bytes() + swallowed_bytes) as u64 >= self.request.bytes_max
             || self.meter.is_over()
     }
 

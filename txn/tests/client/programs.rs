@@ -184,3 +184,24 @@ fn ranges_that_are_read_ahead_give_the_same_rows() {
         assert_eq!(found, if reverse { Vec::from_iter(expected.rev()) } else { Vec::from_iter(expected) });
     }
 }
+
+/// The first range fits into a page and the others do not: what they have answered in the first wave comes before its turn.
+#[test]
+fn a_wide_scan_looks_at_each_row_once() {
+    let (mut world, client) = world(Limits { versions_max: 20, ..Limits::default() }, 200, 1);
+    // Until the intents are resolved.
+    world.run_for(Duration::from_secs(2));
+    for border in ["k005", "k050", "k060", "k130"] {
+        world.cell.split(border.as_bytes());
+    }
+    let mut txn = client.begin();
+    let (rows, scanned) = world.block_on(async move {
+        txn.scan(&request("count")).await.unwrap();
+        txn.begin_trace(|_| 0);
+        let page = txn.scan_widely(&request("odd")).await.unwrap();
+        assert_eq!(page.resume, None);
+        (page.rows, txn.take_trace().values().map(|work| work.scanned).sum::<u64>())
+    });
+    assert!(rows.into_iter().map(|(key, _)| key).eq((1..200).step_by(2).map(|row| format!("k{row:03}"))));
+    assert_eq!(scanned, 200);
+}

@@ -14,6 +14,7 @@ const FLOORS: &[&[&str]] = &[
     &["parse"],
     &["settings"],
     &["expr"],
+    &["vector"],
     &["catalog"],
     &["plpgsql"],
     &["encode"],

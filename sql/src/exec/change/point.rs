@@ -19,9 +19,9 @@ use crate::{
     error::Result,
     exec::{
         mismatch,
-        pairs::key,
         point::{Answer, ROW_BYTES_MAX},
         rows,
+        rows::key,
     },
     expr::{EvalContext, Expr},
     plan::{Access, Change, ConflictAction, Insert, OnConflict, Plan, Target},

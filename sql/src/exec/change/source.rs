@@ -28,6 +28,7 @@ use crate::{
     expr::Expr,
     plan::{Insert, Plan, Scan, Target},
     types::{Row, Value, row_bytes},
+    vector::Chunk,
 };
 
 /// Rows that are locked or claimed by one request, and written before the next ones are.
@@ -48,6 +49,8 @@ pub(super) struct Reader<'p> {
     /// Where each row of the table is wanted once.
     firsts: Option<Firsts>,
     is_exhausted: bool,
+    /// Some of the rows that `firsts` has held back.
+    late: std::vec::IntoIter<Row>,
     /// Where the rows may be written while it reads on.
     view: Option<View>,
 }
@@ -62,16 +65,17 @@ impl Reader<'_> {
                 (None, _) => self.is_exhausted = true,
                 (Some(row), None) => return Ok(Some(row)),
                 (Some(row), Some(firsts)) => {
-                    if let Some(row) = firsts.pass(Some(vec![Value::Bytea(key_of(&row, target)?)]), row).await? {
+                    let key = Chunk::from_rows([[Value::Bytea(key_of(&row, target)?)]]);
+                    if !firsts.pass(&key, || Chunk::from_rows([row.clone()]), run).await?.is_empty() {
                         return Ok(Some(row));
                     }
                 }
             }
         }
-        match &mut self.firsts {
-            Some(firsts) => firsts.rest(run).await,
-            None => Ok(None),
+        if let Some(firsts) = self.firsts.as_mut().filter(|_| self.late.len() == 0) {
+            self.late = firsts.rest(run).await?.unwrap_or_default().rows.into_rows().into_iter();
         }
+        run.step().await.map(|()| self.late.next())
     }
 }
 
@@ -101,7 +105,8 @@ impl<'p> Source<'p> {
         run.foresee(plan, target.relation.id);
         let has_calls = run.routines.is_some() && plan.calls_volatile_routine();
         let view = if has_calls { open_view(plan, run) } else { None };
-        let mut reader = Reader { input: run.build(plan), plan, firsts, is_exhausted: false, view };
+        let mut reader =
+            Reader { input: run.build(plan), plan, firsts, is_exhausted: false, late: Default::default(), view };
         let (mut rows, calls, table) = (Spool::new(run.reservation()), run.state.calls, target.relation.id);
         while let Some(row) = reader.next(target, run).await? {
             rows.push(row).await?;
