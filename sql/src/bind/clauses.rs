@@ -191,8 +191,8 @@ impl Binder<'_> {
         used.sort_unstable();
         used.dedup();
         let place = |slot: usize| width + used.partition_point(|other| *other < slot);
-        let mut sorted: Vec<Expr> = used.iter().map(|slot| items[*slot].expr.clone()).collect();
-        let input = expressions.collected.attach(plan, &mut sorted.iter_mut().collect::<Vec<&mut Expr>>())?;
+        let mut behind: Vec<Expr> = used.iter().map(|slot| items[*slot].expr.clone()).collect();
+        let input = expressions.collected.attach(plan, &mut behind.iter_mut().collect::<Vec<&mut Expr>>())?;
         for slot in &used {
             let ty = items[*slot].expr.ty();
             items[*slot].expr = Expr::Column { slot: place(*slot), ty };
@@ -204,9 +204,8 @@ impl Binder<'_> {
         }
         let on = on.iter().map(|slot| items[*slot].expr.clone()).collect();
         let columns = types.into_iter().enumerate().map(|(slot, ty)| Expr::Column { slot, ty });
-        let plan = Plan::Project { input: Box::new(input), expressions: columns.chain(sorted).collect() };
-        let plan = Plan::Sort { input: Box::new(plan), keys, limit: None };
-        Ok(Plan::Distinct { input: Box::new(plan), on: Some(on) })
+        let plan = Plan::Project { input: Box::new(input), expressions: columns.chain(behind).collect() };
+        Ok(sorted(plan, keys, Some(on)))
     }
 
     /// The locking clauses: the keys of the tables become extra columns. Of several clauses for one table the strongest lock
@@ -310,4 +309,20 @@ pub(super) fn ordinal(syntax: &ast::Expr, count: usize, clause: &str) -> Result<
         ast::Value::Placeholder(_) | ast::Value::Null => Ok(None),
         _ => Err(SqlError::new(SqlState::SYNTAX_ERROR, format!("non-integer constant in {clause}"))),
     }
+}
+
+/// Returns the rows in the order of `keys`; with DISTINCT `on`, only the first of each group.
+pub(super) fn sorted(mut plan: Plan, mut keys: Vec<SortKey>, on: Option<Vec<Expr>>) -> Plan {
+    let is_sorted = !keys.is_empty();
+    if is_sorted {
+        // The rows of a group must come together, also where ORDER BY names only a part of its values.
+        for expr in on.iter().flatten() {
+            let leading = keys.iter().take_while(|key| on.iter().flatten().any(|own| *own == key.expr)).count();
+            if keys[..leading].iter().all(|key| key.expr != *expr) {
+                keys.insert(leading, SortKey { expr: expr.clone(), descending: false, nulls_first: false });
+            }
+        }
+        plan = Plan::Sort { input: Box::new(plan), keys, limit: None };
+    }
+    if on.is_some() { Plan::Distinct { input: Box::new(plan), on, is_sorted } } else { plan }
 }

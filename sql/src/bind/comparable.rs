@@ -27,7 +27,7 @@ fn check_plan(plan: &Plan) -> Result<()> {
                 order(&call.order_by)?;
             }
         }
-        Plan::Distinct { input, on: None } => input.types().into_iter().try_for_each(equality)?,
+        Plan::Distinct { input, on: None, .. } => input.types().into_iter().try_for_each(equality)?,
         Plan::Distinct { on: Some(on), .. } => on.iter().map(Expr::ty).try_for_each(equality)?,
         Plan::SetOperation { all: false, left, .. } => left.types().into_iter().try_for_each(equality)?,
         Plan::Sort { keys, .. } => order(keys)?,

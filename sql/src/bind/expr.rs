@@ -409,14 +409,16 @@ impl<'b> ExprBinder<'b> {
             tests.push(test);
             results.push(self.expr(&when.result)?);
         }
-        // PostgreSQL lets the ELSE branch decide first.
         let has_else = otherwise.is_some();
         results.push(match otherwise {
             Some(otherwise) => self.expr(otherwise)?,
             None => Expr::null(DataType::UNKNOWN),
         });
         let operands: Vec<&Syntax> = conditions.iter().map(|when| &when.result).chain(otherwise).collect();
+        // PostgreSQL lets the ELSE branch decide first.
+        results.rotate_right(1);
         let (mut results, ty) = unify("CASE", results).map_err(|error| self.at_literal(error, &operands, None))?;
+        results.rotate_left(1);
         let last = results.pop().filter(|_| has_else);
         Ok(Expr::Case { branches: tests.into_iter().zip(results).collect(), otherwise: last.map(Box::new), ty })
     }

@@ -270,12 +270,7 @@ impl Binder<'_> {
             }
         };
         let ties = super::limit::ties(query, &keys)?;
-        if !keys.is_empty() {
-            plan = Plan::Sort { input: Box::new(plan), keys, limit: None };
-        }
-        if distinct_on.is_some() {
-            plan = Plan::Distinct { input: Box::new(plan), on: distinct_on };
-        }
+        plan = super::clauses::sorted(plan, keys, distinct_on);
         if !locks.is_empty() {
             plan = Plan::Lock { input: Box::new(plan), rows: locks, limit: None };
         }
@@ -328,7 +323,7 @@ impl Binder<'_> {
                 let selected = self.select(select, &[], Surroundings { up, ctes, locks: &[], identifies: false })?;
                 let mut plan = selected.plan;
                 if selected.distinct_on.is_some() {
-                    plan = Plan::Distinct { input: Box::new(plan), on: selected.distinct_on };
+                    plan = Plan::Distinct { input: Box::new(plan), on: selected.distinct_on, is_sorted: false };
                 }
                 Ok((without_extras(plan, selected.columns.len(), 0), selected.columns))
             }
@@ -493,7 +488,7 @@ impl Binder<'_> {
         expressions.extend_from_slice(&hidden);
         plan = Plan::Project { input: Box::new(plan), expressions };
         if distinct {
-            plan = Plan::Distinct { input: Box::new(plan), on: None };
+            plan = Plan::Distinct { input: Box::new(plan), on: None, is_sorted: false };
         }
         let distinct_on =
             distinct_on.map(|slots| slots.into_iter().map(|slot| Expr::Column { slot, ty: types[slot] }).collect());

@@ -72,7 +72,7 @@ impl MergeJoin {
     /// Returns the next left rows, ready for the window; `None` where no more can give anything.
     async fn next_probing(&mut self, join: &Join, run: &mut Run<'_>) -> Result<Option<Probing>> {
         if let Some(window) = &mut self.window
-            && let Some(probing) = window.next_piece(self.probing.take(), run).await?
+            && let Some(probing) = window.next_piece(self.probing.take(), join, run).await?
         {
             return Ok(Some(probing));
         }
@@ -100,7 +100,7 @@ impl MergeJoin {
                 return Ok(Some(Probing::new(row, &window.table)));
             }
             large.under_way = Some((row, Batches::new(&large.tape, &window.memory)));
-            return window.next_piece(None, run).await;
+            return window.next_piece(None, join, run).await;
         }
     }
 
@@ -140,10 +140,11 @@ impl Window {
     }
 
     /// Goes on to the next rows of a large group, if a left row is under way through one. `before`: how it did with the last ones.
-    async fn next_piece(&mut self, before: Option<Probing>, run: &mut Run<'_>) -> Result<Option<Probing>> {
+    async fn next_piece(&mut self, before: Option<Probing>, join: &Join, run: &mut Run<'_>) -> Result<Option<Probing>> {
         let Some(LargeGroup { under_way, .. }) = &mut self.large else { return Ok(None) };
         let Some((row, pieces)) = under_way else { return Ok(None) };
-        let Some(piece) = pieces.next().await? else {
+        let is_decided = !yields_pairs(join) && before.as_ref().is_some_and(|before| before.found == [true]);
+        let Some(piece) = (if is_decided { None } else { pieces.next().await? }) else {
             *under_way = None;
             return Ok(None);
         };
@@ -200,7 +201,7 @@ impl Sorted {
         run: &mut Run<'_>,
     ) -> Result<(Keyed, Option<Arc<Tape<Keyed>>>)> {
         // Without a further condition, a semi or anti join needs one partner only.
-        let needs_all = join.on.is_some() || matches!(join.kind, JoinKind::Inner | JoinKind::Left);
+        let needs_all = join.on.is_some() || yields_pairs(join);
         let first = self.take_until(self.taken + 1);
         let (mut pieces, mut tape) = (vec![first.clone()], None);
         while self.fill(join, orders, run).await? && self.rows.keys.equals(self.taken, (&first.keys, 0)) {
@@ -226,6 +227,10 @@ impl Sorted {
         pieces.into_iter().for_each(|piece| all.append(piece));
         Ok((all, None))
     }
+}
+
+fn yields_pairs(join: &Join) -> bool {
+    matches!(join.kind, JoinKind::Inner | JoinKind::Left)
 }
 
 #[async_trait]

@@ -21,12 +21,23 @@ use crate::{
 pub(crate) struct Distinct {
     input: Box<Input>,
     firsts: Firsts,
+    /// In place of `firsts` where the rows are sorted: the key of the last one.
+    last: Chunk,
     is_exhausted: bool,
 }
 
 impl Distinct {
     pub fn new(input: Box<Input>, memory: Reservation) -> Distinct {
-        Distinct { input, firsts: Firsts::new(memory), is_exhausted: false }
+        Distinct { input, firsts: Firsts::new(memory), last: Chunk::default(), is_exhausted: false }
+    }
+
+    /// Returns the positions of the keys that differ from the one before them.
+    fn changes(&mut self, keys: &Chunk) -> Vec<u32> {
+        let before = std::mem::replace(&mut self.last, keys.slice(keys.len().saturating_sub(1)..keys.len()));
+        positions_where(keys.len(), |at| match at {
+            0 => before.is_empty() || !keys.equals(0, (&before, 0)),
+            _ => !keys.equals(at, (keys, at - 1)),
+        })
     }
 }
 
@@ -38,18 +49,22 @@ impl Operator for Distinct {
     }
 
     async fn next_chunk(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Chunk>> {
-        let Plan::Distinct { input, on } = plan else { return Err(mismatch()) };
+        let Plan::Distinct { input, on, is_sorted } = plan else { return Err(mismatch()) };
         while !self.is_exhausted {
             let next = self.input.keyed(input, &Vec::from_iter(on.iter().flatten()), run).await?;
             self.is_exhausted = next.is_none();
             let Keyed { keys, rows } = next.unwrap_or_default();
             let first = match on {
+                Some(_) if *is_sorted => rows.gather(&self.changes(&keys)),
                 Some(_) => rows.gather(&self.firsts.pass(&keys, || rows.clone(), run).await?),
                 None => self.firsts.pass_whole(rows, run).await?,
             };
             if !first.is_empty() {
                 return Ok(Some(first));
             }
+        }
+        if *is_sorted {
+            return Ok(None);
         }
         Ok(rest(&mut self.firsts, plan, run).await?.map(|rest| if on.is_some() { rest.rows } else { rest.keys }))
     }

@@ -432,8 +432,9 @@ fn combine_one(kind: Kind, best: &mut Option<Value>, value: &Value) -> Result<()
         return Ok(());
     };
     match kind {
-        Kind::Min if value < current => *current = value.clone(),
-        Kind::Max if value > current => *current = value.clone(),
+        // Of 1.0 and 1.00 PostgreSQL takes the later.
+        Kind::Min if value <= current => *current = value.clone(),
+        Kind::Max if value >= current => *current = value.clone(),
         Kind::Min | Kind::Max => {}
         Kind::BoolAnd | Kind::BoolOr => {
             let (Value::Bool(current), Value::Bool(value)) = (current, value) else { return Err(mismatch()) };

@@ -105,7 +105,7 @@ fn pulled_up(mut plan: Plan, comparison: Option<Expr>, width: usize) -> Option<(
                 conditions.extend(split(predicate).into_iter().map(|condition| joined(condition, width)));
                 *input
             }
-            Plan::Sort { input, limit: None, .. } | Plan::Distinct { input, on: None } => *input,
+            Plan::Sort { input, limit: None, .. } | Plan::Distinct { input, on: None, .. } => *input,
             other => {
                 plan = other;
                 break;

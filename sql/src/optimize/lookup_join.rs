@@ -252,8 +252,11 @@ pub(super) fn turned(join: Join, outer: Estimate, found: Found) -> Estimated {
 /// The lookup of the distinct keys of the right side in the left.
 fn turned_semi(join: Join, found: Found) -> Estimated {
     let (own, expressions): (Vec<Expr>, Vec<Expr>) = join.keys.into_iter().unzip();
-    let right =
-        Plan::Distinct { input: Box::new(Plan::Project { input: Box::new(join.right), expressions }), on: None };
+    let right = Plan::Distinct {
+        input: Box::new(Plan::Project { input: Box::new(join.right), expressions }),
+        on: None,
+        is_sorted: false,
+    };
     let (keys, outer) = (own.into_iter().zip(right.columns()).collect(), estimate::of(&right));
     turned(Join { right, keys, ..join }, outer, found)
 }

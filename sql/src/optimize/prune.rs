@@ -67,10 +67,10 @@ fn narrow(plan: Plan, wanted: &BTreeSet<usize>) -> Result<(Plan, Slots)> {
             keys.iter_mut().for_each(|key| remap(&mut key.expr, &slots));
             Ok((Plan::Sort { input: Box::new(input), keys, limit }, slots))
         }
-        Plan::Distinct { input, on: Some(mut on) } => {
+        Plan::Distinct { input, on: Some(mut on), is_sorted } => {
             let (input, slots) = narrow(*input, &with(wanted, &on))?;
             on.iter_mut().for_each(|expr| remap(expr, &slots));
-            Ok((Plan::Distinct { input: Box::new(input), on: Some(on) }, slots))
+            Ok((Plan::Distinct { input: Box::new(input), on: Some(on), is_sorted }, slots))
         }
         Plan::Lock { input, mut rows, limit } => {
             let wanted = wanted.iter().copied().chain(rows.iter().map(|row| row.slot)).collect();

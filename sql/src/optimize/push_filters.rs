@@ -73,8 +73,8 @@ fn push(plan: Plan, conditions: Vec<Expr>) -> Result<Plan> {
             let input = Box::new(push(*input, conditions)?);
             Ok(Plan::Sort { input, keys, limit: None })
         }
-        Plan::Distinct { input, on: None } => {
-            Ok(Plan::Distinct { input: Box::new(push(*input, conditions)?), on: None })
+        Plan::Distinct { input, on: None, is_sorted } => {
+            Ok(Plan::Distinct { input: Box::new(push(*input, conditions)?), on: None, is_sorted })
         }
         Plan::SetOperation { op: SetOp::Union, all, left, right } => {
             let left = Box::new(push(*left, conditions.clone())?);

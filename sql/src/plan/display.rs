@@ -163,7 +163,7 @@ impl Output {
                 self.told(plan.into());
                 self.plan(input, inner, "");
             }
-            Plan::Distinct { input, on } => {
+            Plan::Distinct { input, on, .. } => {
                 self.node(depth, role, "Distinct");
                 if let Some(on) = on {
                     let text = self.over(input, |scope| scope.list(on));

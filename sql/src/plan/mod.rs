@@ -146,6 +146,8 @@ pub enum Plan {
     Distinct {
         input: Box<Plan>,
         on: Option<Vec<Expr>>,
+        /// Equal values come together, and the output must keep their order.
+        is_sorted: bool,
     },
     /// `limit`: only so many rows are needed (top-N).
     Sort {

@@ -62,7 +62,7 @@ impl Rows {
                     self.exprs("Aggregate", width, call.args.iter().chain(&call.filter).chain(keys))?;
                 }
             }
-            Plan::Distinct { input, on } => self.exprs("Distinct", input.width(), on.iter().flatten())?,
+            Plan::Distinct { input, on, .. } => self.exprs("Distinct", input.width(), on.iter().flatten())?,
             Plan::Sort { input, keys, limit } => {
                 self.exprs("Sort", input.width(), keys.iter().map(|key| &key.expr))?;
                 self.exprs("Sort", 0, limit)?;

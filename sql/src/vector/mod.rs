@@ -35,6 +35,9 @@ use crate::types::Value;
 pub(crate) const BATCH_ROWS: usize = 1024;
 pub(crate) const BATCH_BYTES: usize = 256 << 10;
 
+/// What a dictionary may take for each row that it goes along with.
+const DICTIONARY_BYTES_PER_ROW: usize = 64;
+
 /// The position of no row. Gathering it gives NULL.
 pub(crate) const NONE: u32 = u32::MAX;
 
@@ -76,11 +79,22 @@ impl Default for Vector {
 }
 
 impl Vector {
-    /// Returns the values of a dictionary at these positions. A dictionary is only carried along with as many rows as it has values.
-    pub(crate) fn coded(dictionary: &Arc<Values>, codes: Vec<u8>) -> Vector {
-        match codes.len() >= dictionary.values.len() {
-            true => Vector::Coded { dictionary: Arc::clone(dictionary), codes },
-            false => codes.iter().map(|code| dictionary.values[usize::from(*code)].clone()).collect(),
+    /// Returns the values of a dictionary at these positions. Of one that is large for so few rows, only the values in use go along.
+    pub(crate) fn coded(dictionary: &Arc<Values>, mut codes: Vec<u8>) -> Vector {
+        if dictionary.bytes <= codes.len() * DICTIONARY_BYTES_PER_ROW {
+            return Vector::Coded { dictionary: Arc::clone(dictionary), codes };
+        }
+        let (mut used, mut renumbered) = (Values::default(), [None; 1 << u8::BITS]);
+        for code in &mut codes {
+            *code = *renumbered[usize::from(*code)].get_or_insert_with(|| {
+                used.push(dictionary.values[usize::from(*code)].clone());
+                (used.values.len() - 1) as u8
+            });
+        }
+        if used.values.len() == codes.len() {
+            Vector::Values(used)
+        } else {
+            Vector::Coded { dictionary: Arc::new(used), codes }
         }
     }
 

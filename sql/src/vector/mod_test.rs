@@ -162,3 +162,13 @@ fn large_values_end_a_batch() {
     }
     assert_eq!(lengths, [3, 3, 3, 1]);
 }
+
+#[test]
+fn rows_carry_only_the_large_values_that_they_have() {
+    let dictionary = Arc::new(["a", &"x".repeat(100_000), "b"].into_iter().map(Value::text).collect());
+    for (codes, bytes_max) in [(vec![2, 0, 2, 2], 200), (vec![1, 0, 1, 1], 101_000), (vec![2, 0], 200)] {
+        let vector = Vector::coded(&dictionary, codes.clone());
+        assert!(vector.size_bytes() < bytes_max);
+        assert!(codes.iter().enumerate().all(|(at, code)| vector.value(at) == dictionary.values[usize::from(*code)]));
+    }
+}

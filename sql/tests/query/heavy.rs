@@ -318,6 +318,7 @@ const STREAMING: &[&str] = &[
     "select count(*) from generate_series(1, 1000) a join generate_series(1, 1000) b on a % 2 = b % 2",
     "select count(*) from generate_series(1, 1000) a, lateral (select b from generate_series(1, 500) b where b >= a - 1000) x",
     "select count(*) from generate_series(1, 300000)",
+    "select sum(length(x)) from (select max(repeat('x', 100000) || a) x from t group by a) y",
     "select count(length(repeat('x', 100000))) from generate_series(1, 1000)",
     "select x from (select repeat('x', 10000) x from generate_series(1, 2000)) y",
     "with recursive n (i) as (select 1 union all select i + 1 from n) select i from n limit 10",

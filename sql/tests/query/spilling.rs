@@ -59,6 +59,8 @@ const SORTED: &[&str] = &[
     "select id, k, t from l order by k desc, t, id",
     "select id from l order by k, id limit 200 offset 50",
     "select k from l order by k nulls first",
+    "select distinct on (i / 2) i from generate_series(1, 9000) i order by i / 2 desc, i",
+    "select distinct on (i % 50, i % 49) i % 50 from generate_series(1, 9000) i order by 1",
     "select l.id, r.id from l join r using (k) order by l.id desc, r.id limit 500",
 ];
 
