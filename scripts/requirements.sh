@@ -13,6 +13,7 @@ _locus_require() {
     local missing=() optional=()
     command -v g++ >/dev/null || missing+=(g++)
     command -v ar >/dev/null || missing+=(binutils)
+    command -v make >/dev/null || missing+=(make)
     # Not all of these places exist: that `ls` says so must not count (pipefail).
     { ls /usr/lib/llvm-*/lib/libclang*.so* /usr/lib/*/libclang*.so* /usr/lib64/libclang*.so* 2>/dev/null || true; } |
         grep -E 'libclang(-[0-9.]+)?\.so' >/dev/null || missing+=(libclang-dev)

@@ -3,10 +3,13 @@
 # several to a compiler run. That costs about a quarter of the crate's own file-by-file build, and the result
 # survives every `cargo clean`. Prints the directory that ROCKSDB_LIB_DIR must name.
 #
-# usage: scripts/rocksdb.sh [CACHE_DIR]      (default ${LOCUS_CACHE_DIR:-~/.cache/locus})
+# usage: scripts/rocksdb.sh [CACHE_DIR [FLAG...]]      (default ${LOCUS_CACHE_DIR:-~/.cache/locus})
+#
+# The flags are for the hot sources. With flags the other objects stay in CACHE_DIR, for a call with other flags.
 set -euo pipefail
 here=$(cd "$(dirname "$0")/.." && pwd)
 cache=${1:-${LOCUS_CACHE_DIR:-$HOME/.cache/locus}}
+hot_flags=("${@:2}")
 say() { printf 'rocksdb: %s\n' "$*" >&2; }
 
 # The crate's sources, where cargo put them (ROCKSDB_SYS_DIR overrides, for a vendored tree).
@@ -45,7 +48,7 @@ hot+='|block_based/(binary_search_index_reader|block|block_based_table_(builder|
 hot+='|filter_block_reader_common|filter_policy|flush_block_policy|full_filter_block|index_builder|index_reader_common|reader_common))'
 hot+='|util/(cleanable|coding|comparator|compression|crc32c|crc32c_arm64|hash|random|slice|status|thread_local|xxhash))\.cc$'
 
-key=$( { basename "$sys"; "$cxx" -dumpfullversion -dumpversion; echo "${flags[@]}" "$unused" "$hot"; } | sha256sum | cut -c1-12)
+key=$( { basename "$sys"; "$cxx" -dumpfullversion -dumpversion; echo "${flags[@]}" "$unused" "$hot" "${hot_flags[@]}"; } | sha256sum | cut -c1-12)
 out=$cache/$(basename "$sys")-$key
 if [ -f "$out/librocksdb.a" ]; then echo "$out"; exit 0; fi
 
@@ -55,9 +58,14 @@ exec 9> "$cache/rocksdb.lock"
 flock 9
 if [ -f "$out/librocksdb.a" ]; then echo "$out"; exit 0; fi
 
-work=$out.building.$$
+# The name is fixed, as gcc finds the profile of an object by its path.
+work=$cache/rocksdb-objects
+if [ ${#hot_flags[@]} = 0 ]; then
+    rm -rf "$work"
+    trap 'rm -rf "$work"' EXIT
+fi
 mkdir -p "$work"
-trap 'rm -rf "$work"' EXIT
+find "$work" -type f ! -name 'unit-plain-*.o' -delete
 jobs=$(nproc)
 say "compiling RocksDB once for this machine ($jobs jobs, several minutes) into $out"
 grep -Ev "$unused" "$sys/rocksdb_lib_sources.txt" > "$work/sources"
@@ -71,14 +79,15 @@ fi
 grep -E "$hot" "$work/sources" | split -l 37 -d - "$work/unit-hot-"
 grep -Ev "$hot" "$work/sources" > "$work/plain"
 split -l $((300 / plain_units)) -d "$work/plain" "$work/unit-plain-"
-for unit in "$work"/unit-*; do
+for unit in "$work"/unit-*-[0-9][0-9]; do
     sed "s|.*|#include \"$sys/rocksdb/&\"|" "$unit" > "$unit.cc"
 done
 cp "$sys/build_version.cc" "$work/unit-version.cc"
 
 compile_unit() {
     local cc=$1 list=${1%.cc} source flags=("${flags[@]}")
-    [[ ${cc##*/} != unit-hot-* ]] || flags+=(-O2)
+    [ ! -f "$list.o" ] || return 0
+    [[ ${cc##*/} != unit-hot-* ]] || flags+=(-O2 "${hot_flags[@]}")
     if "$cxx" "${flags[@]}" "${includes[@]}" -c "$cc" -o "$list.o" 2> "$list.err"; then return; fi
     [ -f "$list" ] || { cat "$list.err" >&2; return 1; }
     while read -r source; do

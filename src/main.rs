@@ -32,7 +32,7 @@ use anyhow::{Context, Result};
 use clap::{Args, Parser, Subcommand};
 
 #[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 /// Locus: a distributed transactional SQL database that speaks PostgreSQL.
 ///
@@ -148,8 +148,8 @@ fn run(cli: Cli) -> Result<ExitCode> {
     process::raise_file_limit();
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     let runtime = tokio::runtime::Builder::new_multi_thread()
-        // A single expression can keep a thread for a while: on a small machine others must be left.
-        .worker_threads(cores.max(4))
+        // More workers than cores wait for each other while a core is idle. A long call leaves its place (`Runtime::run_long`).
+        .worker_threads(cores.max(2))
         // Address space, not memory: a session finds its room there and need not make it.
         .thread_stack_size(sql::stack::BYTES + (2 << 20))
         .enable_all()

@@ -48,9 +48,8 @@ pub fn make(arguments: &Arguments) -> Result<()> {
     let name = format!("locus-{version}-{}-linux", std::env::consts::ARCH);
     let staged = fresh(&out.join(&name))?;
     let program = staged.join("locus");
-    // Names of functions stay, for the traces of a panic; lines and types go.
-    run(Command::new("strip").arg("--strip-debug").arg("-o").args([&program, &built]))?;
-    put(&program, &program, 0o755)?;
+    // Cargo has taken lines and types out. `strip` would break what `scripts/optimize.sh` has laid out.
+    put(&built, &program, 0o755)?;
     for file in ["README.md", "CHANGELOG.md", "LICENSE"] {
         put(&root.join(file), &staged.join(file), 0o644)?;
     }
@@ -108,10 +107,8 @@ fn fresh(directory: &Path) -> Result<PathBuf> {
 
 /// Copies a file, unless it is in its place already, and sets its permissions.
 fn put(from: &Path, to: &Path, mode: u32) -> Result<()> {
-    if from != to {
-        fs::create_dir_all(to.parent().context("a file lies in a directory")?)?;
-        fs::copy(from, to).with_context(|| format!("cannot copy {}", from.display()))?;
-    }
+    fs::create_dir_all(to.parent().context("a file lies in a directory")?)?;
+    fs::copy(from, to).with_context(|| format!("cannot copy {}", from.display()))?;
     fs::set_permissions(to, fs::Permissions::from_mode(mode))?;
     Ok(())
 }

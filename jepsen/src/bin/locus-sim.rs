@@ -18,7 +18,7 @@ use jepsen::{
 };
 
 #[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 /// Deterministic simulation of a whole cluster under faults
 #[derive(Parser)]

@@ -159,7 +159,7 @@ impl<'a> Destination<'a> {
         backfill::prepare_bulk(change.database, change.txn, change.state, to, spaces).await?;
         let composites = table.columns.iter().filter(|column| column.ty.element().unwrap_or(column.ty).is_composite());
         let composites = composites.map(|column| (column.id, column.ty)).collect();
-        let stream = change.txn.stream(vec![txn::Lane::Versions { unique: false }]).await?;
+        let stream = change.txn.stream(vec![txn::Lane::Versions { unique: false }], Vec::new()).await?;
         Ok(Destination { stream, numbers, key, composites })
     }
 

@@ -1,6 +1,6 @@
 //! Rows written in bulk: their entries go into a [`Stream`] with a lane for each index.
 
-use txn::{Lane, Stream, Txn};
+use txn::{Expected, Lane, Stream, Txn};
 
 use crate::{
     encode::IndexLayout,
@@ -38,7 +38,8 @@ impl LoadError {
             && let Some(position) = layouts.iter().position(|layout| layout.span().contains(&entry.key))
             && let Ok(row) = layouts[position].row_of_entry(&entry.key, &entry.value)
         {
-            return LoadError::Duplicate(position, row);
+            // An entry that need not be unique ends in the key of its row: that is what was taken.
+            return LoadError::Duplicate(if layouts[position].must_be_unique(&row) { position } else { 0 }, row);
         }
         LoadError::Other(error.into())
     }
@@ -53,7 +54,25 @@ impl From<SqlError> for LoadError {
 impl Loader {
     /// Opens a stream with one of `lanes` for each layout.
     pub async fn open(txn: &mut Txn, layouts: &[IndexLayout], lanes: Vec<Lane>) -> Result<Loader> {
-        Ok(Loader { stream: txn.stream(lanes).await?, layouts: layouts.to_vec(), key: Vec::new(), value: Vec::new() })
+        Ok(Loader::new(txn.stream(lanes, Vec::new()).await?, layouts))
+    }
+
+    /// Opens a loader of intents for all indexes of a table. `expected` is about the keys of its rows. The indexes at the positions
+    /// in `begun` have no buffered entries but those of this statement's first rows; these are streamed too.
+    pub async fn of_intents(
+        txn: &mut Txn,
+        layouts: &[IndexLayout],
+        expected: Expected,
+        begun: &[usize],
+    ) -> Result<Loader> {
+        let mut lanes = vec![Lane::Intents(Expected::Anything); layouts.len()];
+        lanes[0] = Lane::Intents(expected);
+        let adopted = begun.iter().map(|&position| (position, layouts[position].span())).collect();
+        Ok(Loader::new(txn.stream(lanes, adopted).await?, layouts))
+    }
+
+    fn new(stream: Stream, layouts: &[IndexLayout]) -> Loader {
+        Loader { stream, layouts: layouts.to_vec(), key: Vec::new(), value: Vec::new() }
     }
 
     /// Opens a loader for key spaces that nobody else reads yet.

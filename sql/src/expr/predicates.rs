@@ -96,7 +96,16 @@ pub(crate) fn conjunction(parts: impl Iterator<Item = Expr>) -> Expr {
 
 /// `a = b` with `a` over the first `width` columns and `b` over the others (or the other way round), each in its own side's slots.
 pub(crate) fn equality_sides(condition: &Expr, width: usize) -> Option<(Expr, Expr)> {
-    let (a, b) = &hashable_sides(condition)?;
+    by_side(&hashable_sides(condition)?, width)
+}
+
+/// As [`equality_sides`], of an equality with functions of users that are not VOLATILE.
+pub(crate) fn called_equality_sides(condition: &Expr, width: usize) -> Option<(Expr, Expr)> {
+    let is_called = condition.calls_routine() && condition.declared_volatility() < function::Volatility::Volatile;
+    by_side(&comparable_sides(condition).filter(|_| is_called)?, width)
+}
+
+fn by_side((a, b): &(Expr, Expr), width: usize) -> Option<(Expr, Expr)> {
     let (on_a, on_b) = (a.columns(), b.columns());
     let left = |slots: &[usize]| !slots.is_empty() && slots.iter().all(|slot| *slot < width);
     let right = |slots: &[usize]| !slots.is_empty() && slots.iter().all(|slot| *slot >= width);
@@ -117,7 +126,11 @@ pub(crate) fn equality_sides(condition: &Expr, width: usize) -> Option<(Expr, Ex
 
 /// Returns the sides of an equality that is not volatile, such that they have equal values where it holds.
 pub(crate) fn hashable_sides(condition: &Expr) -> Option<(Expr, Expr)> {
-    let (a, b) = equality(condition).filter(|_| !condition.is_volatile())?;
+    comparable_sides(condition).filter(|_| !condition.is_volatile())
+}
+
+fn comparable_sides(condition: &Expr) -> Option<(Expr, Expr)> {
+    let (a, b) = equality(condition)?;
     Some((in_common_zone(a.clone(), b.ty()), in_common_zone(b.clone(), a.ty())))
 }
 

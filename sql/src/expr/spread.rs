@@ -66,5 +66,5 @@ pub(super) fn numeric_spread(
         return Ok(Value::Numeric(Numeric::from(0i64)));
     }
     let variance = numerator.div(&count_numeric.mul(&Numeric::from(divisor))?)?;
-    Ok(Value::Numeric(if root { variance.sqrt()?.round(variance.scale()) } else { variance }))
+    Ok(Value::Numeric(if root { variance.sqrt_to(Some(variance.scale()))? } else { variance }))
 }

@@ -15,13 +15,32 @@ pub(super) fn apply(plan: Plan) -> Result<Plan> {
 }
 
 /// Calls that become columns behind those of a node's input.
-struct Calls {
+pub(super) struct Calls {
     width: usize,
     exprs: Vec<Expr>,
 }
 
 impl Calls {
-    fn take(&mut self, expr: &mut Expr) {
+    /// None yet, behind so many columns.
+    pub(super) fn behind(width: usize) -> Calls {
+        Calls { width, exprs: Vec::new() }
+    }
+
+    pub(super) fn count(&self) -> usize {
+        self.exprs.len()
+    }
+
+    /// Makes an input compute the columns.
+    pub(super) fn add_to(&self, input: &mut Plan) {
+        if !self.exprs.is_empty() {
+            let taken = std::mem::replace(input, Plan::one_row());
+            let expressions = taken.columns().into_iter().chain(self.exprs.iter().cloned()).collect();
+            *input = Plan::Project { input: Box::new(taken), expressions };
+        }
+    }
+
+    /// Replaces an expression by another column, if it has a call.
+    pub(super) fn take(&mut self, expr: &mut Expr) {
         if expr.calls_routine() {
             let column = Expr::Column { slot: self.width + self.exprs.len(), ty: expr.ty() };
             self.exprs.push(std::mem::replace(expr, column));
@@ -61,7 +80,7 @@ fn lifted(mut plan: Plan) -> Plan {
         | Plan::Window { input, .. } => input,
         _ => return plan,
     };
-    let mut calls = Calls { width: input.width(), exprs: Vec::new() };
+    let mut calls = Calls::behind(input.width());
     match &mut plan {
         Plan::Sort { keys, .. } => keys.iter_mut().for_each(|key| calls.take(&mut key.expr)),
         Plan::Distinct { on, .. } => on.iter_mut().flatten().for_each(|expr| calls.take(expr)),
@@ -74,16 +93,11 @@ fn lifted(mut plan: Plan) -> Plan {
         }
         _ => {}
     }
-    let Calls { width, exprs } = calls;
-    if exprs.is_empty() {
+    let (width, added) = (calls.width, calls.count());
+    if added == 0 {
         return plan;
     }
-    let added = exprs.len();
-    plan.for_each_child_mut(&mut |input, _| {
-        let taken = std::mem::replace(input, Plan::one_row());
-        let expressions = taken.columns().into_iter().chain(exprs.iter().cloned()).collect();
-        *input = Plan::Project { input: Box::new(taken), expressions };
-    });
+    plan.for_each_child_mut(&mut |input, _| calls.add_to(input));
     if let Plan::Aggregate { .. } = plan {
         return plan;
     }

@@ -3,6 +3,7 @@
 
 pub(crate) mod access;
 mod build_side;
+mod called_keys;
 mod calls;
 mod combine;
 mod cost;
@@ -61,6 +62,7 @@ pub const RULES: &[Rule] = &[
     Rule { name: "join_order", apply: join_order::apply },
     Rule { name: "grouped_subqueries", apply: grouped_subqueries::apply },
     Rule { name: "join_keys", apply: |plan, _| join_keys::apply(plan) },
+    Rule { name: "called_keys", apply: |plan, _| called_keys::apply(plan) },
     Rule { name: "prune", apply: |plan, _| prune::apply(plan) },
     Rule { name: "first_rows", apply: first_rows::apply },
     Rule { name: "lookup_join", apply: lookup_join::apply },

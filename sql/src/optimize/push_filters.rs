@@ -197,7 +197,7 @@ pub(super) fn renumbered(mut expr: Expr, slot: &dyn Fn(usize) -> usize) -> Expr 
 }
 
 /// Whether a condition may be written in terms of the expressions behind its columns: none is volatile, and it grows only a little.
-fn can_substitute(condition: &Expr, row: &[Expr]) -> bool {
+pub(super) fn can_substitute(condition: &Expr, row: &[Expr]) -> bool {
     let mut growth = 0;
     !condition.any(&mut |part| {
         let Expr::Column { slot, .. } = part else { return false };
@@ -207,7 +207,7 @@ fn can_substitute(condition: &Expr, row: &[Expr]) -> bool {
     })
 }
 
-fn substituted(expr: Expr, row: &[Expr]) -> Expr {
+pub(super) fn substituted(expr: Expr, row: &[Expr]) -> Expr {
     expr.transform(&mut |part| match part {
         Expr::Column { slot, .. } => row[slot].clone(),
         other => other,

@@ -35,6 +35,11 @@ const INVALID_ARGUMENT_FOR_POWER: &str = "2201F";
 
 impl Numeric {
     pub fn sqrt(&self) -> Result<Numeric> {
+        self.sqrt_to(None)
+    }
+
+    /// The square root, rounded to `shown` digits after the point; `None`: to as many as PostgreSQL's `sqrt` shows.
+    pub fn sqrt_to(&self, shown: Option<i64>) -> Result<Numeric> {
         let Some((digits, scale)) = self.parts() else {
             if matches!(self, Numeric::NegativeInfinity) {
                 return Err(negative_root());
@@ -45,7 +50,7 @@ impl Numeric {
             return Err(negative_root());
         }
         let (weight, _) = weight(&digits, scale);
-        let shown = result_scale(SIGNIFICANT_DIGITS_MIN - ((weight + 1) * 4 / 2 - 1), scale);
+        let shown = shown.unwrap_or_else(|| result_scale(SIGNIFICANT_DIGITS_MIN - ((weight + 1) * 4 / 2 - 1), scale));
         // sqrt(d / 10^s) = sqrt(d * 10^(2r - s)) / 10^r, with one more digit for rounding.
         let precise = shown + 1;
         let shift = 2 * precise - scale;

@@ -11,7 +11,7 @@ mod own_writes;
 mod planning;
 mod schema;
 mod spilling;
-mod streamed_delete;
+mod streamed;
 mod world;
 
 use std::error::Error;

@@ -54,7 +54,7 @@ impl Stop {
 impl Txn {
     /// Commits, and answers the timestamp. After an error nothing is committed, unless the error is `Ambiguous`.
     pub(super) async fn commit_writes(&mut self) -> Result<Timestamp> {
-        if self.early.as_ref().is_some_and(|early| early.is_streaming) {
+        if self.is_streaming {
             return Err(Error::Internal("a stream of writes was left unfinished".into()));
         }
         self.check_spans().await?;

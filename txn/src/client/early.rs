@@ -47,8 +47,6 @@ pub(crate) struct Early {
     chunks: u32,
     /// Where there may be intents; wider where there are many.
     pub(super) written: ReadSet,
-    /// A [`crate::Stream`] has writes that may not be there yet.
-    pub(super) is_streaming: bool,
     /// Nothing is sent through this. Each request that is under way in the background has a clone of the sender.
     pub(super) under_way: (mpsc::Sender<()>, mpsc::Receiver<()>),
 }
@@ -56,7 +54,7 @@ pub(crate) struct Early {
 impl Early {
     fn new(primary: Key) -> Early {
         let (written, under_way) = (ReadSet::default(), mpsc::channel(0));
-        Early { primary, stands: false, chunks: 0, written, is_streaming: false, under_way }
+        Early { primary, stands: false, chunks: 0, written, under_way }
     }
 
     pub(super) fn next_chunk(&mut self) -> u32 {

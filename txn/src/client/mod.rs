@@ -141,6 +141,8 @@ pub struct Txn {
     /// See [`Txn::read_through`].
     view: Option<View>,
     early: Option<Early>,
+    /// A [`Stream`] has intents that may not be there yet.
+    is_streaming: bool,
     fates: Fates,
     savepoints: Savepoints,
     spans: SpanLocks,
@@ -216,6 +218,7 @@ impl TxnClient {
             unchanged_since: None,
             view: None,
             early: None,
+            is_streaming: false,
             fates: Fates::default(),
             savepoints: Savepoints::default(),
             spans: SpanLocks::default(),

@@ -6,9 +6,9 @@
 //! Leaders take a run of intents only where it meets nobody. One that is declined goes the way of all early writes, under the same
 //! chunk number, and waits or fails as they do. The argument is in `docs/transactions.md`.
 
-use std::{collections::VecDeque, mem};
+use std::{collections::VecDeque, mem, sync::Arc};
 
-use base::{BoxFuture, trace};
+use base::{BoxFuture, Span, trace};
 use futures::channel::oneshot;
 use storage::{RunBuilder, SortedRun};
 
@@ -67,22 +67,36 @@ impl Txn {
     }
 
     /// Opens a stream with these lanes. If it has intents and is not finished, the transaction cannot commit.
-    pub fn stream(&mut self, lanes: Vec<Lane>) -> BoxFuture<'_, Result<Stream>> {
+    ///
+    /// `adopted` names lanes of [`Expected::Anything`], each with its span. They take over the blind writes that are buffered there,
+    /// whose keys the caller must not write again. Written first, these would lie all over an index, and its runs, which come
+    /// between them, could not be ingested as files.
+    pub fn stream(&mut self, lanes: Vec<Lane>, adopted: Vec<(usize, Span)>) -> BoxFuture<'_, Result<Stream>> {
         Box::pin(async move {
             if self.fixed {
                 return Err(Error::Internal("a transaction in the past cannot write".into()));
             }
             let lanes = lanes.into_iter().map(|lane| (lane, RunBuilder::default())).collect();
-            let stream = Stream { lanes, flights: VecDeque::new() };
-            if stream.has_intents() {
-                // Buffered writes are older, and would hide these.
-                if !self.writes.is_empty() {
-                    self.write_early().await?;
-                }
-                self.writes.views.note_stream();
-                self.early.as_mut().ok_or_else(without_primary)?.is_streaming = true;
+            let mut stream = Stream { lanes, flights: VecDeque::new() };
+            if !stream.has_intents() {
+                return Ok(stream);
             }
-            Ok(stream)
+            self.is_streaming = true;
+            for (lane, span) in adopted {
+                assert_eq!(stream.lanes[lane].0, Lane::Intents(Expected::Anything), "blind writes expect nothing");
+                for (key, value) in Arc::make_mut(&mut self.writes).take_blind(&span) {
+                    match value {
+                        Some(value) => stream.put(lane, &key, &value),
+                        None => stream.delete(lane, &key),
+                    }
+                }
+            }
+            // The other buffered writes are older than the stream's, and would hide them.
+            if !self.writes.is_empty() {
+                self.write_early().await?;
+            }
+            self.writes.views.note_stream();
+            if self.early.is_some() { Ok(stream) } else { Err(without_primary()) }
         })
     }
 }
@@ -125,8 +139,8 @@ impl Stream {
             self.send(txn, |_| true).await?;
             self.land(txn, 0).await?;
             txn.ahead.forget();
-            if let Some(early) = txn.early.as_mut().filter(|_| self.has_intents()) {
-                early.is_streaming = false;
+            if self.has_intents() {
+                txn.is_streaming = false;
             }
             Ok(())
         })

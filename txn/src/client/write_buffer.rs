@@ -126,6 +126,17 @@ impl WriteBuffer {
         WriteBuffer { writes: writes.collect(), ..WriteBuffer::default() }
     }
 
+    /// Removes the blind writes within a span, and returns them in key order. There must be no savepoint.
+    pub(super) fn take_blind(&mut self, span: &Span) -> Vec<(Key, Option<Bytes>)> {
+        let blind = self.range(span).filter(|(_, write)| write.blind);
+        let taken: Vec<_> = blind.map(|(key, write)| (key.clone(), write.value.clone())).collect();
+        for (key, value) in &taken {
+            self.writes.remove(key);
+            self.size_bytes -= cost(key, value.as_ref());
+        }
+        taken
+    }
+
     /// Returns the buffer that follows this one when its writes have left early.
     pub(super) fn successor(&self) -> WriteBuffer {
         self.views.note_written_early();

@@ -114,7 +114,7 @@ pub fn evaluate_now(
 
 /// Writes rows as versions, through a stream of their own.
 pub async fn load(txn: &mut Txn, rows: Vec<(Bytes, Bytes)>, unique: bool) -> crate::Result<()> {
-    let mut stream = txn.stream(vec![Lane::Versions { unique }]).await?;
+    let mut stream = txn.stream(vec![Lane::Versions { unique }], Vec::new()).await?;
     rows.iter().for_each(|(key, value)| stream.put(0, key, value));
     stream.finish(txn).await
 }

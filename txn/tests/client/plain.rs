@@ -220,6 +220,6 @@ fn operations_are_send() {
     is_send(&txn.get(&[]));
     is_send(&txn.lock(&[], LockMode::Share, WaitPolicy::Wait));
     is_send(&txn.scan(&ScanRequest::default()));
-    is_send(&txn.stream(Vec::new()));
+    is_send(&txn.stream(Vec::new(), Vec::new()));
     is_send(&txn.commit());
 }

@@ -8,7 +8,7 @@
 //! | INSERT | without ON CONFLICT. A taken key of another index than the primary one is judged by its row (`claim`), so there is no such index, or nobody else sees the table |
 //! | UPDATE, DELETE | under SERIALIZABLE, where a row that has changed is a conflict in any case; UPDATE leaves unique keys alone |
 
-use txn::{Expected, Isolation, Lane};
+use txn::{Expected, Isolation};
 
 use super::{row::duplicate, update::changes_unique_key};
 use crate::{
@@ -20,7 +20,9 @@ use crate::{
 #[derive(Default)]
 pub(super) enum Streaming {
     #[default]
-    NotYet,
+    Unbegun,
+    /// With the positions of the secondary indexes in which earlier statements have left nothing in the buffer.
+    NotYet(Vec<usize>),
     Never,
     On(Box<Loader>, Reservation),
 }
@@ -30,9 +32,13 @@ impl Streaming {
     pub async fn next_portion(&mut self, change: &Change, rows: usize, run: &mut Run<'_>) -> Result<()> {
         let target = change.target();
         let is_unseen = run.unseen == Some(target.relation.id);
+        if let Streaming::Unbegun = self {
+            let is_untouched = |position: &usize| !run.txn.has_writes_in(&target.layouts[*position].span());
+            *self = Streaming::NotYet((1..target.layouts.len()).filter(is_untouched).collect());
+        }
         match self {
-            Streaming::NotYet if is_unseen || run.txn.should_stream(rows) => {
-                *self = match Box::pin(open(change, is_unseen, run)).await? {
+            Streaming::NotYet(untouched) if is_unseen || run.txn.should_stream(rows) => {
+                *self = match Box::pin(open(change, is_unseen, untouched, run)).await? {
                     Some(loader) => Streaming::On(Box::new(loader), run.state.written.memory.another()),
                     None => Streaming::Never,
                 };
@@ -42,7 +48,7 @@ impl Streaming {
                 let sent = loader.make_room(run.txn).await;
                 sent.map_err(|error| error.worded(|index, row| duplicate(target, index, row, run.eval)))?;
             }
-            Streaming::NotYet | Streaming::Never => {}
+            Streaming::Unbegun | Streaming::NotYet(_) | Streaming::Never => {}
         }
         Ok(())
     }
@@ -51,7 +57,7 @@ impl Streaming {
     pub fn loader(&mut self) -> Option<&mut Loader> {
         match self {
             Streaming::On(loader, _) => Some(loader),
-            Streaming::NotYet | Streaming::Never => None,
+            Streaming::Unbegun | Streaming::NotYet(_) | Streaming::Never => None,
         }
     }
 
@@ -64,7 +70,7 @@ impl Streaming {
 }
 
 /// Opens a loader, if the change can stream.
-async fn open(change: &Change, is_unseen: bool, run: &mut Run<'_>) -> Result<Option<Loader>> {
+async fn open(change: &Change, is_unseen: bool, untouched: &[usize], run: &mut Run<'_>) -> Result<Option<Loader>> {
     let layouts = &change.target().layouts;
     let expected = match change {
         _ if runs_user_code(change) => return Ok(None),
@@ -77,9 +83,7 @@ async fn open(change: &Change, is_unseen: bool, run: &mut Run<'_>) -> Result<Opt
         Change::Update(update) if changes_unique_key(update) => return Ok(None),
         Change::Update(_) | Change::Delete(_) => Expected::Unchanged,
     };
-    let mut lanes = vec![Lane::Intents(Expected::Anything); layouts.len()];
-    lanes[0] = Lane::Intents(expected);
-    Loader::open(run.txn, layouts, lanes).await.map(Some)
+    Loader::of_intents(run.txn, layouts, expected, untouched).await.map(Some)
 }
 
 fn runs_user_code(change: &Change) -> bool {

@@ -35,6 +35,8 @@ const THRESHOLD_SHARE: f64 = 0.1;
 const REPORT_PARTS: u64 = 8;
 /// After an analysis the table is left alone for so many times as long as it took.
 const REST_FACTOR: u64 = 9;
+/// Up to a minute, PostgreSQL's `autovacuum_naptime`, it rests ten times as long again.
+const NAP_MILLIS: u64 = 60_000;
 /// Others leave a table for so long to a gateway that has begun to analyse it.
 const CLAIM_MILLIS: u64 = 600_000;
 /// Tables without statistics that are looked into in one round.
@@ -181,6 +183,7 @@ impl Rounds {
             let began = runtime.now();
             let outcome = analyze_and_save(database, id, previous).await;
             let rest_millis = runtime.now().since(began).as_millis() as u64 * REST_FACTOR;
+            let rest_millis = rest_millis.max(NAP_MILLIS.min(10 * rest_millis));
             let seen_rows = if outcome.is_ok() { changed_rows } else { 0 };
             let release = records::update(database, key, |backlog: &mut Option<AnalysisBacklog>, now| {
                 if let Some(backlog) = backlog {
