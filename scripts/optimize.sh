@@ -47,7 +47,7 @@ say "2 of 5: training"
 scripts/training/run.sh "$work/locus-counting" >&2
 "$profdata" merge -o "$work/locus.profdata" "$work/counts"
 say "3 of 5: building with the profile"
-# Threads lose some of each other's counts. What the training has not run is compiled as without a profile.
+# For gcc: threads lose some of each other's counts, and what the training has not run is compiled as without a profile.
 build "$work/locus-linked" "-Cprofile-use=${work@Q}/locus.profdata -Clink-arg=-Wl,--emit-relocs" \
     "-fprofile-use=$work/gcc-counts" -fprofile-correction -fprofile-partial-training
 

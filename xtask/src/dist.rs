@@ -105,7 +105,7 @@ fn fresh(directory: &Path) -> Result<PathBuf> {
     Ok(directory.to_owned())
 }
 
-/// Copies a file, unless it is in its place already, and sets its permissions.
+/// Copies a file and sets its permissions.
 fn put(from: &Path, to: &Path, mode: u32) -> Result<()> {
     fs::create_dir_all(to.parent().context("a file lies in a directory")?)?;
     fs::copy(from, to).with_context(|| format!("cannot copy {}", from.display()))?;
