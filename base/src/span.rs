@@ -61,6 +61,13 @@ impl Span {
         Some(Span { start, end })
     }
 
+    /// The least span that holds both.
+    pub fn hull(&self, other: &Span) -> Span {
+        let is_open = self.end.is_empty() || other.end.is_empty();
+        let end = if is_open { Bytes::new() } else { (&self.end).max(&other.end).clone() };
+        Span { start: (&self.start).min(&other.start).clone(), end }
+    }
+
     /// Whether no key can lie inside.
     pub fn is_empty(&self) -> bool {
         !self.end.is_empty() && self.start >= self.end

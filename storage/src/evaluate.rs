@@ -93,6 +93,12 @@ pub trait Evaluate: Send {
         Ok(computed.into())
     }
 
+    /// Whether nobody is in a hurry for the proposal that this request has just made. Such an entry may wait some milliseconds for
+    /// the node's next round of replication, unless another request of the range has to wait meanwhile.
+    fn may_linger(&self, _token: Token) -> bool {
+        false
+    }
+
     /// The proposal of an evaluation is over: `applied` tells whether its batch is in the engine now. (False only at the
     /// loss of leadership, when the batch may still be applied later under another leader.)
     fn finished(&mut self, token: Token, applied: bool);

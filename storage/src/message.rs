@@ -202,7 +202,7 @@ pub struct Effects {
     pub log_sequence: u64,
     /// Messages to other nodes, encoded. Order per destination matters where the transport can keep it.
     pub messages: Vec<(NodeId, Bytes)>,
-    /// Further messages are due then: send [`Event::Alarm`]. Without it they leave with the next tick.
+    /// Further messages or entries are due then: send [`Event::Alarm`]. Without it they leave with the next tick.
     pub alarm: Option<Monotonic>,
     pub replies: Vec<Reply>,
     /// Work for other threads than the core's, in any order.

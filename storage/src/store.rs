@@ -21,6 +21,7 @@ mod host;
 mod housekeeping;
 mod introductions;
 mod leaders;
+mod lingering;
 mod merger;
 mod mover;
 pub mod options;
@@ -444,6 +445,7 @@ impl Store {
             while let Some(upcall) = self.host.out.upcalls.pop_front() {
                 self.upcall(upcall)?;
             }
+            self.replicas.end_lingering(&mut self.host);
             self.replicas.make_room(&mut self.host)?;
             self.serve_stamps();
             let system = self.replicas.system().map(|system| &system.members);
@@ -529,6 +531,7 @@ impl Store {
             self.host.out.count("log_batches");
         }
         (effects.messages, effects.alarm) = self.post.dispatch(&self.introductions, &mut self.host);
+        effects.alarm = effects.alarm.into_iter().chain(self.host.out.lingering.due()).min();
         effects.members = std::mem::take(&mut self.host.out.members_changed).then(|| self.host.members.clone());
         effects.replies = std::mem::take(&mut self.host.out.replies);
         effects.jobs = std::mem::take(&mut self.host.out.jobs);

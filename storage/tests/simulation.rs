@@ -32,17 +32,19 @@ const CLIENTS: u64 = 6;
 
 #[test]
 fn random_faults_break_no_promise() {
-    let (mut put_off, mut postponed) = (0, 0);
+    let (mut put_off, mut postponed, mut lingering) = (0, 0, 0);
     for seed in seeds(60) {
         let outcome = simulate(seed, Faults::default());
         put_off += outcome.counted("rounds_put_off");
         postponed += outcome.counted("appends_postponed");
+        lingering += outcome.counted("entries_lingering");
         assert!(outcome.problems.is_empty(), "seed {seed}: {:#?}", outcome.problems);
         assert!(outcome.acknowledged > 100, "seed {seed}: only {} operations succeeded", outcome.acknowledged);
     }
     if std::env::var_os("LOCUS_SEED").is_none() {
         assert!(put_off > 0, "no entry has waited for a round");
         assert!(postponed > 0, "no follower was spare");
+        assert!(lingering > 0, "no entry has lingered");
     }
 }
 

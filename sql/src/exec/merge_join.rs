@@ -143,7 +143,7 @@ impl Window {
     async fn next_piece(&mut self, before: Option<Probing>, join: &Join, run: &mut Run<'_>) -> Result<Option<Probing>> {
         let Some(LargeGroup { under_way, .. }) = &mut self.large else { return Ok(None) };
         let Some((row, pieces)) = under_way else { return Ok(None) };
-        let is_decided = !yields_pairs(join) && before.as_ref().is_some_and(|before| before.found == [true]);
+        let is_decided = !join.kind.yields_pairs() && before.as_ref().is_some_and(|before| before.found == [true]);
         let Some(piece) = (if is_decided { None } else { pieces.next().await? }) else {
             *under_way = None;
             return Ok(None);
@@ -201,7 +201,7 @@ impl Sorted {
         run: &mut Run<'_>,
     ) -> Result<(Keyed, Option<Arc<Tape<Keyed>>>)> {
         // Without a further condition, a semi or anti join needs one partner only.
-        let needs_all = join.on.is_some() || yields_pairs(join);
+        let needs_all = join.on.is_some() || join.kind.yields_pairs();
         let first = self.take_until(self.taken + 1);
         let (mut pieces, mut tape) = (vec![first.clone()], None);
         while self.fill(join, orders, run).await? && self.rows.keys.equals(self.taken, (&first.keys, 0)) {
@@ -227,10 +227,6 @@ impl Sorted {
         pieces.into_iter().for_each(|piece| all.append(piece));
         Ok((all, None))
     }
-}
-
-fn yields_pairs(join: &Join) -> bool {
-    matches!(join.kind, JoinKind::Inner | JoinKind::Left)
 }
 
 #[async_trait]

@@ -87,11 +87,10 @@ fn keyed(mut join: Join) -> Plan {
     if join.keys.is_empty() {
         return Plan::Join(Box::new(join));
     }
-    let pairs = !matches!(join.kind, JoinKind::Semi | JoinKind::Anti);
+    let kept = 0..widths[0] + if join.kind.yields_pairs() { widths[1] } else { 0 };
     left.add_to(&mut join.left);
     right.add_to(&mut join.right);
     let plan = Plan::Join(Box::new(join));
     let columns = plan.columns();
-    let kept = 0..widths[0] + if pairs { widths[1] } else { 0 };
     Plan::Project { expressions: kept.map(|slot| columns[moved(slot)].clone()).collect(), input: Box::new(plan) }
 }

@@ -1,7 +1,7 @@
 //! What the steps of a plan cost. The unit is one row that a range leader looks at, about half a microsecond.
 //! The figures for fetches and requests are from TPC-H in one process, with tables that do not fit into the block cache.
 
-use crate::plan::{Access, JoinKind, Path, Plan, Probe, Scan};
+use crate::plan::{Access, Path, Plan, Probe, Scan};
 
 use super::estimate::{self, Estimate};
 
@@ -75,7 +75,7 @@ pub(super) fn of(plan: &Plan) -> (Cost, Estimate) {
             (startup + REQUEST + first * join.cost, total + REQUEST + rows[0] * join.cost)
         }
         Plan::Join(join) => {
-            let held = usize::from(rows[0] >= rows[1] || matches!(join.kind, JoinKind::Semi | JoinKind::Anti));
+            let held = usize::from(rows[0] >= rows[1] || !join.kind.yields_pairs());
             let pairing = match join.keys.is_empty() {
                 true => nested_loop(rows[0], rows[1]),
                 false => hash_join(rows[0], rows[1], output.rows),

@@ -69,7 +69,7 @@ pub(super) fn of_node(plan: &Plan, inputs: Vec<Estimate>) -> Estimate {
     let mut inputs = inputs.into_iter();
     let (first, second) = (inputs.next().unwrap_or_default(), inputs.next().unwrap_or_default());
     let width = match plan {
-        Plan::Join(join) if matches!(join.kind, JoinKind::Semi | JoinKind::Anti) => first.width,
+        Plan::Join(join) if !join.kind.yields_pairs() => first.width,
         Plan::Join(_) => first.width + second.width,
         other => other.width(),
     };
@@ -223,7 +223,7 @@ fn joined(kind: JoinKind, left: Estimate, right: Estimate, keys: &[KeyPair], res
         JoinKind::Semi => matched,
         JoinKind::Anti => (left_rows - matched).max(left_rows * ANTI_SHARE_MIN),
     };
-    if matches!(kind, JoinKind::Semi | JoinKind::Anti) {
+    if !kind.yields_pairs() {
         both.columns.truncate(width);
     }
     both.at_least_one()

@@ -9,7 +9,7 @@ use super::rewrite_children;
 use crate::{
     error::Result,
     expr::Expr,
-    plan::{ApplyKind, JoinKind, Plan},
+    plan::{ApplyKind, Plan},
 };
 
 /// Old slot to new slot, of the columns that are still there.
@@ -156,7 +156,7 @@ fn narrow_join(mut join: crate::plan::Join, wanted: &BTreeSet<usize>) -> Result<
     let mut slots = left_slots;
     slots.extend(right_slots.into_iter().map(|(old, new)| (old + width, new + new_width)));
     join.on.iter_mut().for_each(|on| remap(on, &slots));
-    if matches!(join.kind, JoinKind::Semi | JoinKind::Anti) {
+    if !join.kind.yields_pairs() {
         slots.retain(|old, _| *old < width);
     }
     (join.left, join.right) = (left, right);

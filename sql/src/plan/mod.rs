@@ -235,6 +235,13 @@ pub enum JoinKind {
     Anti,
 }
 
+impl JoinKind {
+    /// Whether the columns of both sides come out, and not those of the left one alone.
+    pub fn yields_pairs(self) -> bool {
+        !matches!(self, JoinKind::Semi | JoinKind::Anti)
+    }
+}
+
 #[derive(Clone, Debug)]
 pub struct Join {
     pub kind: JoinKind,
@@ -429,14 +436,14 @@ impl Plan {
             Plan::Project { expressions, .. } => expressions.iter().map(Expr::ty).collect(),
             Plan::Join(join) => {
                 let mut types = join.left.types();
-                if !matches!(join.kind, JoinKind::Semi | JoinKind::Anti) {
+                if join.kind.yields_pairs() {
                     types.extend(join.right.types());
                 }
                 types
             }
             Plan::LookupJoin(join) => {
                 let mut types = join.input.types();
-                if !matches!(join.kind, JoinKind::Semi | JoinKind::Anti) {
+                if join.kind.yields_pairs() {
                     types.extend(table_types(&join.relation, &join.columns, join.with_key));
                 }
                 types
@@ -502,7 +509,7 @@ impl Plan {
         // Rules ask at every level of a tree of joins.
         match self {
             Plan::Scan(scan) => scan.columns.len() + usize::from(scan.with_key),
-            Plan::Join(join) if matches!(join.kind, JoinKind::Semi | JoinKind::Anti) => join.left.width(),
+            Plan::Join(join) if !join.kind.yields_pairs() => join.left.width(),
             Plan::Join(join) => join.left.width() + join.right.width(),
             _ => self.types().len(),
         }

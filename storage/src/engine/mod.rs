@@ -162,6 +162,11 @@ pub trait Reader: Send + Sync {
     /// A cursor over `start <= key < end` (empty `end`: no bound), not yet positioned.
     fn cursor<'a>(&'a self, cf: ColumnFamily, start: &[u8], end: &[u8]) -> Result<Box<dyn Cursor + 'a>>;
 
+    /// Returns the first entry within `start <= key < end`.
+    fn first_entry(&self, cf: ColumnFamily, start: &[u8], end: &[u8]) -> Result<Option<(Bytes, Bytes)>> {
+        first_entry(&mut *self.cursor(cf, start, end)?, start)
+    }
+
     /// Returns all entries of a span in key order, or `None` if that takes more than about `steps_max` steps or a few megabytes.
     /// An engine that has to step over deleted entries counts those too.
     fn few_entries(&self, cf: ColumnFamily, span: &Span, steps_max: usize) -> Result<Option<Vec<(Bytes, Bytes)>>> {
@@ -189,6 +194,15 @@ pub trait Reader: Send + Sync {
     }
 }
 
+fn first_entry(cursor: &mut dyn Cursor, start: &[u8]) -> Result<Option<(Bytes, Bytes)>> {
+    cursor.seek(start)?;
+    Ok(cursor.key().map(|key| copied(key, cursor.value())))
+}
+
+fn copied(key: &[u8], value: &[u8]) -> (Bytes, Bytes) {
+    (Bytes::copy_from_slice(key), Bytes::copy_from_slice(value))
+}
+
 /// The entries of a cursor from `start` on, unless they are too many.
 fn collect_few(cursor: &mut dyn Cursor, start: &[u8], count_max: usize) -> Result<Option<Vec<(Bytes, Bytes)>>> {
     const BYTES_MAX: usize = 4 << 20;
@@ -199,7 +213,7 @@ fn collect_few(cursor: &mut dyn Cursor, start: &[u8], count_max: usize) -> Resul
         if entries.len() == count_max || bytes > BYTES_MAX {
             return Ok(None);
         }
-        entries.push((Bytes::copy_from_slice(key), Bytes::copy_from_slice(cursor.value())));
+        entries.push(copied(key, cursor.value()));
         cursor.next()?;
     }
     Ok(Some(entries))
@@ -231,7 +245,8 @@ pub trait Stage: Send {
 
 /// The store of one node.
 pub trait Engine: Reader + 'static {
-    /// Applies the batch atomically, but see [`PutRun`]. Not durable until [`Engine::flush`].
+    /// Applies the batch atomically, but see [`PutRun`]. Not durable until [`Engine::flush`]. Batches that are written at the same time
+    /// must be about different keys.
     fn write(&self, batch: &WriteBatch) -> Result<()>;
 
     /// Blocks, for a second at most, while flushes lag behind. Large writes call it first, so that small ones never have to wait.

@@ -3,10 +3,13 @@
 //! The write-ahead log is off: durability comes from the Raft log, and from atomic flushes that take all column families to
 //! the same point (so that the applied indexes in `meta` tell the truth about `data` and `intent`).
 
+mod cursor;
+mod intent_keys;
 mod purge;
 mod run_files;
 mod sizes;
 mod stage;
+mod view;
 
 use std::{
     fs,
@@ -23,18 +26,18 @@ use base::Span;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use rocksdb::{
-    BlockBasedOptions, Cache, ColumnFamilyDescriptor, DB, DBCompressionType, DBRawIterator, ErrorKind, FlushOptions,
-    IngestExternalFileOptions, Options, ReadOptions, Snapshot, WriteOptions,
+    BlockBasedOptions, Cache, ColumnFamilyDescriptor, DB, DBCompressionType, ErrorKind, FlushOptions,
+    IngestExternalFileOptions, Options, WriteOptions,
 };
 use rustix::process::{Resource, getrlimit};
-use self_cell::self_cell;
 
-use self::purge::Deleted;
-use super::{
-    ColumnFamily, Cursor, Engine, LastWrite, PutRun, Reader, Stage, WriteBatch, WriteOp,
-    changes::{Changes, Seen},
-    collect_few,
+use self::{
+    cursor::{RocksCursor, bounded, few_entries},
+    intent_keys::IntentKeys,
+    purge::Deleted,
+    view::{Present, View},
 };
+use super::{ColumnFamily, Cursor, Engine, PutRun, Reader, Stage, WriteBatch, WriteOp, changes::Changes, collect_few};
 use crate::error::{Error, Result};
 
 /// The directory, within the engine's, of files that are about to be ingested.
@@ -45,6 +48,10 @@ const INGEST_BYTES_MIN: usize = 256 << 10;
 const INGEST_LEVEL0_FILES_MAX: u64 = 8;
 /// Stepping over so many deleted entries takes about a tenth of the time that a page of a scan has.
 const HIDDEN_ENTRIES_MAX: u64 = 1024;
+/// An unlisted span of intents is listed again if it has no more keys than this.
+const LISTED_INTENTS_MAX: usize = 32 << 10;
+/// With fewer bytes in their files, intents are listed at the start.
+const LISTED_AT_START_BYTES_MAX: u64 = 1 << 20;
 /// Whenever a view is released, RocksDB rewrites the new files of its last level, only to reset their sequence numbers. Ingested
 /// files land there, and those of intents are garbage long before this many seconds have passed.
 const REWRITE_DELAY: (&str, &str) = ("bottommost_file_compaction_delay", "3600");
@@ -80,6 +87,8 @@ pub struct RocksEngine {
     deleted_intents: Mutex<Deleted>,
     deleted_data: Mutex<Deleted>,
     changes: Arc<Changes>,
+    present: Arc<Present>,
+    intent_keys: IntentKeys,
 }
 
 impl RocksEngine {
@@ -113,7 +122,7 @@ impl RocksEngine {
             options
         });
         let (db, staging) = (Arc::new(db), path.join(STAGING));
-        let (staged, ingested_bytes, deleted_intents, deleted_data, changes) = Default::default();
+        let (staged, ingested_bytes, deleted_intents, deleted_data, changes, present) = Default::default();
         let engine = RocksEngine {
             db,
             plain_writes,
@@ -125,14 +134,57 @@ impl RocksEngine {
             deleted_intents,
             deleted_data,
             changes,
+            present,
+            intent_keys: IntentKeys::new(),
         };
+        if engine.property(ColumnFamily::Intent, "rocksdb.live-sst-files-size") < LISTED_AT_START_BYTES_MAX {
+            engine.list_intents();
+        }
         stage::recover(&engine)?;
         Ok(engine)
     }
 
     fn view(&self, fills_cache: bool) -> View {
-        let seen = self.changes.seen();
-        View { snapshot: RocksSnapshot::new(self.db.clone(), |db| db.snapshot()), seen, fills_cache }
+        self.present.view(&self.db, &self.changes, fills_cache)
+    }
+
+    /// Lists the keys of intents where they are not known, if it is time and they are few. An error is left to whoever needs these keys.
+    fn list_intents(&self) {
+        let Some(unlisted) = self.intent_keys.due() else { return };
+        let (view, Span { start, end }) = (self.view(false), &unlisted.span);
+        let cursor = view.cursor(ColumnFamily::Intent, start, end);
+        if let Ok(Some(entries)) = cursor.and_then(|mut cursor| collect_few(&mut *cursor, start, LISTED_INTENTS_MAX)) {
+            self.intent_keys.list(&unlisted, entries.iter().map(|(key, _)| key));
+        }
+    }
+
+    /// Writes changes that [`Changes`] has been told of.
+    fn write_ops<'a>(&self, ops: &'a [WriteOp], skipped: impl Fn(&'a WriteOp) -> bool) -> Result<()> {
+        let mut rocks = rocksdb::WriteBatch::default();
+        for (i, op) in ops.iter().enumerate().filter(|(_, op)| !skipped(op)) {
+            match op {
+                WriteOp::Put { cf, key, value } => rocks.put_cf(family(&self.db, *cf)?, key, value),
+                WriteOp::Delete { cf, key } => rocks.delete_cf(family(&self.db, *cf)?, key),
+                WriteOp::PutRun(put) if i == 0 && self.ingest(put)? => {}
+                WriteOp::PutRun(put) => {
+                    let family = family(&self.db, put.cf)?;
+                    put.for_each(|key, value| rocks.put_cf(family, key, value));
+                }
+                WriteOp::DeleteRange { cf, start, end } => {
+                    let end = if end.is_empty() { self.upper_bound(*cf, &ops[..i])? } else { end.to_vec() };
+                    if start[..] < end[..] {
+                        rocks.delete_range_cf(family(&self.db, *cf)?, &start[..], &end[..]);
+                        match cf {
+                            ColumnFamily::Intent => self.deleted_intents.lock().note(Span::new(start.clone(), end)),
+                            ColumnFamily::Data => self.deleted_data.lock().note(Span::new(start.clone(), end)),
+                            ColumnFamily::Meta => {}
+                        }
+                    }
+                }
+            }
+        }
+        let deletes_range = ops.iter().any(|op| matches!(op, WriteOp::DeleteRange { .. }));
+        self.db.write_opt(rocks, if deletes_range { &self.plain_writes } else { &self.hinted_writes }).map_err(failed)
     }
 
     /// Returns an unused name in the directory for staging.
@@ -163,6 +215,8 @@ impl RocksEngine {
         let mut options = IngestExternalFileOptions::default();
         options.set_move_files(true);
         options.set_allow_blocking_flush(false);
+        // While there is a snapshot, files get a sequence number.
+        self.present.pass();
         match self.db.ingest_external_file_cf_opts(family(&self.db, put.cf)?, &options, paths.iter().collect()) {
             Ok(()) => {
                 self.ingested_bytes.fetch_add(sizes.iter().sum(), Ordering::Relaxed);
@@ -216,7 +270,7 @@ fn family_options(cf: ColumnFamily, cache: &Cache, write_buffer_bytes: usize) ->
     options.set_bottommost_compression_type(DBCompressionType::Lz4);
     options.set_write_buffer_size(write_buffer_bytes);
     options.set_max_write_buffer_number(4);
-    // Every read and write asks for an intent, and seldom finds one.
+    // For views, and for where the keys of intents are unlisted: few who ask find one.
     if cf == ColumnFamily::Intent {
         options.set_memtable_whole_key_filtering(true);
         options.set_memtable_prefix_bloom_ratio(0.02);
@@ -236,83 +290,49 @@ fn family(db: &DB, cf: ColumnFamily) -> Result<&rocksdb::ColumnFamily> {
     db.cf_handle(cf.name()).ok_or_else(|| Error::Corrupt(format!("column family {} is missing", cf.name())))
 }
 
-fn bounded(start: &[u8], end: &[u8]) -> ReadOptions {
-    let mut options = ReadOptions::default();
-    if !start.is_empty() {
-        options.set_iterate_lower_bound(start);
-    }
-    if !end.is_empty() {
-        options.set_iterate_upper_bound(end);
-    }
-    options
-}
-
 impl Reader for RocksEngine {
     fn get(&self, cf: ColumnFamily, key: &[u8]) -> Result<Option<Bytes>> {
+        if cf == ColumnFamily::Intent && !self.intent_keys.may_have(key) {
+            return Ok(None);
+        }
         let found = self.db.get_pinned_cf(family(&self.db, cf)?, key).map_err(failed)?;
         Ok(found.map(|value| Bytes::copy_from_slice(&value)))
     }
 
     fn cursor<'a>(&'a self, cf: ColumnFamily, start: &[u8], end: &[u8]) -> Result<Box<dyn Cursor + 'a>> {
         let family = family(&self.db, cf)?;
-        let iterator = || self.db.raw_iterator_cf_opt(family, bounded(start, end));
-        Ok(RocksCursor::boxed(start, end, iterator))
+        let between = |start: &[u8], end: &[u8]| {
+            RocksCursor::boxed(start, end, || self.db.raw_iterator_cf_opt(family, bounded(start, end)))
+        };
+        if cf != ColumnFamily::Intent {
+            return Ok(between(start, end));
+        }
+        let listed = self.intent_keys.narrow(start, end);
+        Ok(listed.map_or_else(RocksCursor::empty, |span| between(&span.start, &span.end)))
     }
 
     fn few_entries(&self, cf: ColumnFamily, span: &Span, steps_max: usize) -> Result<Option<Vec<(Bytes, Bytes)>>> {
-        few_entries(&self.db, cf, span, steps_max, None)
-    }
-}
-
-fn few_entries(
-    db: &DB,
-    cf: ColumnFamily,
-    span: &Span,
-    steps_max: usize,
-    snapshot: Option<&Snapshot<'_>>,
-) -> Result<Option<Vec<(Bytes, Bytes)>>> {
-    let mut options = bounded(&span.start, &span.end);
-    options.set_max_skippable_internal_keys(steps_max as u64);
-    if let Some(snapshot) = snapshot {
-        options.set_snapshot(snapshot);
-    }
-    let family = family(db, cf)?;
-    let mut cursor = RocksCursor::new((!span.is_empty()).then(|| db.raw_iterator_cf_opt(family, options)));
-    let entries = collect_few(&mut cursor, &span.start, steps_max);
-    match cursor.iterator.and_then(|iterator| iterator.status().err()) {
-        Some(error) if error.kind() == ErrorKind::Incomplete => Ok(None),
-        _ => entries,
+        if cf != ColumnFamily::Intent {
+            return few_entries(&self.db, cf, span, steps_max, None);
+        }
+        let listed = self.intent_keys.narrow(&span.start, &span.end);
+        listed.map_or(Ok(Some(Vec::new())), |span| few_entries(&self.db, cf, &span, steps_max, None))
     }
 }
 
 impl Engine for RocksEngine {
     fn write(&self, batch: &WriteBatch) -> Result<()> {
-        let _writing = self.changes.begin(&batch.ops);
-        let mut rocks = rocksdb::WriteBatch::default();
-        for (i, op) in batch.ops.iter().enumerate() {
-            match op {
-                WriteOp::Put { cf, key, value } => rocks.put_cf(family(&self.db, *cf)?, key, value),
-                WriteOp::Delete { cf, key } => rocks.delete_cf(family(&self.db, *cf)?, key),
-                WriteOp::PutRun(put) if i == 0 && self.ingest(put)? => {}
-                WriteOp::PutRun(put) => {
-                    let family = family(&self.db, put.cf)?;
-                    put.for_each(|key, value| rocks.put_cf(family, key, value));
-                }
-                WriteOp::DeleteRange { cf, start, end } => {
-                    let end = if end.is_empty() { self.upper_bound(*cf, &batch.ops[..i])? } else { end.to_vec() };
-                    if start[..] < end[..] {
-                        rocks.delete_range_cf(family(&self.db, *cf)?, &start[..], &end[..]);
-                        match cf {
-                            ColumnFamily::Intent => self.deleted_intents.lock().note(Span::new(start.clone(), end)),
-                            ColumnFamily::Data => self.deleted_data.lock().note(Span::new(start.clone(), end)),
-                            ColumnFamily::Meta => {}
-                        }
-                    }
-                }
-            }
+        let transient = self.intent_keys.transient(&batch.ops);
+        let writing = self.changes.begin(&batch.ops);
+        let written = self.write_ops(&batch.ops, |op| transient.has(op));
+        drop(writing);
+        // In this order: whoever lists intents anew must see what was left unlisted.
+        self.present.pass();
+        match written {
+            Ok(()) => self.intent_keys.note(&batch.ops, &transient),
+            Err(_) => self.intent_keys.forget(),
         }
-        let deletes_range = batch.ops.iter().any(|op| matches!(op, WriteOp::DeleteRange { .. }));
-        self.db.write_opt(rocks, if deletes_range { &self.plain_writes } else { &self.hinted_writes }).map_err(failed)
+        written
     }
 
     #[expect(clippy::disallowed_methods, reason = "only threads for jobs wait here")]
@@ -335,6 +355,7 @@ impl Engine for RocksEngine {
     }
 
     fn purge(&self) {
+        self.present.pass();
         let (cf, deleted) = (ColumnFamily::Intent, self.deleted_intents.lock().take_if_calm());
         self.flush_hidden(cf, &deleted);
         let bytes_in = |span: &Span| self.approximate_bytes(cf, &span.start, &span.end).unwrap_or(0);
@@ -354,6 +375,7 @@ impl Engine for RocksEngine {
                 self.db.compact_range_cf(family, Some(&span.start), Some(&span.end));
             }
         }
+        self.list_intents();
     }
 
     fn snapshot(&self) -> Box<dyn Reader> {
@@ -377,110 +399,6 @@ impl Engine for RocksEngine {
             ("engine_memtables_bytes", total("rocksdb.cur-size-all-mem-tables")),
             ("engine_pending_compaction_bytes", total("rocksdb.estimate-pending-compaction-bytes")),
         ]
-    }
-}
-
-self_cell! {
-    /// A snapshot together with the store that it borrows.
-    struct RocksSnapshot {
-        owner: Arc<DB>,
-        #[covariant]
-        dependent: Snapshot,
-    }
-}
-
-struct View {
-    snapshot: RocksSnapshot,
-    seen: Seen,
-    /// False: its cursors put nothing into the block cache. Blocks that are there already are still taken from it.
-    fills_cache: bool,
-}
-
-impl Reader for View {
-    fn get(&self, cf: ColumnFamily, key: &[u8]) -> Result<Option<Bytes>> {
-        let family = family(self.snapshot.borrow_owner(), cf)?;
-        let found = self.snapshot.borrow_dependent().get_pinned_cf(family, key).map_err(failed)?;
-        Ok(found.map(|value| Bytes::copy_from_slice(&value)))
-    }
-
-    fn cursor<'a>(&'a self, cf: ColumnFamily, start: &[u8], end: &[u8]) -> Result<Box<dyn Cursor + 'a>> {
-        let (family, mut options) = (family(self.snapshot.borrow_owner(), cf)?, bounded(start, end));
-        options.fill_cache(self.fills_cache);
-        Ok(RocksCursor::boxed(start, end, || self.snapshot.borrow_dependent().raw_iterator_cf_opt(family, options)))
-    }
-
-    fn few_entries(&self, cf: ColumnFamily, span: &Span, steps_max: usize) -> Result<Option<Vec<(Bytes, Bytes)>>> {
-        few_entries(self.snapshot.borrow_owner(), cf, span, steps_max, Some(self.snapshot.borrow_dependent()))
-    }
-
-    fn key_after(&self, cf: ColumnFamily, span: &Span, bytes: u64) -> Result<Option<Bytes>> {
-        sizes::key_after(self, cf, span, bytes)
-    }
-
-    fn last_write(&self, span: &Span) -> Option<LastWrite> {
-        Some(self.seen.last_write(span))
-    }
-}
-
-/// Lets RocksDB enforce the bounds. An inverted span never reaches it: it has no iterator.
-struct RocksCursor<'a> {
-    iterator: Option<DBRawIterator<'a>>,
-    /// A copy of the key at the position, which is asked for several times between two moves.
-    key: Vec<u8>,
-    is_valid: bool,
-}
-
-impl<'a> RocksCursor<'a> {
-    fn boxed(start: &[u8], end: &[u8], make: impl FnOnce() -> DBRawIterator<'a>) -> Box<dyn Cursor + 'a> {
-        let nothing = !end.is_empty() && start >= end;
-        Box::new(RocksCursor::new((!nothing).then(make)))
-    }
-
-    fn new(iterator: Option<DBRawIterator<'a>>) -> RocksCursor<'a> {
-        RocksCursor { iterator, key: Vec::new(), is_valid: false }
-    }
-
-    /// Runs one move and tells the end of the keys from a failure.
-    fn run(&mut self, step: impl FnOnce(&mut DBRawIterator<'a>)) -> Result<()> {
-        let Some(iterator) = &mut self.iterator else { return Ok(()) };
-        step(iterator);
-        self.is_valid = iterator.key().map(|key| key.clone_into(&mut self.key)).is_some();
-        if self.is_valid { Ok(()) } else { iterator.status().map_err(failed) }
-    }
-}
-
-impl Cursor for RocksCursor<'_> {
-    fn seek(&mut self, key: &[u8]) -> Result<()> {
-        self.run(|iterator| iterator.seek(key))
-    }
-
-    fn seek_before(&mut self, key: &[u8]) -> Result<()> {
-        self.run(|iterator| {
-            if key.is_empty() {
-                iterator.seek_to_last();
-                return;
-            }
-            iterator.seek_for_prev(key);
-            if iterator.key() == Some(key) {
-                iterator.prev();
-            }
-        })
-    }
-
-    fn next(&mut self) -> Result<()> {
-        if self.is_valid { self.run(DBRawIterator::next) } else { Ok(()) }
-    }
-
-    fn prev(&mut self) -> Result<()> {
-        if self.is_valid { self.run(DBRawIterator::prev) } else { Ok(()) }
-    }
-
-    fn key(&self) -> Option<&[u8]> {
-        self.is_valid.then_some(&self.key)
-    }
-
-    fn value(&self) -> &[u8] {
-        self.iterator.as_ref().and_then(|iterator| iterator.value()).unwrap_or(&[])
     }
 }
 
@@ -523,7 +441,8 @@ mod tests {
         let file = fs::OpenOptions::new().write(true).open(table).unwrap();
         std::os::unix::fs::FileExt::write_all_at(&file, b"damage", 1 << 19).unwrap();
 
-        let entries = |start: &'static str, end: &'static str| engine.few_entries(cf, &Span::new(start, end), 100);
+        let view = engine.snapshot();
+        let entries = |start: &'static str, end: &'static str| view.few_entries(cf, &Span::new(start, end), 100);
         assert_eq!(entries("a", "b").unwrap().map(|entries| entries.len()), Some(20));
         assert_eq!(entries("b", "c").unwrap(), Some(Vec::new()));
         assert!(entries("m", "n").is_err());

@@ -5,6 +5,7 @@
 
 use std::{cell::Cell, collections::VecDeque};
 
+use base::RangeId;
 use bytes::Bytes;
 use protobuf::Message as _;
 use raft::{
@@ -14,8 +15,8 @@ use raft::{
 
 use crate::{
     error::{Error, Result},
-    log::{HardState, LogState},
-    range::{Descriptor, configuration::conf_state},
+    log::{HardState, LogRecord, LogState},
+    range::{Descriptor, apply::ReplicaState, configuration::conf_state},
 };
 
 /// Where the log of every range begins: as if one entry of term 1 had been committed and truncated. So an initialised
@@ -157,6 +158,23 @@ impl Log {
     /// The follower that was found to need a snapshot since the last call.
     pub fn take_snapshot_wanted(&self) -> Option<u64> {
         self.snapshot_wanted.take()
+    }
+
+    /// Makes the log agree with what the engine holds: when it does not contain the engine's last applied entry, the engine
+    /// is ahead by a snapshot (or a split), and the log begins after it.
+    pub(super) fn align(&mut self, range: RangeId, state: &ReplicaState) -> Option<LogRecord> {
+        let (index, term) = (state.applied_index, state.applied_term);
+        let mut record = None;
+        let truncated = self.truncated().0;
+        if self.term_of(index) != Some(term) && index >= truncated {
+            self.reset(index, term);
+            record = Some(LogRecord::Reset { range, hard_state: self.hard_state(), index, term });
+        }
+        let mut hard_state = self.hard_state();
+        hard_state.commit = hard_state.commit.max(index).min(self.last());
+        self.set_hard_state(hard_state);
+        self.set_configuration(&state.descriptor);
+        record
     }
 }
 

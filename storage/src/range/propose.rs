@@ -359,7 +359,10 @@ impl Replica {
             }
             Ok(Outcome::Propose { batch, reply }) => {
                 self.heat.write();
-                self.propose(token, pending, Body::Write(batch), reply, cx);
+                let is_proposed = self.propose(token, pending, Body::Write(batch), reply, cx).is_none();
+                if is_proposed && self.evaluator.may_linger(token) {
+                    self.raft.linger(cx);
+                }
             }
             Ok(Outcome::Blocked) => {
                 self.release(token);
@@ -549,14 +552,5 @@ pub(crate) fn refusal(error: Error) -> Result<ResponseBody> {
 
 /// The least span that holds all of them.
 pub fn union(accesses: &[Access]) -> Span {
-    let Some(first) = accesses.first() else { return Span::all() };
-    let mut all = first.span.clone();
-    for access in &accesses[1..] {
-        all.start = all.start.min(access.span.start.clone());
-        all.end = match all.end.is_empty() || access.span.end.is_empty() {
-            true => Bytes::new(),
-            false => all.end.max(access.span.end.clone()),
-        };
-    }
-    all
+    accesses.iter().map(|access| access.span.clone()).reduce(|all, span| all.hull(&span)).unwrap_or_else(Span::all)
 }

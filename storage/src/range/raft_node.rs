@@ -3,7 +3,7 @@
 //! Two rules are kept here. A message that depends on a log record leaves only when that record is durable. The election
 //! timeout is pinned after every input, so that a seed replays exactly.
 
-use std::collections::VecDeque;
+use std::{collections::VecDeque, ops::Range};
 
 use base::{NodeId, RangeId};
 use bytes::Bytes;
@@ -25,8 +25,8 @@ use crate::{
         lease::Echo,
         log::Log,
         merge::Absorption,
-        outbound::cut,
-        rounds::Rounds,
+        outbound::{cut, delay_commit},
+        rounds::{Haste, Rounds},
     },
     slog_adapter,
     store::{Options, output::Context},
@@ -51,6 +51,8 @@ pub(super) struct RaftNode {
     unpersisted: VecDeque<Unpersisted>,
     echo: Echo,
     rounds: Rounds,
+    /// The commit index when the range itself last changed: followers learn of that at once.
+    urgent_commit: u64,
 }
 
 struct Unpersisted {
@@ -73,10 +75,10 @@ impl RaftNode {
         if options.faults.forget_vote {
             log.set_hard_state(HardState { vote: raft::INVALID_ID, ..log.hard_state() });
         }
-        let record = state.and_then(|state| align(&mut log, id, state));
+        let record = state.and_then(|state| log.align(id, state));
         let raw = raw_node(options, log, state)?;
-        let (unpersisted, echo, rounds) = Default::default();
-        let mut raft = RaftNode { id, node: options.node, raw, unpersisted, echo, rounds };
+        let (unpersisted, echo, rounds, urgent_commit) = Default::default();
+        let mut raft = RaftNode { id, node: options.node, raw, unpersisted, echo, rounds, urgent_commit };
         if record.is_some() {
             raft.unpersisted.push_back(Unpersisted { sequence, number: 0, messages: Vec::new() });
         }
@@ -87,7 +89,7 @@ impl RaftNode {
     /// Starts `raft` again from `state`, with the same term and vote.
     pub(super) fn rebuild(&mut self, state: &ReplicaState, cx: &mut Context<'_>) -> Result<()> {
         let mut log = std::mem::take(self.raw.mut_store());
-        if let Some(record) = align(&mut log, self.id, state) {
+        if let Some(record) = log.align(self.id, state) {
             cx.out.log.push(record);
             // Nothing that this replica says from now on may leave before the record is durable.
             let sequence = cx.out.sequence;
@@ -315,8 +317,26 @@ impl RaftNode {
     /// Lets followers know at once what is committed.
     pub(super) fn broadcast_commit(&mut self) {
         if self.is_leader() {
+            self.urgent_commit = self.committed_index();
             self.raw.raft.bcast_append();
         }
+    }
+
+    /// Lets the entry that was proposed last wait for company (`range::rounds`).
+    pub(super) fn linger(&mut self, cx: &mut Context<'_>) {
+        if self.rounds.linger(self.last_index(), cx.options.gather_within) {
+            cx.out.count("entries_lingering");
+            cx.out.lingering.note(self.id, cx.now + cx.options.gather_within);
+        }
+    }
+
+    pub(super) fn hurry(&mut self, haste: Haste) {
+        self.rounds.hurry(&self.new_indexes(), haste);
+    }
+
+    /// The indexes of a leader's entries that have not left yet.
+    fn new_indexes(&self) -> Range<u64> {
+        self.log().last() + 1..self.last_index() + 1
     }
 
     /// Returns true if all that `raft` has ready is a leader's new entries, and these should wait for more (`range::rounds`). That is as if
@@ -329,7 +349,7 @@ impl RaftNode {
         let (raft, last) = (&self.raw.raft, self.raw.raft.store().last());
         let (log, new) = (&raft.raft_log, raft.raft_log.unstable_entries());
         self.rounds.reach(log.committed.min(log.persisted), cx.now);
-        self.rounds.is_gathering(cx.now, cx.options.gather_within)
+        (self.rounds.is_gathering(cx.now, cx.options.gather_within) || self.rounds.are_lingering(&self.new_indexes()))
             && log.applied == log.committed
             && (1..GATHERED_MAX).contains(&new.len())
             && new.iter().map(|entry| entry.data.len()).sum::<usize>() < GATHERED_BYTES_MAX
@@ -414,7 +434,8 @@ impl RaftNode {
     }
 
     /// Sends a message. A heartbeat carries `closed`, the closed timestamp of the leader.
-    fn send(&mut self, message: Message, closed: Option<Closed>, cx: &mut Context<'_>) {
+    fn send(&mut self, mut message: Message, closed: Option<Closed>, cx: &mut Context<'_>) {
+        delay_commit(&mut message, self.urgent_commit, |index| self.log().term_of(index));
         for message in cut(message) {
             let Ok(bytes) = message.write_to_bytes() else { return };
             let kind = message.get_msg_type();
@@ -539,23 +560,6 @@ impl RaftNode {
         }
         Ok(())
     }
-}
-
-/// Makes the log agree with what the engine holds: when it does not contain the engine's last applied entry, the engine
-/// is ahead by a snapshot (or a split), and the log begins after it.
-fn align(log: &mut Log, range: RangeId, state: &ReplicaState) -> Option<LogRecord> {
-    let (index, term) = (state.applied_index, state.applied_term);
-    let mut record = None;
-    let truncated = log.truncated().0;
-    if log.term_of(index) != Some(term) && index >= truncated {
-        log.reset(index, term);
-        record = Some(LogRecord::Reset { range, hard_state: log.hard_state(), index, term });
-    }
-    let mut hard_state = log.hard_state();
-    hard_state.commit = hard_state.commit.max(index).min(log.last());
-    log.set_hard_state(hard_state);
-    log.set_configuration(&state.descriptor);
-    record
 }
 
 fn raw_node(options: &Options, log: Log, state: Option<&ReplicaState>) -> Result<RawNode<Log>> {

@@ -44,6 +44,7 @@ use crate::{
         membership,
         merge::Absorption,
         raft_node::RaftNode,
+        rounds::Haste,
         snapshot::{Outgoing, Restore},
         succession::Succession,
         tombstone::{MERGED, Tombstone},
@@ -194,10 +195,18 @@ impl Replica {
         if self.leading.as_ref().is_some_and(|leading| !leading.runnable.is_empty()) {
             self.resume(cx)?;
         }
+        if self.leading.as_ref().is_some_and(|leading| leading.requests.len() > leading.proposed) {
+            self.raft.hurry(Haste::Awaited);
+        }
         let closed = self.closing.promise(self.leading_term());
         let Some(committed) = self.raft.take_ready(closed, cx)? else { return Ok(false) };
         self.apply(committed, cx)?;
         Ok(true)
+    }
+
+    /// Lets the entries go that were waiting for company.
+    pub fn end_lingering(&mut self) {
+        self.raft.hurry(Haste::Due);
     }
 
     /// All log records up to `sequence` are durable. True when that concerns this replica.

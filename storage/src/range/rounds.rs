@@ -5,8 +5,11 @@
 //! which shows as TCP Vegas sees it: they take much longer than the fastest one did. Otherwise rounds overlap.
 //!
 //! There is no timer: entries behind a round that is stuck leave with the first event after the limit, a tick at the latest.
+//!
+//! Entries for which nobody is in a hurry *linger*: they wait also when no round is under way, for the node's next one or for the
+//! limit (`store::lingering`).
 
-use std::time::Duration;
+use std::{ops::Range, time::Duration};
 
 use base::Monotonic;
 
@@ -14,6 +17,18 @@ use base::Monotonic;
 const QUEUEING: u32 = 2;
 /// The weight of the past in the smoothed duration, against one new round.
 const SMOOTHING: u32 = 7;
+
+/// After somebody had to wait for lingering entries, so many do not linger: he is likely to come again.
+const PROMPT_ENTRIES: u32 = 16;
+
+/// Why entries stop lingering.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Haste {
+    /// The node has a round anyway, or their time is over.
+    Due,
+    /// A request may be waiting for them.
+    Awaited,
+}
 
 /// The rounds of replication of one leadership. One of them is timed at a time.
 #[derive(Debug, Default)]
@@ -24,6 +39,10 @@ pub(super) struct Rounds {
     smoothed: Duration,
     /// The commit index at the last two ticks, the older first; `None` for a tick at which rounds did not queue.
     ticks: [Option<u64>; 2],
+    /// The indexes of the last entries that may linger.
+    lingering: Range<u64>,
+    /// Entries that are still to leave without lingering.
+    prompt: u32,
 }
 
 impl Rounds {
@@ -55,6 +74,29 @@ impl Rounds {
         self.current.is_some_and(|(_, began)| now.since(began) < limit) && self.are_queueing(limit)
     }
 
+    /// Lets a new entry linger, and returns true if it may. Never where rounds take longer than `limit`: whoever then comes to need the
+    /// entry would wait for a whole one.
+    pub(super) fn linger(&mut self, index: u64, limit: Duration) -> bool {
+        let may = self.prompt == 0 && self.fastest.is_some() && self.smoothed < limit;
+        self.prompt = self.prompt.saturating_sub(1);
+        if may {
+            self.lingering = if self.lingering.end == index { self.lingering.start } else { index }..index + 1;
+        }
+        may
+    }
+
+    /// Returns true if there are `new` entries, and all of them linger.
+    pub(super) fn are_lingering(&self, new: &Range<u64>) -> bool {
+        self.lingering.contains(&new.start) && new.end == self.lingering.end
+    }
+
+    pub(super) fn hurry(&mut self, new: &Range<u64>, haste: Haste) {
+        if haste == Haste::Awaited && self.are_lingering(new) {
+            self.prompt = PROMPT_ENTRIES;
+        }
+        self.lingering = 0..0;
+    }
+
     /// Returns true if rounds wait for a disk or a processor, and are still shorter than `limit`.
     pub(super) fn are_queueing(&self, limit: Duration) -> bool {
         self.fastest.is_some_and(|fastest| fastest * QUEUEING < self.smoothed && self.smoothed < limit)
@@ -84,5 +126,21 @@ mod tests {
         assert!(!gathers(1_500, 2_000, 100), "the network's delay is no queue");
         assert!(!gathers(5_000, 20_000, 100), "the wait would be long");
         assert!(!gathers(500, 2_000, 10_000), "this round is stuck");
+    }
+
+    #[test]
+    fn entries_linger_alone_in_short_rounds_and_not_for_a_while_after_one_was_awaited() {
+        let (mut rounds, limit) = (Rounds::default(), Duration::from_millis(10));
+        assert!(!rounds.linger(1, limit), "no round has been timed");
+        rounds.begin(1, Monotonic(0));
+        rounds.reach(1, Monotonic(0) + Duration::from_millis(8));
+        assert!(!rounds.linger(2, Duration::from_micros(1)), "rounds are long");
+        assert!(rounds.linger(3, limit) && rounds.linger(4, limit));
+        assert_eq!([3..5, 2..5, 3..6, 5..5].map(|new| rounds.are_lingering(&new)), [true, false, false, false]);
+
+        rounds.hurry(&(3..5), Haste::Due);
+        assert!(!rounds.are_lingering(&(3..5)) && rounds.linger(5, limit));
+        rounds.hurry(&(5..6), Haste::Awaited);
+        assert_eq!((6..).find(|index| rounds.linger(*index, limit)), Some(6 + u64::from(PROMPT_ENTRIES)));
     }
 }

@@ -18,7 +18,7 @@ use crate::{
     message::{ClientId, Level, Reply, Response, ResponseBody},
     peer::{Envelope, PeerMessage},
     range::{Change, Descriptor, apply::ReplicaState, digest::Capture, panics, propose::refusal},
-    store::{Options, thrift::Ranking},
+    store::{Options, lingering::Lingering, thrift::Ranking},
 };
 
 /// Who waits for the end of a piece of work.
@@ -133,8 +133,9 @@ pub struct Output {
     /// The sequence number that `log` will have.
     pub sequence: u64,
     pub parcels: BTreeMap<NodeId, Parcel>,
-    /// Outlasts the step, as the counters do.
+    /// This and the next outlast the step, as the counters do.
     pub ranking: Ranking,
+    pub lingering: Lingering,
     pub messages: Vec<(NodeId, PeerMessage)>,
     pub replies: Vec<Reply>,
     pub jobs: Vec<Job>,

@@ -372,6 +372,13 @@ impl Replicas {
         }
     }
 
+    /// Has lingering entries leave, if it is their time.
+    pub(super) fn end_lingering(&mut self, host: &mut Host) {
+        for range in host.out.lingering.take_leaving(host.now, !host.out.log.is_empty()) {
+            self.change(range).into_iter().for_each(Replica::end_lingering);
+        }
+    }
+
     pub(super) fn is_settled(&self) -> bool {
         self.dirty.is_empty()
     }

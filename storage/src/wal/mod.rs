@@ -2,6 +2,7 @@
 //!
 //! **Invariant**: knows records and ranges, but not what an entry contains.
 
+mod direct;
 mod file;
 mod manifest;
 mod memory;

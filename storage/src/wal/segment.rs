@@ -20,6 +20,8 @@ use std::{
 
 use serde::Serialize;
 
+use super::direct::DirectWriter;
+
 pub const HEADER_BYTES: u64 = 64;
 const FRAME_HEADER_BYTES: usize = 16;
 const MAGIC: &[u8; 8] = b"locuslog";
@@ -28,6 +30,8 @@ const VERSION: u32 = 1;
 /// A segment open for writing.
 pub struct Segment {
     file: File,
+    /// `None` where that is not possible: then frames go through `file`.
+    direct: Option<DirectWriter>,
     pub number: u64,
     pub capacity_bytes: u64,
     /// Where the next frame goes; grows in multiples of 8.
@@ -56,7 +60,8 @@ impl Segment {
         file.sync_all()?;
         fs::rename(&unfinished, path(dir, number))?;
         sync_dir(dir)?;
-        Ok(Segment { file, number, capacity_bytes, end: HEADER_BYTES, synced: HEADER_BYTES })
+        let direct = DirectWriter::open(&path(dir, number), HEADER_BYTES).ok();
+        Ok(Segment { file, direct, number, capacity_bytes, end: HEADER_BYTES, synced: HEADER_BYTES })
     }
 
     /// Opens the last segment after a load that ended at `end`, and wipes what a crash may have left behind it: were it still
@@ -71,11 +76,15 @@ impl Segment {
         }
         // The part before may have been written but not synced by the process that died.
         file.sync_data()?;
-        Ok(Segment { file, number, capacity_bytes, end, synced: end })
+        let direct = DirectWriter::open(&path(dir, number), end).ok();
+        Ok(Segment { file, direct, number, capacity_bytes, end, synced: end })
     }
 
     pub fn write(&mut self, frames: &[u8]) -> io::Result<()> {
-        self.file.write_all_at(frames, self.end)?;
+        match &mut self.direct {
+            Some(direct) => direct.append(frames)?,
+            None => self.file.write_all_at(frames, self.end)?,
+        }
         self.end += frames.len() as u64;
         Ok(())
     }

@@ -156,6 +156,11 @@ impl Evaluate for ToyEvaluator {
         }
     }
 
+    /// Every other proposal, beyond those that a script has.
+    fn may_linger(&self, token: Token) -> bool {
+        self.proposed.contains_key(&token) && token > 20 && token.is_multiple_of(2)
+    }
+
     fn finished(&mut self, token: Token, applied: bool) {
         if let Some(key) = self.proposed.remove(&token)
             && applied

@@ -357,7 +357,7 @@ impl TxnClient {
 
     /// Decides a transaction whose owner is gone, and resolves all that it has written early. False: its owner is at work.
     pub(super) async fn settle_early(&self, txn: TxnId, primary: &Key, write_ts: Timestamp) -> Result<bool> {
-        let (asker, deadline) = (Asker::Other { grace_over: true }, self.deadline());
+        let (asker, deadline) = (Asker::Other { gives_grace: false }, self.deadline());
         let fate = recovery::decide(self, txn, primary, write_ts, asker, deadline, &mut TxnStats::default()).await?;
         if fate == Fate::Alive {
             return Ok(false);

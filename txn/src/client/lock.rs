@@ -205,8 +205,9 @@ impl Txn {
                 }
                 LockReply::Granted(_) => return Err(unexpected_reply()),
                 LockReply::Waiting(blockers) => waiting.push(Waiting { items, blockers }),
-                LockReply::Locked(Blocker { key, txn, .. }) => {
-                    return Err(Error::LockNotAvailable { key, other: txn });
+                LockReply::Locked(blocker) => {
+                    self.client.settle_in_background(vec![blocker.clone()]);
+                    return Err(Error::LockNotAvailable { key: blocker.key, other: blocker.txn });
                 }
                 LockReply::Deadlock(cycle) => return Err(Error::Deadlock(cycle)),
             }
@@ -242,6 +243,7 @@ impl Txn {
     pub(super) fn give_up_at(&self, timeout_at: Option<Monotonic>, blockers: &[Blocker]) -> Result<()> {
         match blockers.first() {
             Some(first) if timeout_at.is_some_and(|at| self.client.runtime.now() >= at) => {
+                self.client.settle_in_background(blockers.to_vec());
                 Err(Error::LockTimeout { key: first.key.clone(), other: first.txn })
             }
             _ => Ok(()),

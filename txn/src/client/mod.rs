@@ -113,6 +113,7 @@ struct Shared {
     newest: AtomicU64,
     waiting: Waiting,
     cleaning: Cleaning,
+    traceless: recovery::Traceless,
 }
 
 /// One transaction. Not `Clone`; used by one statement at a time. Dropping it without commit rolls back in the background.

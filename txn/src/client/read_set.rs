@@ -1,7 +1,6 @@
 //! What a transaction has read: the spans that must be found unchanged before it may move to a later timestamp.
 
 use base::Span;
-use bytes::Bytes;
 
 use crate::command::Key;
 
@@ -89,9 +88,7 @@ fn join_overlapping(spans: &mut Vec<Span>) {
     let mut joined: Vec<Span> = Vec::with_capacity(spans.len());
     for span in spans.drain(..) {
         match joined.last_mut() {
-            Some(last) if last.end.is_empty() || span.start <= last.end => {
-                last.end = later_end(&last.end, &span.end);
-            }
+            Some(last) if last.end.is_empty() || span.start <= last.end => *last = last.hull(&span),
             _ => joined.push(span),
         }
     }
@@ -105,11 +102,6 @@ fn join_neighbours(spans: &mut Vec<Span>) {
         .map(|pair| Span { start: pair[0].start.clone(), end: pair[pair.len() - 1].end.clone() })
         .collect();
     *spans = joined;
-}
-
-/// The later of two ends, where an empty one is the end of everything.
-fn later_end(a: &Bytes, b: &Bytes) -> Bytes {
-    if a.is_empty() || b.is_empty() { Bytes::new() } else { a.max(b).clone() }
 }
 
 #[cfg(test)]

@@ -9,7 +9,10 @@
 //! | staged | wait | [`prevent_all`]: all there → committed; one missing → aborted; superseded → ask the primary again |
 //! | no trace | wait a grace | [`abort_primary`]: the marker keeps a late prewrite out |
 
+use std::{collections::BTreeMap, time::Duration};
+
 use base::{Monotonic, Timestamp, TxnId};
+use parking_lot::Mutex;
 
 use crate::{
     client::{TxnClient, TxnStats},
@@ -21,14 +24,35 @@ use crate::{
 const KEYS_PER_REQUEST: usize = 2048;
 /// How often a decision may start anew because the transaction moved on under it.
 const ROUNDS_MAX: u32 = 32;
+/// Transactions whose grace a gateway keeps track of.
+const TRACELESS_MAX: usize = 4096;
 
 /// Who asks for a decision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Asker {
     /// The owner itself, which has stopped working on the commit: nobody else needs to be waited for.
     Owner,
-    /// Somebody in whose way the transaction is. After the grace, a transaction without a trace is aborted.
-    Other { grace_over: bool },
+    /// Somebody in whose way the transaction is. A transaction without a trace is aborted, at once or after its grace.
+    Other { gives_grace: bool },
+}
+
+/// Since when the primaries of transactions have been found without a trace of them. Kept by the gateway: each of its operations may
+/// have less time than [`Options::orphan_grace`](crate::Options).
+#[derive(Debug, Default)]
+pub(crate) struct Traceless(Mutex<BTreeMap<TxnId, Monotonic>>);
+
+impl Traceless {
+    /// Returns true while `txn` is left alone. With too many of them, further ones get no grace: that costs a retry at worst.
+    fn has_grace(&self, txn: TxnId, now: Monotonic, grace: Duration) -> bool {
+        let mut since = self.0.lock();
+        if since.len() >= TRACELESS_MAX && !since.contains_key(&txn) {
+            since.retain(|_, first| now.since(*first) < grace);
+            if since.len() >= TRACELESS_MAX {
+                return false;
+            }
+        }
+        now.since(*since.entry(txn).or_insert(now)) < grace
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -102,12 +126,15 @@ pub(crate) async fn decide(
     deadline: Monotonic,
     stats: &mut TxnStats,
 ) -> Result<Fate> {
+    let has_grace = || client.shared.traceless.has_grace(txn, client.runtime.now(), client.options.orphan_grace);
     let mut status = query(client, txn, primary, None, deadline, stats).await?;
     for _ in 0..ROUNDS_MAX {
         status = match status {
             TxnStatus::Committed(commit_ts) => return Ok(Fate::Committed { commit_ts, others: Vec::new() }),
             TxnStatus::Aborted => return Ok(Fate::Aborted { others: Vec::new() }),
-            TxnStatus::Unknown if asker == (Asker::Other { grace_over: false }) => return Ok(Fate::Alive),
+            TxnStatus::Unknown if asker == (Asker::Other { gives_grace: true }) && has_grace() => {
+                return Ok(Fate::Alive);
+            }
             TxnStatus::Pending { alive: true, .. } | TxnStatus::Staged { alive: true, .. } if asker != Asker::Owner => {
                 return Ok(Fate::Alive);
             }
@@ -200,4 +227,19 @@ pub(crate) async fn resolve(
         client.each_range::<()>(chunk, make, deadline, stats).await?;
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_grace_begins_once_and_only_so_many_are_kept() {
+        let (traceless, start, grace) = (Traceless::default(), Monotonic(0), Duration::from_secs(1));
+        let has_grace = |txn: usize, now| traceless.has_grace(TxnId(txn as u128), now, grace);
+        assert!((0..TRACELESS_MAX).all(|txn| has_grace(txn, start)));
+        assert!(has_grace(0, start + grace / 2) && !has_grace(TRACELESS_MAX, start + grace / 2));
+        assert!(!has_grace(0, start + grace) && has_grace(TRACELESS_MAX, start + grace));
+        assert_eq!(traceless.0.lock().len(), 1);
+    }
 }

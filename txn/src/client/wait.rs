@@ -36,7 +36,6 @@ pub(crate) struct Patience {
     rounds: u32,
     since: Option<Monotonic>,
     last_round: Monotonic,
-    first_met: BTreeMap<TxnId, Monotonic>,
     /// Somebody may wait for this transaction while it waits for a lock.
     pub(crate) keeps_others_waiting: bool,
 }
@@ -54,7 +53,6 @@ impl Patience {
             rounds: 0,
             since: None,
             last_round: Monotonic(0),
-            first_met: BTreeMap::new(),
             keeps_others_waiting: true,
         }
     }
@@ -88,10 +86,8 @@ impl Txn {
             };
             // What this transaction is about to be granted may be waited for already.
             matters = true;
-            let met = *patience.first_met.entry(txn).or_insert(now);
-            let grace_over = now.since(met) >= self.client.options.orphan_grace;
             let deadline = self.client.deadline();
-            let asker = Asker::Other { grace_over };
+            let asker = Asker::Other { gives_grace: true };
             if !recovery::settle(&self.client, orphan, asker, deadline, &mut self.stats).await? {
                 holders.push(holder);
             } else if let Some(blocker) = early.get(&txn) {
@@ -137,6 +133,20 @@ impl Txn {
 }
 
 impl TxnClient {
+    /// Clears away the intents of those in the way that are over or dead, for an operation that does not wait. Else the next one
+    /// would find them too, and so on.
+    pub(crate) fn settle_in_background(&self, blockers: Vec<Blocker>) {
+        for orphan in group_by_txn(blockers).into_values().filter_map(|(_, orphan)| orphan) {
+            let (client, asker) = (self.clone(), Asker::Other { gives_grace: true });
+            self.background(Box::pin(async move {
+                let (txn, deadline) = (orphan.txn, client.deadline());
+                if let Err(error) = recovery::settle(&client, orphan, asker, deadline, &mut TxnStats::default()).await {
+                    tracing::debug!(%txn, %error, "intents are left to whoever meets them");
+                }
+            }));
+        }
+    }
+
     /// A wait for a lock is over, one way or another. What the detector knows of it would be part of a deadlock that is none. Should
     /// this arrive after the report of a later wait, that one is reported again soon.
     pub(crate) fn wait_is_over(&self, open: &Open) {

@@ -98,20 +98,35 @@ impl<'r> Versions<'r> {
 
     fn found(&self, key: &[u8]) -> Result<Option<Found>> {
         let Some(raw) = self.cursor.key() else { return Ok(None) };
-        let (found, ts) = parse_data_key(raw)?;
-        if found != key {
-            // The versions of a longer key lie among those of its prefix, and hide them.
-            debug_assert!(
-                !found.starts_with(key),
-                "no key may be a prefix of another: {} and {}",
-                key.escape_ascii(),
-                found.escape_ascii()
-            );
-            return Ok(None);
-        }
+        let Some(ts) = timestamp_of(raw, key)? else { return Ok(None) };
         let version = Version::decode(self.cursor.value())?;
         Ok(Some(Found { ts, writer: version.writer, batch: version.batch, has_value: version.value.is_some() }))
     }
+}
+
+/// Returns the newest value of a key at or below `ts`. A view of the engine does that for less than [`Versions`] costs.
+pub fn value_at(reader: &dyn Reader, key: &[u8], ts: Timestamp) -> Result<Option<Bytes>> {
+    let mut end = Vec::with_capacity(key.len() + TIMESTAMP_BYTES + 1);
+    put_after_versions(&mut end, key);
+    match reader.first_entry(ColumnFamily::Data, &data_key(key, ts), &end)? {
+        Some((raw, version)) if timestamp_of(&raw, key)?.is_some() => {
+            Ok(Version::decode(&version)?.value.map(|value| version.slice_ref(value)))
+        }
+        _ => Ok(None),
+    }
+}
+
+/// Returns the timestamp in an engine key, if that is of a version of `key`.
+fn timestamp_of(raw: &[u8], key: &[u8]) -> Result<Option<Timestamp>> {
+    let (found, ts) = parse_data_key(raw)?;
+    // The versions of a longer key lie among those of its prefix, and hide them.
+    debug_assert!(
+        found == key || !found.starts_with(key),
+        "no key may be a prefix of another: {} and {}",
+        key.escape_ascii(),
+        found.escape_ascii()
+    );
+    Ok((found == key).then_some(ts))
 }
 
 /// Who looks, as of when, and what it knows of others.

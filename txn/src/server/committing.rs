@@ -68,7 +68,7 @@ impl Evaluator {
             unlock: Some((txn, prewrite.unlock.clone())),
             // A replaced intent is later: readers that waited for it may go on.
             removed: clear.own_intents,
-            cleared: None,
+            ..Proposed::default()
         };
         Ok(self.propose(token, batch, &PrewriteReply::Done, effects))
     }
@@ -204,7 +204,9 @@ impl Evaluator {
         if resolved.batch.is_empty() {
             return Ok(Outcome::Reply(Bytes::new()));
         }
-        let effects = Proposed { removed: resolved.removed, ..Proposed::default() };
+        // Of a living transaction it is nearly always the owner who resolves, in the background. For the dead others do it, and wait.
+        let may_linger = self.liveness.is_alive(txn, false, self.now);
+        let effects = Proposed { removed: resolved.removed, may_linger, ..Proposed::default() };
         Ok(self.propose(token, resolved.batch, &(), effects))
     }
 

@@ -185,6 +185,8 @@ struct Proposed {
     removed: Vec<Key>,
     /// A span in which intents are gone then.
     cleared: Option<Span>,
+    /// See [`Evaluate::may_linger`].
+    may_linger: bool,
 }
 
 impl Evaluator {
@@ -358,6 +360,10 @@ impl Evaluate for Evaluator {
 
     fn computed(&mut self, token: Token, computed: Computed) -> Result<Outcome> {
         self.conclude(token, computed)
+    }
+
+    fn may_linger(&self, token: Token) -> bool {
+        self.proposed.get(&token).is_some_and(|proposed| proposed.may_linger)
     }
 
     fn finished(&mut self, token: Token, applied: bool) {

@@ -98,7 +98,8 @@ impl Evaluator {
         }
     }
 
-    /// Parks the request until one of the intents goes; false when it has waited long enough.
+    /// Parks the request until one of the intents goes; false when it has waited long enough, or for an owner who has fallen silent:
+    /// a statement with a short timeout would never get to clear that intent away.
     pub(super) fn wait_for_intents(
         &mut self,
         token: Token,
@@ -106,7 +107,8 @@ impl Evaluator {
         blockers: &[Blocker],
         patience: std::time::Duration,
     ) -> bool {
-        let patient = self.is_patient(token, patience);
+        let is_orphan = |by: &Blocker| by.primary.is_some() && !self.liveness.is_alive(by.txn, by.early, self.now);
+        let patient = self.is_patient(token, patience) && !blockers.iter().any(is_orphan);
         if patient {
             let keys = blockers.iter().map(|blocker| blocker.key.clone()).collect();
             self.waits.park(token, txn, keys, patience, self.now);
@@ -159,7 +161,7 @@ impl Evaluator {
         let (mut same, mut unseen) = (Vec::with_capacity(spans.len()), Vec::new());
         let mut unclear = Vec::new();
         for (position, span) in spans.iter().enumerate() {
-            let versions = match span.is_point() || self.written.newest_in(span) > from {
+            let versions = match self.written.may_be_newer(span, from) {
                 true => read::compare(reader, span, view.txn, (from, view.ts), &mut meter)?,
                 false => Comparison::Same,
             };
@@ -231,11 +233,12 @@ fn intents_of(read: &Read, keys: &[Key], reader: &dyn Reader) -> Result<std::res
 
 /// The encoded answer to a read of keys on which nobody is in the way.
 fn values_of(keys: &[Key], read_ts: Timestamp, shown: Shown, reader: &dyn Reader) -> Result<Bytes> {
-    let mut versions = Versions::over(reader, keys.iter())?;
-    let mut values = Vec::with_capacity(keys.len());
-    for key in keys {
-        values.push(versions.read(key, read_ts)?.0);
-    }
+    let mut values: Vec<Option<Bytes>> = if let [key] = keys {
+        vec![read::value_at(reader, key, read_ts)?]
+    } else {
+        let mut versions = Versions::over(reader, keys.iter())?;
+        keys.iter().map(|key| Ok(versions.read(key, read_ts)?.0)).collect::<Result<_>>()?
+    };
     for (position, value) in shown {
         values[position] = value;
     }

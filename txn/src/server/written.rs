@@ -1,10 +1,10 @@
-//! The newest version in each part of a range, and among the keys of each hash. Where that is older than what a transaction has read,
-//! its writes and its refreshes need not look at the versions to see that nothing has changed.
+//! The newest version in each part of a range and among the keys of each hash, and the keys that were written last. Where these are
+//! older than what a transaction has read, its writes and its refreshes need not look at the versions to see that nothing has changed.
 //!
 //! The answer is an upper bound. Versions from before this leadership are not above its low-water mark, and every later one passes
 //! [`Written::note`] before it is proposed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
 use base::{Span, Timestamp};
 use storage::{ColumnFamily, WriteBatch, WriteOp};
@@ -17,6 +17,10 @@ pub(super) type Part = [u8; 9];
 const PARTS_MAX: usize = 256;
 /// Many more than the keys that a range writes while one short transaction runs.
 const BUCKETS: usize = 1024;
+/// More than the keys that a range writes while one short transaction runs.
+const LATEST_MAX: usize = 256;
+/// The beginning of a key. Any length is right; this one holds most keys of rows.
+type Head = [u8; 32];
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Written {
@@ -27,6 +31,9 @@ pub(super) struct Written {
     buckets: Vec<Timestamp>,
     /// Of all other versions: those of runs, and those from before this leadership.
     unlisted: Timestamp,
+    /// The last of the keys that were written one by one, and the newest version among those before them.
+    latest: VecDeque<(Timestamp, Head)>,
+    earlier: Timestamp,
     recent: Recent,
 }
 
@@ -42,10 +49,7 @@ impl Written {
             let (first, last, ts) = match op {
                 WriteOp::Put { cf: ColumnFamily::Data, key, .. } => {
                     let (key, ts) = parsed(key);
-                    self.recent.note_key(key, ts);
-                    self.buckets.resize(BUCKETS, Timestamp::ZERO);
-                    let newest = &mut self.buckets[bucket(key)];
-                    *newest = ts.max(*newest);
+                    self.note_key(key, ts);
                     (part(key), part(key), ts)
                 }
                 WriteOp::PutRun(put) if put.cf == ColumnFamily::Data => {
@@ -66,6 +70,19 @@ impl Written {
         }
     }
 
+    fn note_key(&mut self, key: &[u8], ts: Timestamp) {
+        self.recent.note_key(key, ts);
+        self.buckets.resize(BUCKETS, Timestamp::ZERO);
+        let newest = &mut self.buckets[bucket(key)];
+        *newest = ts.max(*newest);
+        if self.latest.len() == LATEST_MAX
+            && let Some((oldest, _)) = self.latest.pop_front()
+        {
+            self.earlier = self.earlier.max(oldest);
+        }
+        self.latest.push_back((ts, beginning(key)));
+    }
+
     /// See [`Recent::follow`].
     pub(super) fn follow(&mut self, span: &Span, period: (Timestamp, Timestamp)) -> Option<Vec<Key>> {
         let newest = self.parts.get(&part(&span.start)).map_or(self.floor, |ts| self.floor.max(*ts));
@@ -77,6 +94,15 @@ impl Written {
         self.buckets.get(bucket(key)).map_or(self.unlisted, |newest| self.unlisted.max(*newest))
     }
 
+    /// Returns false if no version in the span is above `ts`.
+    pub(super) fn may_be_newer(&self, span: &Span, ts: Timestamp) -> bool {
+        if self.newest_in(span) <= ts || span.is_point() && self.newest_of(&span.start) <= ts {
+            return false;
+        }
+        let heads = beginning(&span.start)..=if span.end.is_empty() { [u8::MAX; _] } else { beginning(&span.end) };
+        self.unlisted.max(self.earlier) > ts || self.latest.iter().any(|(at, head)| *at > ts && heads.contains(head))
+    }
+
     /// Returns a timestamp that no version in the span is above.
     pub(super) fn newest_in(&self, span: &Span) -> Timestamp {
         let parts = self.parts.range(part(&span.start)..);
@@ -86,6 +112,11 @@ impl Written {
 }
 
 pub(super) fn part(key: &[u8]) -> Part {
+    beginning(key)
+}
+
+/// Cuts or pads a key, which keeps the order of keys but for making some equal.
+fn beginning<const BYTES: usize>(key: &[u8]) -> [u8; BYTES] {
     std::array::from_fn(|at| key.get(at).copied().unwrap_or(0))
 }
 
@@ -116,5 +147,28 @@ mod tests {
         let put = PutRun { cf: ColumnFamily::Data, run, key_suffix, value_prefix: Key::new() };
         written.note(&WriteBatch { ops: vec![WriteOp::PutRun(put)] });
         assert_eq!([b"a", b"b"].map(|key| written.newest_of(key)), [30, 25].map(Timestamp));
+    }
+
+    #[test]
+    fn no_newer_version_in_a_span_is_missed() {
+        let (mut written, mut versions, mut rng) = (Written::new(Timestamp::ZERO), Vec::new(), base::Rng::new(1));
+        // Some keys differ only behind their heads.
+        let key = |number: u64| Key::from(format!("one part {:03}{:>30}", number / 4, number % 4));
+        let mut spared = 0;
+        for now in 1000..5000 {
+            let (at, ts) = (key(rng.below(2000)), Timestamp(now - rng.below(20)));
+            let mut batch = WriteBatch::default();
+            batch.put(ColumnFamily::Data, data_key(&at, ts), "v");
+            written.note(&batch);
+            versions.push((at, ts));
+
+            let (first, since) = (rng.below(2000), Timestamp(now - rng.below(400)));
+            for span in [Span::point(key(first)), Span::new(key(first), key(first + 9)), Span::new(key(first), "")] {
+                let is_newer = versions.iter().rev().take(450).any(|(key, ts)| *ts > since && span.contains(key));
+                assert!(written.may_be_newer(&span, since) || !is_newer, "{span:?} since {since}");
+                spared += u32::from(!span.is_point() && !written.may_be_newer(&span, since));
+            }
+        }
+        assert!(spared > 1000, "only {spared} spans were known to be unchanged");
     }
 }

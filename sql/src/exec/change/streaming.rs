@@ -33,7 +33,8 @@ impl Streaming {
         let target = change.target();
         let is_unseen = run.unseen == Some(target.relation.id);
         if let Streaming::Unbegun = self {
-            let is_untouched = |position: &usize| !run.txn.has_writes_in(&target.layouts[*position].span());
+            let is_empty = run.txn.buffered_bytes() == 0;
+            let is_untouched = |position: &usize| is_empty || !run.txn.has_writes_in(&target.layouts[*position].span());
             *self = Streaming::NotYet((1..target.layouts.len()).filter(is_untouched).collect());
         }
         match self {

@@ -99,7 +99,7 @@ impl Labels {
     }
 
     fn of_join(&self, kind: JoinKind, mut left: Vec<String>, right: impl FnOnce() -> Vec<String>) -> Vec<String> {
-        if !matches!(kind, JoinKind::Semi | JoinKind::Anti) {
+        if kind.yields_pairs() {
             left.extend(right());
         }
         left

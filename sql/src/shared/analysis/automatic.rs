@@ -33,9 +33,11 @@ const THRESHOLD_ROWS: f64 = 50.0;
 const THRESHOLD_SHARE: f64 = 0.1;
 /// A gateway reports its count when it has reached one such part of the threshold.
 const REPORT_PARTS: u64 = 8;
-/// After an analysis the table is left alone for so many times as long as it took.
+/// After an analysis the table is left alone for so many times as long as it took, up to [`NAP_MILLIS`].
+const SHORT_REST_FACTOR: u64 = 90;
+/// The same for any analysis, however long.
 const REST_FACTOR: u64 = 9;
-/// Up to a minute, PostgreSQL's `autovacuum_naptime`, it rests ten times as long again.
+/// PostgreSQL's `autovacuum_naptime`.
 const NAP_MILLIS: u64 = 60_000;
 /// Others leave a table for so long to a gateway that has begun to analyse it.
 const CLAIM_MILLIS: u64 = 600_000;
@@ -182,8 +184,7 @@ impl Rounds {
         if is_claimed {
             let began = runtime.now();
             let outcome = analyze_and_save(database, id, previous).await;
-            let rest_millis = runtime.now().since(began).as_millis() as u64 * REST_FACTOR;
-            let rest_millis = rest_millis.max(NAP_MILLIS.min(10 * rest_millis));
+            let rest_millis = rest_millis(runtime.now().since(began));
             let seen_rows = if outcome.is_ok() { changed_rows } else { 0 };
             let release = records::update(database, key, |backlog: &mut Option<AnalysisBacklog>, now| {
                 if let Some(backlog) = backlog {
@@ -244,4 +245,21 @@ fn threshold(table: &Table, analysis: Option<&Analysis>) -> u64 {
     let share = option("autovacuum_analyze_scale_factor").unwrap_or(THRESHOLD_SHARE);
     let rows = analysis.map_or(0, |analysis| analysis.summary.rows);
     (option("autovacuum_analyze_threshold").unwrap_or(THRESHOLD_ROWS) + share * rows as f64) as u64
+}
+
+/// Returns for how long a table is left alone after an analysis that `took` so long.
+fn rest_millis(took: Duration) -> u64 {
+    let millis = took.as_millis() as u64;
+    (millis * REST_FACTOR).max(NAP_MILLIS.min(millis * SHORT_REST_FACTOR))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn analyses_take_about_a_hundredth_of_the_time_and_never_more_than_a_tenth() {
+        let rests = [100, 2_000, 20_000].map(|millis| rest_millis(Duration::from_millis(millis)));
+        assert_eq!(rests, [9_000, 60_000, 180_000]);
+    }
 }

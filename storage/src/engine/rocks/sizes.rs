@@ -5,7 +5,7 @@ use base::Span;
 use bytes::Bytes;
 use rocksdb::{DB, Range};
 
-use super::{View, family};
+use super::{family, view::View};
 use crate::{
     engine::{ColumnFamily, Reader},
     error::Result,
@@ -28,7 +28,7 @@ pub(super) fn bytes_between(db: &DB, cf: ColumnFamily, start: &[u8], end: &[u8])
 
 /// See [`Reader::key_after`]. Searches for a bound bit by bit, and returns the key that follows it.
 pub(super) fn key_after(view: &View, cf: ColumnFamily, span: &Span, bytes: u64) -> Result<Option<Bytes>> {
-    let bytes_before = |end: &[u8]| bytes_between(view.snapshot.borrow_owner(), cf, &span.start, end);
+    let bytes_before = |end: &[u8]| bytes_between(view.db(), cf, &span.start, end);
     if bytes_before(&span.end)? <= bytes {
         return Ok(None);
     }

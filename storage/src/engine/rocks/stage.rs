@@ -107,8 +107,11 @@ impl Stage for Files {
 
     fn install(&mut self, batch: &WriteBatch) -> Result<()> {
         let decided = self.decide(batch)?;
-        let _writing = self.data.as_ref().map(|span| self.engine.changes.begin_span(span));
-        carry_out(&self.engine, &decided)
+        let writing = self.data.as_ref().map(|span| self.engine.changes.begin_span(span));
+        let installed = carry_out(&self.engine, &decided);
+        drop(writing);
+        self.engine.present.pass();
+        installed
     }
 }
 
@@ -158,7 +161,12 @@ fn ingest(engine: &RocksEngine, decided: &Path, cf: ColumnFamily) -> Result<()> 
     }
     let mut options = IngestExternalFileOptions::default();
     options.set_move_files(true);
-    engine.db.ingest_external_file_cf_opts(family(&engine.db, cf)?, &options, vec![&path]).map_err(failed)
+    let ingested = engine.db.ingest_external_file_cf_opts(family(&engine.db, cf)?, &options, vec![&path]);
+    engine.present.pass();
+    if cf == ColumnFamily::Intent {
+        engine.intent_keys.forget();
+    }
+    ingested.map_err(failed)
 }
 
 fn of_disk(error: io::Error) -> Error {
