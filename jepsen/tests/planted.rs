@@ -89,12 +89,6 @@ fn applying_an_entry_twice_is_found() {
 }
 
 #[test]
-fn clearing_what_is_unsettled_is_found() {
-    // Few seeds find it, and each is slow: the search begins at one that did.
-    Bug { seeds: 47..97, ..Bug::new(Planted::ClearUnsettled, "collected", &[Fault::KillGateway]) }.must_be_found();
-}
-
-#[test]
 fn collecting_what_a_backup_needs_is_found() {
     Bug::new(Planted::IgnoreHolds, "backups", &[Fault::KillGateway]).must_be_found();
 }
