@@ -4,6 +4,7 @@
 use std::{
     future::Future,
     pin::Pin,
+    sync::atomic::AtomicU32,
     task::{Context, Poll},
     time::Duration,
 };
@@ -37,6 +38,16 @@ pub trait Runtime: Send + Sync + 'static {
         work();
     }
 
+    /// Gives the tasks that share this thread another one, until the task that runs gives way. For work that turns out to be long.
+    fn step_aside(&self) {}
+
+    /// A counter that goes up every few hundredths of a second, and wraps: a clock that is cheap enough to read before every call.
+    /// It stands still where no time passes while a task runs.
+    fn ticks(&self) -> &'static AtomicU32 {
+        static STILL: AtomicU32 = AtomicU32::new(0);
+        &STILL
+    }
+
     /// 64 random bits; seeded in the simulator, from the operating system in production.
     fn random_u64(&self) -> u64;
 
@@ -44,6 +55,13 @@ pub trait Runtime: Send + Sync + 'static {
     fn random_u128(&self) -> u128 {
         (u128::from(self.random_u64()) << 64) | u128::from(self.random_u64())
     }
+}
+
+/// [`Runtime::run_long`] for work that has a result.
+pub fn run_long<T>(runtime: &dyn Runtime, work: &mut dyn FnMut() -> T) -> T {
+    let mut result = None;
+    runtime.run_long(&mut || result = Some(work()));
+    result.unwrap_or_else(work)
 }
 
 /// Goes to the end of the queue of ready tasks, without any runtime. Prefer [`Runtime::yield_now`].

@@ -44,7 +44,12 @@ impl Span {
     }
 
     pub fn overlaps(&self, other: &Span) -> bool {
-        (other.end.is_empty() || self.start < other.end) && (self.end.is_empty() || other.start < self.end)
+        self.overlaps_bounds(&other.start, &other.end)
+    }
+
+    /// As [`Span::overlaps`], for the bounds of the other.
+    pub fn overlaps_bounds(&self, start: &[u8], end: &[u8]) -> bool {
+        (end.is_empty() || &self.start[..] < end) && (self.end.is_empty() || start < &self.end[..])
     }
 
     /// The part that both share; `None` when they share nothing.

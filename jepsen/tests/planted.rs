@@ -89,6 +89,12 @@ fn applying_an_entry_twice_is_found() {
 }
 
 #[test]
+fn clearing_what_is_unsettled_is_found() {
+    // A gateway resolves in all ranges at once. Only where one of them has lost its leader does its death leave half of that undone.
+    Bug::new(Planted::ClearUnsettled, "collected", &[Fault::KillGateway, Fault::Crash]).must_be_found();
+}
+
+#[test]
 fn collecting_what_a_backup_needs_is_found() {
     Bug::new(Planted::IgnoreHolds, "backups", &[Fault::KillGateway]).must_be_found();
 }

@@ -1,11 +1,14 @@
 //! How one long call ends early. Between steps of its work a statement gives way, and whoever polls it sees that it was
 //! cancelled or has taken too long. A single call over a large value does not give way: it asks here, and leaves the thread to others.
+//!
+//! Nobody knows beforehand of all calls that take long, and a batch of rows has a thousand of them between two steps. So every call
+//! asks here, and a statement that is found to have held its thread for a while leaves it to others as well.
 
 use std::{
-    cell::{Cell, RefCell},
+    cell::RefCell,
     sync::{
         Arc,
-        atomic::{AtomicBool, Ordering},
+        atomic::{AtomicBool, AtomicU32, Ordering},
     },
 };
 
@@ -15,17 +18,74 @@ use crate::error::{Result, SqlError, SqlState};
 
 /// Questions between two looks at the clock.
 const STRIDE: u32 = 64;
+/// So many of [`Runtime::ticks`] are long. One may pass during any work.
+const LONG_TICKS: u32 = 2;
 
 thread_local! {
     static CURRENT: RefCell<Option<Watch>> = const { RefCell::new(None) };
-    static ASKED: Cell<u32> = const { Cell::new(0) };
 }
 
 /// What may end the statement that a thread works on.
 pub(crate) struct Watch {
-    pub cancelled: Arc<AtomicBool>,
-    pub deadline: Option<Monotonic>,
-    pub runtime: Arc<dyn Runtime>,
+    cancelled: Arc<AtomicBool>,
+    deadline: Option<Monotonic>,
+    runtime: Arc<dyn Runtime>,
+    /// Since the statement got its thread, or last offered it to others.
+    held: Stopwatch,
+    asked: u32,
+}
+
+/// Tells whether work has taken long, without a look at the clock.
+#[derive(Clone, Copy)]
+pub(crate) struct Stopwatch {
+    ticks: &'static AtomicU32,
+    started: u32,
+}
+
+impl Stopwatch {
+    pub fn start(runtime: &dyn Runtime) -> Stopwatch {
+        let ticks = runtime.ticks();
+        Stopwatch { ticks, started: ticks.load(Ordering::Relaxed) }
+    }
+
+    #[inline]
+    pub fn is_long(&self) -> bool {
+        self.ticks.load(Ordering::Relaxed).wrapping_sub(self.started) >= LONG_TICKS
+    }
+}
+
+impl Watch {
+    pub fn new(cancelled: Arc<AtomicBool>, deadline: Option<Monotonic>, runtime: Arc<dyn Runtime>) -> Watch {
+        Watch { cancelled, deadline, held: Stopwatch::start(&*runtime), runtime, asked: 0 }
+    }
+
+    /// Notes that the statement has got a thread. Returns what tells for how long it has had it.
+    pub fn resume(&mut self) -> Stopwatch {
+        self.held.started = self.held.ticks.load(Ordering::Relaxed);
+        self.held
+    }
+
+    #[inline]
+    fn check(&mut self) -> Result<()> {
+        self.asked = self.asked.wrapping_add(1);
+        let is_due = self.asked.is_multiple_of(STRIDE) || self.held.is_long() || self.cancelled.load(Ordering::Acquire);
+        if is_due { self.look() } else { Ok(()) }
+    }
+
+    #[cold]
+    fn look(&mut self) -> Result<()> {
+        if self.cancelled.load(Ordering::Acquire) {
+            return Err(cancelled("user request"));
+        }
+        if self.deadline.is_some_and(|deadline| self.runtime.now() >= deadline) {
+            return Err(cancelled("statement timeout"));
+        }
+        if self.held.is_long() {
+            self.runtime.step_aside();
+            self.resume();
+        }
+        Ok(())
+    }
 }
 
 /// While it lives, the watch counts for this thread, and its place keeps the one that did before.
@@ -49,37 +109,25 @@ fn exchange(watch: &mut Option<Watch>) {
 }
 
 /// 57014 when the statement that this thread works on is to end. Cheap: for loops whose length depends on a value.
+#[inline]
 pub(crate) fn check() -> Result<()> {
-    CURRENT.with_borrow(|current| {
-        let Some(watch) = current else { return Ok(()) };
-        if watch.cancelled.load(Ordering::Acquire) {
-            return Err(cancelled("user request"));
-        }
-        let asked = ASKED.get().wrapping_add(1);
-        ASKED.set(asked);
-        match &watch.deadline {
-            Some(deadline) if asked.is_multiple_of(STRIDE) && watch.runtime.now() >= *deadline => {
-                Err(cancelled("statement timeout"))
-            }
-            _ => Ok(()),
-        }
-    })
+    CURRENT.with_borrow_mut(|current| current.as_mut().map_or(Ok(()), Watch::check))
 }
 
-/// Makes a call. Others who would wait for this thread get another one if it `is_long`.
+/// Makes a call, unless the statement is to end. Others who would wait for this thread get another one if it `is_long`.
 #[inline]
 pub(crate) fn call<T>(is_long: bool, mut work: impl FnMut() -> Result<T>) -> Result<T> {
-    if is_long { call_long(&mut work) } else { work() }
+    check()?;
+    if is_long { run_long(&mut work) } else { work() }
 }
 
+/// Does long work, while others who would wait for this thread get another one.
 #[cold]
-fn call_long<T>(work: &mut dyn FnMut() -> Result<T>) -> Result<T> {
-    let Some(runtime) = CURRENT.with_borrow(|current| Some(Arc::clone(&current.as_ref()?.runtime))) else {
-        return work();
-    };
-    let mut result = None;
-    runtime.run_long(&mut || result = Some(work()));
-    result.unwrap_or_else(work)
+pub(crate) fn run_long<T>(work: &mut dyn FnMut() -> T) -> T {
+    match CURRENT.with_borrow(|current| Some(Arc::clone(&current.as_ref()?.runtime))) {
+        Some(runtime) => base::runtime::run_long(&*runtime, work),
+        None => work(),
+    }
 }
 
 pub(crate) fn cancelled(reason: &str) -> SqlError {

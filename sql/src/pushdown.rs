@@ -27,6 +27,7 @@ use crate::{
         EvalContext, Expr,
         aggregate::{AggregateCall, State},
     },
+    interrupt::Watched,
     types::{Row, SessionView},
     vector::Partials,
 };
@@ -247,6 +248,9 @@ impl Sink {
         if self.failure.is_some() {
             return Ok(None);
         }
+        // This thread may be in the middle of another statement, whose cancellation or timeout is not the program's.
+        let mut others_watch = None;
+        let _unwatched = Watched::begin(&mut others_watch);
         match work(self) {
             Ok(done) => Ok(Some(done)),
             // Corrupt data is the node's problem, everything else the statement's.

@@ -5,7 +5,8 @@ use super::*;
 use crate::{
     catalog::descriptor::{Column, ColumnId, Index, IndexColumn, IndexKind, Table},
     expr::{aggregate, function},
-    types::{DataType, Value},
+    interrupt,
+    types::{DataType, Numeric, Value},
     vector::{Chunk, Keyed, Pairing, Yields},
 };
 
@@ -78,6 +79,17 @@ fn a_filter_keeps_the_rows_that_pass() {
     let kept: Vec<bool> = verdicts.iter().map(|verdict| *verdict == Verdict::Keep).collect();
     assert_eq!(kept, [true, true, false, true, true, false]);
     assert!(pushed.is_none());
+}
+
+/// A session's thread steps its node's core, and may run the programs of others there.
+#[test]
+fn a_program_is_not_cancelled_with_the_statement_whose_thread_runs_it() {
+    let (_, client) = txn::testing::World::real(1).gateway(txn::Options::default());
+    let mut watch = Some(interrupt::Watch::new(Arc::new(true.into()), None, client.runtime));
+    let program = Program::new(layout(), Some(compare(">", slot(0), 0)), Output::Rows, &context());
+    let _watched = Watched::begin(&mut watch);
+    assert_eq!(run(program), (vec![Verdict::Keep; 6], None));
+    assert!(interrupt::check().is_err());
 }
 
 #[test]
@@ -227,4 +239,6 @@ fn what_makes_much_of_little_stays_at_the_gateway() {
     assert!(!is_pushable("repeat", vec![text(2), slot(0)]));
     assert!(!is_pushable("replace", vec![text(2), constant("a"), text(2)]));
     assert!(is_pushable("replace", vec![text(2), constant("a"), constant("b")]));
+    let number = |text| Expr::constant(Value::Numeric(Numeric::parse(text).unwrap()), DataType::NUMERIC);
+    assert!(is_pushable("sqrt", vec![number("1e100")]) && !is_pushable("sqrt", vec![number("1e100000")]));
 }

@@ -25,6 +25,14 @@ const HEAVY: &[(&str, &str)] = &[
 const ONE_CALL: (&str, &str) =
     ("one call", r"SELECT length(regexp_replace(repeat('a,', 20000000 + a), '(a)', '\1\1', 'g')) FROM k WHERE a = 1");
 
+/// A batch of rows, each with a long call.
+const MANY_CALLS: &[(&str, &str)] = &[
+    ("long numbers", "SELECT sum(length(factorial(9000 + a % 2)::text)) FROM k"),
+    ("numbers from long texts", "SELECT count((repeat('9', 20000 + a % 2))::numeric / 7) FROM k"),
+    ("calls that nobody takes for long", "SELECT count(upper(lower(upper(repeat('é', 100000 + a))))) FROM k"),
+    ("long texts", "SELECT sum(length(md5(repeat('x', 3000000 + a)))) FROM k"),
+];
+
 async fn prepared(server: &Server) -> Client {
     let client = connect(&server.url).await;
     client.batch_execute("CREATE TABLE k (a int PRIMARY KEY, b int)").await.expect("a table");
@@ -63,7 +71,7 @@ async fn over(observer: &Client, text: &str) -> Duration {
 async fn others_go_on_and_a_cancel_request_is_heard() {
     let server = Server::start(&[]);
     let observer = prepared(&server).await;
-    for (name, text) in HEAVY.iter().chain([&ONE_CALL]) {
+    for (name, text) in HEAVY.iter().chain([&ONE_CALL]).chain(MANY_CALLS) {
         let client = connect(&server.url).await;
         let canceller = client.cancel_token();
         // Both cores have something to do.
@@ -98,7 +106,7 @@ async fn statement_timeout_is_kept() {
     let server = Server::start(&[]);
     let client = prepared(&server).await;
     client.batch_execute("SET statement_timeout = 300").await.expect("a setting");
-    for (name, text) in HEAVY.iter().chain([&ONE_CALL]) {
+    for (name, text) in HEAVY.iter().chain([&ONE_CALL]).chain(MANY_CALLS) {
         let start = now();
         let error = client.simple_query(text).await.expect_err(name);
         println!("{name}: over after {:?} of 300 ms", start.elapsed());

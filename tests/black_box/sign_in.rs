@@ -370,6 +370,11 @@ async fn codes_cannot_be_guessed_by_whoever_knows_the_password() {
     for refusal in futures::future::join_all(tries).await {
         assert!(refusal == one_text("clerk") || refusal.0 == "53300", "{refusal:?}");
     }
+    // Two more, each when the wait before it is over. The next one has four seconds, and outlasts a sign-in on a busy machine.
+    for wait_seconds in [1, 2] {
+        tokio::time::sleep(std::time::Duration::from_secs(wait_seconds)).await;
+        assert_eq!(refused(url, "clerk", PASSWORD, &wrong).await, one_text("clerk"));
+    }
     assert_eq!(refused(url, "clerk", PASSWORD, &right(0)).await, one_text("clerk"), "the right one has to wait");
     let by_recovery = format!("{PASSWORD}{}", recovery[0]);
     connect(url, "clerk", &by_recovery, "").await.expect("a recovery code cannot be guessed, and ends the wait");

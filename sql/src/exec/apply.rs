@@ -114,7 +114,7 @@ impl Apply {
         }
         self.rows += 1;
         let key = match &self.shortcut {
-            Some(Shortcut::Members(members)) => return members.contains(row, run).await,
+            Some(Shortcut::Members(members)) => return members.contains(row, run),
             Some(Shortcut::Memo(memo)) => {
                 let key = memo.key(row);
                 if let Some(known) = key.as_ref().and_then(|key| memo.get(key)) {

@@ -65,7 +65,7 @@ impl<T: Divisible> Partitions<T> {
         let stride = len.div_ceil(rows.size_bytes().div_ceil(super::BATCH_BYTES).max(1)).clamp(1, 2 * BATCH_ROWS);
         for start in (0..len).step_by(stride) {
             let keys = rows.keys().slice(start..len.min(start + stride));
-            let mut parts = vec![Vec::with_capacity(2 * keys.len() / PARTS); PARTS];
+            let mut parts = [(); PARTS].map(|()| Vec::with_capacity(2 * keys.len() / PARTS));
             for (hash, at) in keys.hashes(self.level.into()).into_iter().zip(start as u32..) {
                 parts[hash as usize % PARTS].push(at);
             }

@@ -2,32 +2,40 @@
 
 use std::collections::{HashMap, HashSet};
 
-use super::{Run, memory::Reservation};
+use super::{Run, memory::Reservation, rows::Key};
 use crate::{
     error::Result,
-    expr::{Expr, predicates::equality_sides},
+    expr::{
+        Expr,
+        predicates::{equality_sides, parts},
+    },
+    interrupt,
     plan::Plan,
     types::{Row, Value, row_bytes},
 };
 
-/// The rows of an uncorrelated `operand IN (…)`, hashed.
+/// The rows of an uncorrelated `(operands) IN (…)`, hashed.
 pub(super) struct Members {
-    operand: Expr,
-    /// NULL included.
-    values: HashSet<Value>,
+    operands: Vec<Expr>,
+    /// Those without a NULL, and those with one.
+    complete: HashSet<Key>,
+    partial: HashSet<Key>,
     memory: Reservation,
 }
 
 impl Members {
-    /// Hashes `rows`, if `comparison` is an equality between an outer row of `width` columns and one of them.
+    /// Hashes `rows`, if `comparison` is made of equalities between an outer row of `width` columns and one of them.
     pub async fn new(comparison: &Expr, width: usize, rows: &[Row], run: &mut Run<'_>) -> Result<Option<Members>> {
-        let Some((operand, member)) = equality_sides(comparison, width) else { return Ok(None) };
-        let mut members = Members { operand, values: HashSet::new(), memory: run.reservation() };
+        let sides = parts(comparison).iter().map(|part| equality_sides(part, width));
+        let Some((operands, of_member)) = sides.collect::<Option<(Vec<Expr>, Vec<Expr>)>>() else { return Ok(None) };
+        let (complete, partial) = Default::default();
+        let mut members = Members { operands, complete, partial, memory: run.reservation() };
         for row in rows {
             run.step().await?;
-            let value = run.value(&member, row).await?;
-            let bytes = value.size_bytes() + size_of::<Value>();
-            if members.values.insert(value) {
+            let member = values(&of_member, row, run)?;
+            let bytes = member.iter().map(Value::size_bytes).sum::<usize>() + size_of::<Key>();
+            let set = if member.iter().any(Value::is_null) { &mut members.partial } else { &mut members.complete };
+            if set.insert(member) {
                 members.memory.add_bytes(bytes)?;
             }
         }
@@ -35,17 +43,27 @@ impl Members {
     }
 
     /// Returns true, false, or NULL where a NULL on either side leaves it open.
-    pub async fn contains(&self, row: &Row, run: &mut Run<'_>) -> Result<Value> {
-        if self.values.is_empty() {
+    pub fn contains(&self, row: &Row, run: &Run<'_>) -> Result<Value> {
+        if self.complete.is_empty() && self.partial.is_empty() {
             return Ok(Value::Bool(false));
         }
-        Ok(match run.value(&self.operand, row).await? {
-            Value::Null => Value::Null,
-            operand if self.values.contains(&operand) => Value::Bool(true),
-            _ if self.values.contains(&Value::Null) => Value::Null,
-            _ => Value::Bool(false),
-        })
+        let operands = values(&self.operands, row, run)?;
+        if self.complete.contains(&operands) {
+            return Ok(Value::Bool(true));
+        }
+        let complete = operands.iter().any(Value::is_null).then_some(&self.complete);
+        for member in self.partial.iter().chain(complete.into_iter().flatten()) {
+            interrupt::check()?;
+            if member.iter().zip(&operands).all(|(a, b)| a.is_null() || b.is_null() || a == b) {
+                return Ok(Value::Null);
+            }
+        }
+        Ok(Value::Bool(false))
     }
+}
+
+fn values(exprs: &[Expr], row: &[Value], run: &Run<'_>) -> Result<Key> {
+    exprs.iter().map(|expr| expr.eval(row, run.eval)).collect()
 }
 
 /// The values of a correlated subquery that is not volatile, by the outer columns that it reads. Emptied at `work_mem`.

@@ -87,6 +87,7 @@ impl Expr {
             }
             Expr::Cast { expr, to, typmod, explicit } => {
                 let value = expr.eval_ref(row, context)?;
+                interrupt::check()?;
                 cast::cast_value(value, expr.ty(), *to, *typmod, *explicit, context)?
             }
             Expr::Domain { expr, checks } => {

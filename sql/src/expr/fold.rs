@@ -1,7 +1,7 @@
 //! Constant folding, and making an expression independent of its statement so that it can travel.
 
 use super::{EvalContext, Expr, function, travel};
-use crate::types::{DataType, Value, registry};
+use crate::types::{DataType, Value, limit::is_large, registry};
 
 use super::function::{Function, Volatility};
 
@@ -20,6 +20,11 @@ impl Expr {
     /// Whether it calls a function of a user that may write, and that sees what its statement has written.
     pub fn calls_volatile_routine(&self) -> bool {
         self.any_call(&|call| call.volatility == Volatility::Volatile)
+    }
+
+    /// As [`Expr::is_volatile`], with functions of users by what they declare.
+    pub fn is_declared_volatile(&self) -> bool {
+        self.declared_volatility() == Volatility::Volatile
     }
 
     /// Whether all parts are immutable, functions of users by what they declare.
@@ -75,6 +80,8 @@ impl Expr {
         let mut stays = |part: &Expr| match part {
             Expr::Outer { .. } | Expr::Parameter { .. } | Expr::Routine { .. } => true,
             Expr::Cast { expr, to, .. } => needs_catalog(*to) || needs_catalog(expr.ty()),
+            // A leader looks at its clock by the bytes that it has read, and would not count these.
+            Expr::Const { value: number @ Value::Numeric(_), .. } => is_large(number),
             // Its checks may ask for anything.
             Expr::Domain { .. } => true,
             Expr::Call { function, args, .. } if travel::may_grow(function::get(*function), args) => true,

@@ -74,8 +74,7 @@ pub(crate) fn is_fixed(expr: &Expr) -> bool {
 
 /// As [`is_fixed`]; it may call functions of users that are not VOLATILE, which a scan does when it begins.
 pub(crate) fn is_fixed_for_scan(expr: &Expr) -> bool {
-    expr.declared_volatility() < function::Volatility::Volatile
-        && !expr.any(&mut |part| matches!(part, Expr::Column { .. }))
+    !expr.is_declared_volatile() && !expr.any(&mut |part| matches!(part, Expr::Column { .. }))
 }
 
 /// All must hold; nested conjunctions are flattened, none is true.
@@ -101,7 +100,7 @@ pub(crate) fn equality_sides(condition: &Expr, width: usize) -> Option<(Expr, Ex
 
 /// As [`equality_sides`], of an equality with functions of users that are not VOLATILE.
 pub(crate) fn called_equality_sides(condition: &Expr, width: usize) -> Option<(Expr, Expr)> {
-    let is_called = condition.calls_routine() && condition.declared_volatility() < function::Volatility::Volatile;
+    let is_called = condition.calls_routine() && !condition.is_declared_volatile();
     by_side(&comparable_sides(condition).filter(|_| is_called)?, width)
 }
 

@@ -14,7 +14,7 @@ use crate::{
     error::Result,
     expr::{
         Expr,
-        predicates::{called_equality_sides, combine, split},
+        predicates::{called_equality_sides, combine, equality_sides, split},
     },
     plan::{Join, JoinKind, Plan},
 };
@@ -33,6 +33,17 @@ pub(super) fn apply(plan: Plan) -> Result<Plan> {
             other => other,
         })
     })
+}
+
+/// Whether a join with these conditions would get its only key here, and call nothing else. Any other subquery with calls is better off
+/// running for each row, where they may lead into an index. `width`: of the left side.
+pub(super) fn is_only_key(on: &[Expr], width: usize, right: &Plan) -> bool {
+    let mut calling = on.iter().filter(|condition| condition.calls_routine());
+    let (Some(key), None) = (calling.next(), calling.next()) else { return false };
+    let may_be_indexed = right.any(&|node| matches!(node, Plan::Scan(scan) if !scan.computed.is_empty()));
+    called_equality_sides(key, width).is_some_and(|(_, of_right)| !(of_right.calls_routine() && may_be_indexed))
+        && !on.iter().any(|condition| equality_sides(condition, width).is_some())
+        && !right.calls_routine()
 }
 
 /// Gives a condition on the rows of `plan` to the inner join within that can take it as its first key. Returns false if there is none.

@@ -1,7 +1,7 @@
 //! `WHERE [NOT] EXISTS (…)` and `WHERE x IN (…)` become semi joins and anti joins. `NOT IN` stays what it is: with NULLs it is no
 //! anti join.
 
-use super::bottom_up;
+use super::{bottom_up, called_keys};
 use crate::{
     bind::shift_columns,
     error::Result,
@@ -73,10 +73,12 @@ fn join(
     // A join reads its other side once, which is right for an uncorrelated query that locks rows: the usual way to take jobs from a queue.
     let locks_once = !correlated && subplan.any(&|node| matches!(node, Plan::Lock { .. }));
     let is_volatile = if locks_once { subplan.any_expr(Expr::is_volatile) } else { subplan.is_volatile() };
-    if !usable || is_volatile || (comparison.is_none() && !correlated) {
+    let only_calls = is_volatile && comparison.is_none() && !subplan.has_effects();
+    if !usable || is_volatile && !only_calls || (comparison.is_none() && !correlated) {
         return Err((input, subplan, kind));
     }
-    let Some((right, on)) = pulled_up(subplan.clone(), comparison, width) else {
+    let is_worthwhile = |(right, on): &(Plan, Vec<Expr>)| !only_calls || called_keys::is_only_key(on, width, right);
+    let Some((right, on)) = pulled_up(subplan.clone(), comparison, width).filter(is_worthwhile) else {
         return Err((input, subplan, kind));
     };
     let join_kind = if negated { JoinKind::Anti } else { JoinKind::Semi };

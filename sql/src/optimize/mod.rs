@@ -30,7 +30,9 @@ mod order;
 mod prune;
 mod push_filters;
 mod restrictions;
+mod searched_joins;
 mod single_values;
+mod unique;
 mod unread;
 
 pub use self::methods::Methods;
@@ -64,6 +66,7 @@ pub const RULES: &[Rule] = &[
     Rule { name: "join_keys", apply: |plan, _| join_keys::apply(plan) },
     Rule { name: "called_keys", apply: |plan, _| called_keys::apply(plan) },
     Rule { name: "prune", apply: |plan, _| prune::apply(plan) },
+    Rule { name: "searched_joins", apply: searched_joins::apply },
     Rule { name: "first_rows", apply: first_rows::apply },
     Rule { name: "lookup_join", apply: lookup_join::apply },
     Rule { name: "merge_join", apply: merge_join::apply },

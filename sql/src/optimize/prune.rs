@@ -1,15 +1,16 @@
-//! Columns that nobody looks at are not carried along; projections that change nothing go.
+//! Columns that nobody looks at are not carried along; projections that change nothing go. So do subqueries whose value nobody
+//! looks at, and left joins that could only add such columns to each row.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
 };
 
-use super::rewrite_children;
+use super::{rewrite_children, unique::has_one_partner_at_most};
 use crate::{
     error::Result,
     expr::Expr,
-    plan::{ApplyKind, Plan},
+    plan::{ApplyKind, Join, JoinKind, Plan},
 };
 
 /// Old slot to new slot, of the columns that are still there.
@@ -118,7 +119,7 @@ fn narrow_project(input: Plan, expressions: Vec<Expr>, wanted: &BTreeSet<usize>)
     let mut kept = Vec::new();
     for (old, expr) in expressions.into_iter().enumerate() {
         // A volatile function may be called for its effect.
-        if wanted.contains(&old) || expr.is_volatile() {
+        if wanted.contains(&old) || expr.is_declared_volatile() {
             slots.insert(old, kept.len());
             kept.push(expr);
         }
@@ -139,8 +140,16 @@ fn narrow_project(input: Plan, expressions: Vec<Expr>, wanted: &BTreeSet<usize>)
     Ok((Plan::Project { input: Box::new(input), expressions: kept }, slots))
 }
 
-fn narrow_join(mut join: crate::plan::Join, wanted: &BTreeSet<usize>) -> Result<(Plan, Slots)> {
+fn narrow_join(mut join: Join, wanted: &BTreeSet<usize>) -> Result<(Plan, Slots)> {
     let width = join.left.width();
+    if join.kind == JoinKind::Left
+        && wanted.iter().all(|slot| *slot < width)
+        && has_one_partner_at_most(&join)
+        && !join.right.has_effects()
+        && !join.on.as_ref().is_some_and(Expr::is_declared_volatile)
+    {
+        return narrow(join.left, wanted);
+    }
     let pair = with(wanted, &join.on);
     let lefts = pair.iter().copied().filter(|slot| *slot < width).collect();
     let rights = pair.iter().filter(|slot| **slot >= width).map(|slot| slot - width).collect();
@@ -170,6 +179,9 @@ fn narrow_apply(
     wanted: &BTreeSet<usize>,
 ) -> Result<(Plan, Slots)> {
     let width = input.width();
+    if !matches!(kind, ApplyKind::Join { .. }) && !wanted.contains(&width) && !has_effects(&subplan, &kind) {
+        return narrow(input, wanted);
+    }
     let mut lefts: BTreeSet<usize> = wanted.iter().copied().filter(|slot| *slot < width).collect();
     subplan.rewrite_outer(&mut |depth, slot| {
         if depth == 1 {
@@ -194,6 +206,12 @@ fn narrow_apply(
     slots.extend((0..appended).map(|offset| (width + offset, new_width + offset)));
     kind.for_each_expr_mut(&mut |expr| remap(expr, &slots));
     Ok((Plan::Apply { input: Box::new(input), subplan: Box::new(subplan), kind }, slots))
+}
+
+fn has_effects(subplan: &Plan, kind: &ApplyKind) -> bool {
+    let mut found = subplan.has_effects();
+    kind.for_each_expr(&mut |expr| found |= expr.is_declared_volatile());
+    found
 }
 
 fn with<'e>(wanted: &BTreeSet<usize>, exprs: impl IntoIterator<Item = &'e Expr>) -> BTreeSet<usize> {

@@ -1,13 +1,13 @@
 //! Conditions move down to where the rows come from. Outer joins whose padded rows a condition would drop become inner.
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
-use super::rewrite_children;
+use super::{disjunctions::cannot_fail, rewrite_children};
 use crate::{
     error::Result,
     expr::{
         Expr, RoutineCall,
-        predicates::{combine, rejects_null, split},
+        predicates::{combine, equality, parts, rejects_null, split},
     },
     plan::{Access, ApplyKind, Join, JoinKind, Plan, SetOp},
 };
@@ -23,7 +23,7 @@ pub(super) fn apply(plan: Plan) -> Result<Plan> {
 fn push(plan: Plan, conditions: Vec<Expr>) -> Result<Plan> {
     match plan {
         Plan::Filter { input, predicate } => {
-            let (fixed, movable) = split(predicate).into_iter().partition::<Vec<_>, _>(|part| stays(part, &[&input]));
+            let (fixed, movable) = fixed_and_movable(split(predicate), &[&input]);
             // The inner ones come first: they may keep away rows for which the outer ones fail.
             let input = push(*input, [movable, conditions].concat())?;
             Ok(filtered(input, fixed))
@@ -34,7 +34,9 @@ fn push(plan: Plan, conditions: Vec<Expr>) -> Result<Plan> {
                 free && !condition.calls_routine() && condition.columns().iter().all(|slot| *slot < scan.columns.len())
             });
             let down = down.into_iter().map(|condition| renumbered(condition, &|slot| scan.columns[slot]));
-            let all = scan.filter.take().into_iter().flat_map(split).chain(down).collect();
+            let mut all: Vec<Expr> = scan.filter.take().into_iter().flat_map(split).chain(down).collect();
+            // PostgreSQL asks the cheap ones first, and queries rely on it: `10 / n > 5 AND n <> 0`.
+            all.sort_by_cached_key(|condition| !cannot_fail(condition));
             scan.filter = combine(all);
             Ok(filtered(Plan::Scan(scan), above))
         }
@@ -73,8 +75,15 @@ fn push(plan: Plan, conditions: Vec<Expr>) -> Result<Plan> {
             let input = Box::new(push(*input, conditions)?);
             Ok(Plan::Sort { input, keys, limit: None })
         }
-        Plan::Distinct { input, on: None, is_sorted } => {
-            Ok(Plan::Distinct { input: Box::new(push(*input, conditions)?), on: None, is_sorted })
+        // These keep or drop whole groups of rows.
+        Plan::Distinct { input, on, is_sorted } => {
+            let (down, above) = partition(conditions, &|slot| on.as_ref().is_none_or(|on| has_column(on, slot)));
+            Ok(filtered(Plan::Distinct { input: Box::new(push(*input, down)?), on, is_sorted }, above))
+        }
+        Plan::Window { input, calls } => {
+            let (down, above) =
+                partition(conditions, &|slot| calls.iter().all(|call| has_column(&call.partition_by, slot)));
+            Ok(filtered(Plan::Window { input: Box::new(push(*input, down)?), calls }, above))
         }
         Plan::SetOperation { op: SetOp::Union, all, left, right } => {
             let left = Box::new(push(*left, conditions.clone())?);
@@ -105,6 +114,62 @@ fn push(plan: Plan, conditions: Vec<Expr>) -> Result<Plan> {
     }
 }
 
+fn has_column(exprs: &[Expr], wanted: usize) -> bool {
+    exprs.iter().any(|expr| matches!(expr, Expr::Column { slot, .. } if *slot == wanted))
+}
+
+/// Returns the conditions that are evaluated where they stand, and the others. They are over the columns of `inputs` side by side.
+fn fixed_and_movable(conditions: Vec<Expr>, inputs: &[&Plan]) -> (Vec<Expr>, Vec<Expr>) {
+    let (mut fixed, mut movable, mut rest) = (Vec::new(), Vec::new(), conditions.into_iter());
+    while let Some(condition) = rest.next() {
+        let moves = !stays(&condition, inputs) || fixed.is_empty() && guards_key(&condition, rest.as_slice(), inputs);
+        if moves { movable.push(condition) } else { fixed.push(condition) }
+    }
+    (fixed, movable)
+}
+
+/// Whether a condition is about one input of the joins, from which a key is computed that may fail, as in `is_number(a.t) AND a.t::int = b.id`:
+/// by a `later` condition, or by a join below from the same column. Keys are computed before all conditions of their join.
+fn guards_key(condition: &Expr, later: &[Expr], inputs: &[&Plan]) -> bool {
+    let sources = |expr: &Expr| BTreeSet::from_iter(expr.columns().into_iter().map(|slot| source_start(inputs, slot)));
+    let own = sources(condition);
+    let is_key = |key: &Expr, other: &Expr| !cannot_fail(key) && sources(key) == own && !sources(other).is_subset(&own);
+    own.len() == 1
+        && !condition.is_declared_volatile()
+        && (later.iter().filter_map(equality).any(|(a, b)| is_key(a, b) || is_key(b, a))
+            || condition.columns().into_iter().any(|slot| feeds_failing_key(inputs, slot)))
+}
+
+/// Whether a join within `inputs` compares something that may fail and reads the column of this slot.
+fn feeds_failing_key(inputs: &[&Plan], slot: usize) -> bool {
+    match input_of(inputs, slot) {
+        Some((Plan::Join(join), slot)) => {
+            let mut operands = join.on.iter().flat_map(parts).filter_map(equality).flat_map(<[&Expr; 2]>::from);
+            operands.any(|operand| !cannot_fail(operand) && operand.columns().contains(&slot))
+                || feeds_failing_key(&[&join.left, &join.right], slot)
+        }
+        Some((Plan::Project { input, expressions }, slot)) => {
+            matches!(expressions[slot], Expr::Column { slot, .. } if feeds_failing_key(&[input], slot))
+        }
+        _ => false,
+    }
+}
+
+/// Returns the first slot of the input of joins that a slot belongs to.
+fn source_start(inputs: &[&Plan], slot: usize) -> usize {
+    match input_of(inputs, slot) {
+        Some((Plan::Join(join), own)) => slot - own + source_start(&[&join.left, &join.right], own),
+        Some((_, own)) => slot - own,
+        None => slot,
+    }
+}
+
+/// Returns the one of `inputs` that has the column of a slot, and its own slot for it.
+fn input_of<'p>(inputs: &[&'p Plan], slot: usize) -> Option<(&'p Plan, usize)> {
+    let (first, rest) = inputs.split_first()?;
+    slot.checked_sub(first.width()).map_or(Some((*first, slot)), |beyond| input_of(rest, beyond))
+}
+
 /// Whether a condition is evaluated where it stands. One with functions of users moves only towards an index that computes one of them.
 fn stays(condition: &Expr, inputs: &[&Plan]) -> bool {
     let is_indexed = |call: &RoutineCall| {
@@ -120,12 +185,11 @@ fn push_join(mut join: Join, mut conditions: Vec<Expr>) -> Result<Plan> {
     let on_left = |slot: usize| slot < width;
     let on_right = |slot: usize| slot >= width;
     join.kind = simplified(join.kind, &conditions, &on_left, &on_right);
-    let mut on = join.on.take().into_iter().flat_map(split).collect::<Vec<Expr>>();
+    let on = join.on.take().into_iter().flat_map(split).collect();
+    let (volatile, mut on) = fixed_and_movable(on, &[&join.left, &join.right]);
     if join.kind == JoinKind::Inner {
         on.append(&mut conditions);
     }
-    let (volatile, on): (Vec<Expr>, Vec<Expr>) =
-        on.into_iter().partition(|part| stays(part, &[&join.left, &join.right]));
     // From above, past the side whose rows all come out; from the join's own condition, to the side that may lose rows.
     let (mut left, above) = match join.kind {
         JoinKind::Left | JoinKind::Semi | JoinKind::Anti => partition(conditions, &on_left),

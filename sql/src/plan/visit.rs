@@ -271,8 +271,13 @@ impl Plan {
 
     /// Whether it gives other rows each time it runs, or changes something.
     pub fn is_volatile(&self) -> bool {
+        self.has_effects() || self.any_expr(Expr::is_volatile)
+    }
+
+    /// As [`Plan::is_volatile`], with functions of users by what they declare.
+    pub fn has_effects(&self) -> bool {
         self.any(&|node| matches!(node, Plan::Sequence { .. } | Plan::Lock { .. } | Plan::Change(_)))
-            || self.any_expr(Expr::is_volatile)
+            || self.any_expr(Expr::is_declared_volatile)
     }
 
     /// Whether it writes or locks rows.

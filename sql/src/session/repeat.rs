@@ -62,7 +62,7 @@ impl Repetitions {
 
     pub(super) fn digester(&mut self) -> Arc<Digester> {
         let runtime = &self.database.client.runtime;
-        let fresh = || Arc::new(Digester::new([runtime.random_u128(), runtime.random_u128()]));
+        let fresh = || Arc::new(Digester::new(runtime.random_u128()));
         Arc::clone(self.digester.get_or_insert_with(fresh))
     }
 

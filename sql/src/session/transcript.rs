@@ -1,9 +1,9 @@
 //! What a block has been asked and what it has answered: enough to ask the same of another transaction, and to tell whether it
 //! answers the same (`repeat`). Of answers there are digests only.
 
-use std::sync::Arc;
+use std::{hash::Hasher, sync::Arc};
 
-use ring::hmac;
+use siphasher::sip128::{Hasher128, SipHasher24};
 
 use super::{Statement, portal::Prepared};
 use crate::{
@@ -21,11 +21,12 @@ pub(super) const UNREPEATABLE_ERROR: &str = "an error outside of its queries";
 /// What one transcript may take in memory.
 const BYTES_MAX: usize = 4 << 20;
 
-/// HMAC-SHA-256 under a key that the session keeps to itself: no client can make two answers look the same.
-pub(super) type Digest = [u8; 32];
+/// SipHash-2-4 with 128 bits (Aumasson and Bernstein, 2012), a pseudorandom function. The session keeps its key and its digests to itself,
+/// so no client can make two answers look the same.
+pub(super) type Digest = [u8; 16];
 
 /// The answer where there is nothing to tell.
-pub(super) const NOTHING: Digest = [0; 32];
+pub(super) const NOTHING: Digest = [0; 16];
 
 #[derive(Default)]
 pub(super) struct Transcript {
@@ -240,25 +241,25 @@ const LAST: u8 = 0;
 
 /// Makes digests.
 pub(super) struct Digester {
-    key: hmac::Key,
+    /// Has its key, and no input.
+    keyed: SipHasher24,
 }
 
 /// The digest of rows that come one after the other: it does not matter in how many steps.
 pub(super) struct RowsDigest<'d> {
-    context: hmac::Context,
+    hasher: SipHasher24,
     columns: &'d [crate::plan::OutputColumn],
     buffer: Vec<u8>,
 }
 
 impl Digester {
-    pub(super) fn new(secret: [u128; 2]) -> Digester {
-        let key: Vec<u8> = secret.iter().flat_map(|part| part.to_le_bytes()).collect();
-        Digester { key: hmac::Key::new(hmac::HMAC_SHA256, &key) }
+    pub(super) fn new(secret: u128) -> Digester {
+        Digester { keyed: SipHasher24::new_with_key(&secret.to_le_bytes()) }
     }
 
     pub(super) fn rows<'d>(&self, prepared: &'d Prepared) -> RowsDigest<'d> {
         let columns = prepared.columns.as_deref().unwrap_or_default();
-        RowsDigest { context: hmac::Context::with_key(&self.key), columns, buffer: Vec::new() }
+        RowsDigest { hasher: self.keyed, columns, buffer: Vec::new() }
     }
 
     /// Of what the client is told about a statement before it runs.
@@ -279,7 +280,7 @@ impl Digester {
 
     fn of(&self, told: &impl serde::Serialize) -> Result<Digest> {
         let bytes = postcard::to_stdvec(told).map_err(SqlError::internal)?;
-        Ok(finished(hmac::sign(&self.key, &bytes)))
+        Ok(self.keyed.hash(&bytes).as_bytes())
     }
 }
 
@@ -298,23 +299,17 @@ impl RowsDigest<'_> {
                     postcard::to_io(&shown, &mut self.buffer).map_err(SqlError::internal)?;
                 }
             }
-            self.context.update(&self.buffer);
+            self.hasher.write(&self.buffer);
         }
         Ok(())
     }
 
     /// `tag`: of the statement, if it has ended.
     pub(super) fn finish(mut self, tag: Option<&str>) -> Digest {
-        self.context.update(&[LAST]);
-        self.context.update(tag.unwrap_or_default().as_bytes());
-        finished(self.context.sign())
+        self.hasher.write(&[LAST]);
+        self.hasher.write(tag.unwrap_or_default().as_bytes());
+        self.hasher.finish128().as_bytes()
     }
-}
-
-fn finished(tag: hmac::Tag) -> Digest {
-    let mut digest = NOTHING;
-    digest.copy_from_slice(tag.as_ref());
-    digest
 }
 
 /// Whether values of the type are numbers that are shown by a name: it may have changed.

@@ -6,7 +6,7 @@ use std::{
     pin::Pin,
     sync::{
         Arc,
-        atomic::{AtomicBool, Ordering},
+        atomic::{AtomicBool, AtomicU8, Ordering},
     },
     task::Poll,
     time::Duration,
@@ -24,6 +24,9 @@ use crate::{
     interrupt::{Watch, Watched, cancelled},
 };
 
+/// A session that has held a thread for long is likely to do so again. So many of its next polls leave their thread to others at once.
+const POLLS_ASIDE: u8 = 16;
+
 /// Cancels the statement that runs now, if any. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub struct Canceller {
@@ -37,6 +40,8 @@ struct Shared {
     /// The session is to end.
     terminated: AtomicBool,
     terminated_waker: AtomicWaker,
+    /// What is left of [`POLLS_ASIDE`].
+    polls_aside: AtomicU8,
 }
 
 impl Canceller {
@@ -84,11 +89,8 @@ impl Canceller {
     ) -> Result<T> {
         let mut sleep = timeout.map(|timeout| runtime.sleep(timeout));
         // For what is long and does not wait.
-        let mut watch = Some(Watch {
-            cancelled: Arc::clone(&self.shared.flag),
-            deadline: timeout.map(|timeout| runtime.now() + timeout),
-            runtime: Arc::clone(runtime),
-        });
+        let deadline = timeout.map(|timeout| runtime.now() + timeout);
+        let mut watch = Some(Watch::new(Arc::clone(&self.shared.flag), deadline, Arc::clone(runtime)));
         std::future::poll_fn(|context| {
             self.shared.waker.register(context.waker());
             if self.shared.flag.load(Ordering::Acquire) {
@@ -99,8 +101,15 @@ impl Canceller {
             {
                 return Poll::Ready(Err(cancelled("statement timeout")));
             }
+            let held = watch.as_mut().map(Watch::resume);
             let _watched = Watched::begin(&mut watch);
-            future.as_mut().poll(context)
+            let mut poll = || future.as_mut().poll(context);
+            let polls_aside = self.shared.polls_aside.load(Ordering::Relaxed);
+            let polled = if polls_aside > 0 { base::runtime::run_long(&**runtime, &mut poll) } else { poll() };
+            let left =
+                if held.is_some_and(|held| held.is_long()) { POLLS_ASIDE } else { polls_aside.saturating_sub(1) };
+            self.shared.polls_aside.store(left, Ordering::Relaxed);
+            polled
         })
         .await
     }

@@ -50,7 +50,7 @@ impl Value {
     /// Dates and timestamps without a zone, in microseconds.
     pub(crate) fn as_moment(&self) -> Option<i64> {
         match self {
-            Value::Date(days) => Some(moment_of(*days)),
+            Value::Date(days) => Some(datetime::date_to_timestamp_saturating(*days)),
             Value::Timestamp(micros) => Some(*micros),
             _ => None,
         }
@@ -82,11 +82,6 @@ impl Value {
     }
 }
 
-/// Returns the place of a date among the timestamps. One beyond them all still comes before infinity.
-fn moment_of(days: i32) -> i64 {
-    datetime::date_to_timestamp_saturating(days).min(i64::MAX - i64::from(days != i32::MAX))
-}
-
 impl Ord for Value {
     fn cmp(&self, other: &Value) -> Ordering {
         match (self, other) {
@@ -116,7 +111,7 @@ impl Ord for Value {
             (Value::Text(a), Value::Described(Described::Padded(b))) => Padded(a.clone()).cmp(b),
             (Value::Described(Described::Padded(a)), Value::Text(b)) => a.cmp(&Padded(b.clone())),
             (Value::Null, Value::Null) => Ordering::Equal,
-            (Value::Date(days), Value::Timestamp(micros)) => moment_of(*days).cmp(micros),
+            (Value::Date(days), Value::Timestamp(micros)) => datetime::date_to_timestamp_saturating(*days).cmp(micros),
             (a, b) => {
                 if let (Some(a), Some(b)) = (a.as_integer(), b.as_integer()) {
                     return a.cmp(&b);

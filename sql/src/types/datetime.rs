@@ -151,12 +151,12 @@ pub fn date_to_timestamp(days: i32) -> Result<i64> {
     }
 }
 
-/// For comparisons, where a date beyond the range of timestamps is only late.
+/// For comparisons, where a date beyond the range of timestamps is only late, and comes before infinity.
 pub fn date_to_timestamp_saturating(days: i32) -> i64 {
     match days {
         i32::MAX => i64::MAX,
         i32::MIN => i64::MIN,
-        days => i64::from(days).saturating_mul(MICROS_PER_DAY),
+        days => i64::from(days).saturating_mul(MICROS_PER_DAY).min(i64::MAX - 1),
     }
 }
 

@@ -1,7 +1,9 @@
 //! How large a result may become. A call can ask for far more than its arguments hold (`repeat`, `replace`, `lpad`), and it
 //! may run on a node that serves others: it fails before the memory is taken. PostgreSQL's limit is four times as much.
 
-use super::Value;
+use bigdecimal::num_bigint::BigInt;
+
+use super::{Numeric, Value};
 use crate::error::{Result, SqlError, SqlState};
 
 /// Bytes of one computed value.
@@ -47,6 +49,8 @@ pub(crate) fn collect_items(items: impl IntoIterator<Item = Value>) -> Result<Ve
 
 /// A call over so much may take a millisecond.
 const LARGE_BYTES: usize = 256 << 10;
+/// The same of a number: work on its digits grows with their square.
+pub(super) const LARGE_DIGITS: usize = 4000;
 
 /// Whether a call over this value may take long.
 #[inline]
@@ -56,7 +60,12 @@ pub(crate) fn is_large(value: &Value) -> bool {
         Value::Bytea(bytes) => bytes.len() > LARGE_BYTES,
         Value::Jsonb(jsonb) => jsonb.as_bytes().len() > LARGE_BYTES,
         Value::Described(value) => value.size_bytes() > LARGE_BYTES,
+        Value::Numeric(Numeric::Large(number)) => is_large_integer(&number.as_bigint_and_scale().0),
         Value::Array(array) => size_of_val(&array.values[..]) > LARGE_BYTES,
         _ => false,
     }
+}
+
+pub(super) fn is_large_integer(digits: &BigInt) -> bool {
+    digits.bits() as f64 * std::f64::consts::LOG10_2 > LARGE_DIGITS as f64
 }

@@ -12,8 +12,15 @@ use bigdecimal::{
     num_traits::{Signed, ToPrimitive, Zero},
 };
 
-use super::{Value, float, numeric_math};
-use crate::error::{Result, SqlError, SqlState};
+use super::{
+    Value, float,
+    limit::{LARGE_DIGITS, is_large_integer},
+    numeric_math,
+};
+use crate::{
+    error::{Result, SqlError, SqlState},
+    interrupt,
+};
 
 #[derive(Clone, Debug)]
 pub enum Numeric {
@@ -173,11 +180,13 @@ impl Numeric {
             return Ok(small);
         }
         let digits = format!("{whole}{fraction}");
-        let mut digits: BigInt = digits.parse().map_err(|_| invalid())?;
-        if negative {
-            digits = -digits;
-        }
-        Ok(if scale < 0 { Numeric::new(digits * power_of_ten(-scale), 0) } else { Numeric::new(digits, scale) })
+        let mut read = || {
+            let digits: BigInt = digits.parse().map_err(|_| invalid())?;
+            let digits = if negative { -digits } else { digits };
+            Ok(if scale < 0 { Numeric::new(digits * power_of_ten(-scale), 0) } else { Numeric::new(digits, scale) })
+        };
+        let is_long = digits.len() + scale.min(0).unsigned_abs() as usize > LARGE_DIGITS;
+        if is_long { interrupt::run_long(&mut read) } else { read() }
     }
 
     pub fn add(&self, other: &Numeric) -> Result<Numeric> {
@@ -372,6 +381,7 @@ impl Numeric {
         }
         let text = match digits.magnitude().to_u64() {
             Some(small) => small.to_string(),
+            None if is_large_integer(&digits) => interrupt::run_long(&mut || digits.magnitude().to_string()),
             None => digits.magnitude().to_string(),
         };
         let scale = scale as usize;

@@ -4,11 +4,15 @@
 use bigdecimal::num_bigint::BigInt;
 use bigdecimal::num_traits::{One, Signed, ToPrimitive, Zero};
 
+use super::limit::LARGE_DIGITS;
 use super::numeric::{
     DISPLAY_SCALE_MAX, Numeric, SIGNIFICANT_DIGITS_MIN, checked, decimal_digits, divide_half_up, divide_rounded,
     overflow, power_of_ten, weight,
 };
-use crate::error::{Result, SqlError, SqlState};
+use crate::{
+    error::{Result, SqlError, SqlState},
+    interrupt,
+};
 
 use std::{
     cmp::Ordering,
@@ -123,7 +127,10 @@ impl Numeric {
         if whole == *exponent
             && let Some(power) = whole.to_i64().and_then(|power| i32::try_from(power).ok())
         {
-            return self.power_integer(i64::from(power), exponent_scale);
+            let size = self.parts().map_or(0, |(digits, _)| decimal_digits(&digits)) * u64::from(power.unsigned_abs());
+            return interrupt::call(size > LARGE_DIGITS as u64, || {
+                self.power_integer(i64::from(power), exponent_scale)
+            });
         }
         if self.is_zero() {
             return Ok(Numeric::new(BigInt::zero(), SIGNIFICANT_DIGITS_MIN));
@@ -425,7 +432,8 @@ pub fn factorial(n: i64) -> Result<Numeric> {
     if n > 32_177 {
         return Err(overflow());
     }
-    checked(product(2, n as u64), 0)
+    // Nearly all factors of a large one have three digits or more.
+    interrupt::call(3 * n as usize > LARGE_DIGITS, || checked(product(2, n as u64), 0))
 }
 
 /// The product of all numbers from `low` to `high`, by halves: factors of like size multiply fastest.

@@ -241,7 +241,7 @@ fn instant(micros: i64) -> jiff::Timestamp {
 
 /// The instant of a local time. In a gap the offset before it holds, in a fold the one after it, as PostgreSQL chooses.
 pub fn local_to_utc(zone: &TimeZone, local_micros: i64) -> i64 {
-    let shift = |offset: i32| local_micros - i64::from(offset) * 1_000_000;
+    let shift = |offset: i32| local_micros.saturating_sub(i64::from(offset) * 1_000_000);
     if let Ok(offset) = zone.to_fixed_offset() {
         return shift(offset.seconds());
     }

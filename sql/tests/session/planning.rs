@@ -197,6 +197,36 @@ fn merge_joins_answer_as_hash_joins_do() {
 }
 
 #[test]
+fn searches_for_each_row_answer_as_all_pairs_do() {
+    let plans = Trial::new(8).compare(80, &["", "set local enable_seqscan = off"], |dice| {
+        let link = dice.pick(&[
+            "y.id = any (array[x.k, x.d, null])",
+            "y.id in (x.k, x.j, x.k)",
+            "y.k in (x.k, x.d)",
+            "(y.id = x.j or y.d = x.k)",
+            "y.id between x.k and x.j",
+            "y.d > x.d and y.d <= x.d + 1",
+            "y.n >= x.n and y.n < x.n + 0.5",
+            "y.k = 5 and y.j between x.k and x.j",
+        ]);
+        let link = format!("{link}{}", dice.pick(&["", "", " and x.id <> y.id", " and y.id % 2 = 0", " and x.d > 9"]));
+        let (y, test) = (dice.pick(&["b", "c", "c"]), dice.pick(&["exists", "not exists"]));
+        let (x, sums) = ("(select * from a where id < 16) x", "count(*), sum(x.id * 7 + y.id), count(y.t)");
+        match dice.below(8) {
+            0 | 1 => format!("select x.id from {x} where {test} (select from {y} y where {link})"),
+            2 => format!("with changed as ({}) select {sums} from {x} join {y} y on {link}", dice.change(y)),
+            3 => format!("delete from a x using {y} y where {link} and x.id < 16 returning x.id"),
+            4 => format!(
+                "select (select sum(y.id) from {x} join {y} y on {link} and y.j + x.k <> o.id) from a o where id < 3"
+            ),
+            5 => format!("select x.id, y.id, y.t from {y} y join {x} on {link}"),
+            _ => format!("select {sums} from {x} left join {y} y on {link}"),
+        }
+    });
+    assert_some(&plans, 50, |plan| !plan.contains("Join Filter"));
+}
+
+#[test]
 fn rows_are_in_order_where_the_sort_is_left_out() {
     let settings =
         ["", "set local enable_nestloop = off", "set local enable_hashjoin = off; set local enable_mergejoin = off"];

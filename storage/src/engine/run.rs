@@ -141,8 +141,8 @@ impl RunBuilder {
         self.into_runs(usize::MAX).next().unwrap_or(Ok(SortedRun::default()))
     }
 
-    /// As [`RunBuilder::finish`], in ascending runs of just over `size_bytes`. Each is sorted when it is asked for, so the first can be
-    /// on its way meanwhile.
+    /// As [`RunBuilder::finish`], in ascending runs of just over `size_bytes`. Each is put together when it is asked for, so the first
+    /// can be on its way meanwhile.
     pub fn into_runs(self, size_bytes: usize) -> Runs {
         let rest = match self.is_sorted() {
             true => Rest::Sorted(SortedRun { entries: self.entries.into(), last: self.last }),
@@ -179,82 +179,101 @@ impl Iterator for Runs {
     }
 }
 
-/// Incremental quicksort (Paredes and Navarro, 2006): what is not wanted yet is only partitioned.
+/// Sorts numbers in place of entries: each is an abbreviated key, as in PostgreSQL's sorts, with the offset of its entry in the lowest
+/// bits. Whole keys are compared only where the abbreviations are equal.
 struct Sorter {
     entries: Vec<u8>,
-    /// The offset of each entry, behind an abbreviated key as in PostgreSQL's sorts: the 16 bytes after the prefix that all keys
-    /// share. That decides most comparisons.
-    order: Vec<((u64, u64), usize)>,
+    order: Vec<u128>,
+    offset_bits: u32,
     /// Positions in `order`: so many were handed out, and so many are in their final place.
     taken: usize,
     sorted: usize,
-    /// The ends of the partitions after `sorted`, the nearest last.
-    ends: Vec<usize>,
 }
 
-/// A partition of no more entries is sorted in one go.
-const PARTITION_MAX: usize = if cfg!(test) { 3 } else { 16 << 10 };
+/// Entries that are fetched together, so that their cache misses overlap.
+const FETCHED_MAX: usize = if cfg!(test) { 3 } else { 64 };
 
 impl Sorter {
     fn new(entries: Vec<u8>, len: usize) -> Sorter {
-        let shared = Entries(&entries).fold(entry_at(&entries, 0).0, |shared, (key, _)| {
-            if key.starts_with(shared) {
-                return shared;
-            }
-            &shared[..shared.iter().zip(key).take_while(|(a, b)| a == b).count()]
-        });
+        let (telling, offset_bits) = (telling_positions(&entries), usize::BITS - entries.len().leading_zeros());
         let (mut order, mut rest, mut offset) = (Vec::with_capacity(len), Entries(&entries), 0);
         while let Some((key, _)) = rest.next() {
-            let mut abbreviated = [0; 16];
-            abbreviated.iter_mut().zip(&key[shared.len()..]).for_each(|(to, from)| *to = *from);
-            let abbreviated = u128::from_be_bytes(abbreviated);
-            order.push((((abbreviated >> 64) as u64, abbreviated as u64), offset));
+            let abbreviated = u128::from_be_bytes(telling.map(|position| key.get(position).copied().unwrap_or(0)));
+            order.push(abbreviated >> offset_bits << offset_bits | offset as u128);
             offset = entries.len() - rest.0.len();
         }
-        Sorter { entries, ends: vec![order.len()], order, taken: 0, sorted: 0 }
+        order.sort_unstable();
+        Sorter { entries, order, offset_bits, taken: 0, sorted: 0 }
     }
 
     /// Removes and returns the least entries, until they fill `size_bytes`.
     fn take(&mut self, size_bytes: usize) -> Result<SortedRun, Duplicate> {
         let capacity = size_bytes.saturating_add(size_bytes / 16).min(self.entries.len());
-        let mut run = RunBuilder { entries: Vec::with_capacity(capacity), ..RunBuilder::default() };
-        while run.size_bytes() <= size_bytes && (self.taken < self.sorted || self.sort_further()) {
-            let entry = |position: usize| entry_at(&self.entries, self.order[position].1);
-            let mut before = self.taken.checked_sub(1).map(|position| entry(position).0);
-            // In a loop of their own, so that the cache misses overlap.
-            let next: Vec<_> = (self.taken..self.sorted).take(64).map(entry).collect();
-            for (key, value) in next {
-                if before.replace(key) == Some(key) {
-                    return Err(Duplicate::new(key, value));
-                }
-                run.push(key, value);
+        let (mut run, mut last) = (Vec::with_capacity(capacity), 0);
+        while run.len() <= size_bytes && self.taken < self.order.len() {
+            let end = self.order.len().min(self.taken + FETCHED_MAX);
+            self.break_ties_before(end)?;
+            let mut fetched = [&[][..]; FETCHED_MAX];
+            for (entry, number) in fetched.iter_mut().zip(&self.order[self.taken..end]) {
+                *entry = encoded_entry(&self.entries[offset_in(*number, self.offset_bits)..]);
+            }
+            for entry in &fetched[..end - self.taken] {
+                last = run.len();
+                run.extend_from_slice(entry);
                 self.taken += 1;
-                if run.size_bytes() > size_bytes {
+                if run.len() > size_bytes {
                     break;
                 }
             }
         }
-        Ok(SortedRun { entries: run.entries.into(), last: run.last })
+        Ok(SortedRun { entries: run.into(), last })
     }
 
-    /// Sorts the next partition. Returns false if there is none.
-    fn sort_further(&mut self) -> bool {
-        let Some(mut end) = self.ends.pop() else { return false };
-        let whole = |offset: usize| (entry_at(&self.entries, offset).0, offset);
-        while end - self.sorted > PARTITION_MAX {
-            let partition = &mut self.order[self.sorted..end];
-            let half = partition.len() / 2;
-            partition.select_nth_unstable_by(half, |a, b| a.0.cmp(&b.0).then_with(|| whole(a.1).cmp(&whole(b.1))));
-            self.ends.push(mem::replace(&mut end, self.sorted + half));
+    /// Gives all entries before position `end` their final place.
+    fn break_ties_before(&mut self, end: usize) -> Result<(), Duplicate> {
+        let bits = self.offset_bits;
+        let entry = |number: &u128| entry_at(&self.entries, offset_in(*number, bits));
+        let mut ties = self.order[self.sorted..].chunk_by_mut(|a, b| a >> bits == b >> bits);
+        while self.sorted < end
+            && let Some(tied) = ties.next()
+        {
+            self.sorted += tied.len();
+            if tied.len() > 1 {
+                tied.sort_unstable_by_key(|number| (entry(number).0, *number));
+                if let Some(pair) = tied.windows(2).find(|pair| entry(&pair[0]).0 == entry(&pair[1]).0) {
+                    let (key, value) = entry(&pair[1]);
+                    return Err(Duplicate::new(key, value));
+                }
+            }
         }
-        let partition = &mut self.order[self.sorted..end];
-        partition.sort_unstable_by_key(|(abbreviated, _)| *abbreviated);
-        for tied in partition.chunk_by_mut(|a, b| a.0 == b.0) {
-            tied.sort_unstable_by_key(|(_, offset)| whole(*offset));
-        }
-        self.sorted = end;
-        true
+        Ok(())
     }
+}
+
+#[inline]
+fn offset_in(number: u128, offset_bits: u32) -> usize {
+    (number & !(u128::MAX << offset_bits)) as usize
+}
+
+/// Returns the first positions at which not all keys have the same byte. The others say nothing about their order, and are most in keys of
+/// small numbers.
+fn telling_positions(entries: &[u8]) -> [usize; 16] {
+    let first = entry_at(entries, 0).0;
+    let mut differences = vec![0; first.len()];
+    for (key, _) in Entries(entries) {
+        differences.truncate(key.len());
+        differences.iter_mut().zip(first.iter().zip(key)).for_each(|(difference, (a, b))| *difference |= a ^ b);
+    }
+    let mut telling = (0..).filter(|position: &usize| differences.get(*position) != Some(&0));
+    std::array::from_fn(|_| telling.next().unwrap_or(usize::MAX))
+}
+
+/// Returns the first entry with its lengths.
+#[inline(always)]
+fn encoded_entry(entries: &[u8]) -> &[u8] {
+    let mut rest = Entries(entries);
+    rest.next();
+    &entries[..entries.len() - rest.0.len()]
 }
 
 #[inline(always)]
@@ -297,9 +316,15 @@ mod tests {
     proptest! {
         #[test]
         fn a_run_is_its_entries_in_order_however_it_is_cut(
-            entries in vec((vec(0..2u8, 1..24), vec(any::<u8>(), 0..300)), 0..20),
+            mut entries in vec((vec(0..2u8, 1..24), vec(any::<u8>(), 0..300)), 0..20),
             size_bytes in 0..600usize,
+            // Bytes that all keys share, or all but the first: then the abbreviations of the others are equal.
+            (shared, place, exempt) in (vec(0..3u8, 0..20), 0..4usize, 0..2usize),
         ) {
+            for (key, _) in entries.iter_mut().skip(exempt) {
+                let place = place.min(key.len());
+                key.splice(place..place, shared.iter().copied());
+            }
             let mut builder = RunBuilder::default();
             entries.iter().for_each(|(key, value)| builder.push(key, value));
             let expected: BTreeMap<Vec<u8>, Vec<u8>> = entries.iter().cloned().collect();

@@ -104,6 +104,11 @@ impl Leading {
         }
     }
 
+    /// Returns the number of requests that are not proposed yet.
+    pub(super) fn waiting(&self) -> usize {
+        self.requests.len() - self.proposed
+    }
+
     pub(super) fn token(&mut self) -> Token {
         self.next_token += 1;
         self.next_token - 1

@@ -104,8 +104,7 @@ impl Replica {
             return Ok(());
         }
         let Some(leading) = &mut self.leading else { return Ok(()) };
-        let waiting = leading.requests.len() - leading.proposed;
-        if waiting >= cx.options.parked_max || leading.proposed >= cx.options.proposals_max {
+        if leading.waiting() >= cx.options.parked_max || leading.proposed >= cx.options.proposals_max {
             cx.out.count("requests_overloaded");
             cx.out.reply(target, ResponseBody::Overloaded(format!("{} has too many requests", self.id)), None);
             return Ok(());

@@ -195,7 +195,7 @@ impl Replica {
         if self.leading.as_ref().is_some_and(|leading| !leading.runnable.is_empty()) {
             self.resume(cx)?;
         }
-        if self.leading.as_ref().is_some_and(|leading| leading.requests.len() > leading.proposed) {
+        if self.leading.as_ref().is_some_and(|leading| leading.waiting() > 0) {
             self.raft.hurry(Haste::Awaited);
         }
         let closed = self.closing.promise(self.leading_term());

@@ -1,6 +1,13 @@
 //! The real world behind [`base::Runtime`]: tokio, the machine's clocks, the operating system's randomness.
 
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::{
+    sync::{
+        Once,
+        atomic::{AtomicU32, Ordering},
+    },
+    thread,
+    time::{Duration, SystemTime, UNIX_EPOCH},
+};
 
 use base::{BoxFuture, Monotonic, Runtime};
 use rustix::time::{ClockId, clock_gettime};
@@ -45,6 +52,28 @@ pub fn random_u64() -> u64 {
     rand::random()
 }
 
+/// See [`Runtime::ticks`].
+static TICKS: AtomicU32 = AtomicU32::new(0);
+const TICK: Duration = Duration::from_millis(20);
+/// The time that another thread gets to take over the tasks of a worker.
+const HANDOVER: Duration = Duration::from_micros(200);
+
+/// Has a thread count [`TICKS`] for as long as the process lives. A task could not: they matter when no task gets to run.
+fn start_ticking() {
+    static STARTED: Once = Once::new();
+    let count = || {
+        loop {
+            thread::park_timeout(TICK);
+            TICKS.fetch_add(1, Ordering::Relaxed);
+        }
+    };
+    STARTED.call_once(|| {
+        if let Err(error) = thread::Builder::new().name("ticks".into()).spawn(count) {
+            tracing::warn!(%error, "without a thread that counts time, a long statement may hold up others");
+        }
+    });
+}
+
 /// [`base::Runtime`] on tokio.
 #[derive(Clone, Debug)]
 pub struct TokioRuntime {
@@ -53,6 +82,7 @@ pub struct TokioRuntime {
 
 impl TokioRuntime {
     pub fn new(handle: Handle) -> TokioRuntime {
+        start_ticking();
         TokioRuntime { handle }
     }
 }
@@ -87,6 +117,16 @@ impl Runtime for TokioRuntime {
             Ok(tokio::runtime::RuntimeFlavor::MultiThread) => tokio::task::block_in_place(work),
             _ => work(),
         }
+    }
+
+    /// Tokio gives a worker's tasks back to it after [`Runtime::run_long`] only if no other thread has taken them meanwhile.
+    #[expect(clippy::disallowed_methods, reason = "the thread has just offered its tasks to another")]
+    fn step_aside(&self) {
+        self.run_long(&mut || thread::sleep(HANDOVER));
+    }
+
+    fn ticks(&self) -> &'static AtomicU32 {
+        &TICKS
     }
 
     fn random_u64(&self) -> u64 {

@@ -86,6 +86,10 @@ impl Txn {
         self.times.firm_is_fresh = false;
         self.open.note_locked(keys, mode, &locked)?;
         drop(asking);
+        if matches!(wait, WaitPolicy::SkipLocked | WaitPolicy::AfterGrace { skip_locked: true }) {
+            let orphans = keys.iter().zip(&locked).filter(|(_, locked)| !locked.granted && locked.writer.is_some());
+            self.client.read_over_in_background(orphans.map(|(key, _)| key.clone()).collect());
+        }
         let newest = keys.iter().zip(&locked).filter(|(_, locked)| !locked.own);
         let newest = newest.max_by_key(|(_, locked)| locked.version_ts);
         if let Some((key, newest)) = newest

@@ -9,7 +9,7 @@ use base::{Span, Timestamp};
 
 use crate::{
     client::{TxnClient, sender::Pace},
-    command::{self, Blocker, CollectReply, Command, Key, Reply},
+    command::{self, Blocker, CollectReply, Command, Reply},
     error::{Error, Result},
 };
 
@@ -108,12 +108,7 @@ impl TxnClient {
                 self.runtime.sleep(ALIVE_PAUSE).await;
             }
         }
-        // Whoever reads over one of the others settles it.
-        let keys: Vec<Key> = others.into_iter().map(|blocker| blocker.key).collect();
-        let mut reader = self.begin();
-        let read = reader.get(&keys).await;
-        reader.rollback().await;
-        read.map(|_| ())
+        self.read_over(&Vec::from_iter(others.into_iter().map(|blocker| blocker.key))).await
     }
 
     async fn undecided(&self, settled: &Settled) -> Result<Vec<Blocker>> {

@@ -188,11 +188,7 @@ impl Stream {
 
 /// Does `work`; if it `is_long`, other tasks move to another thread meanwhile.
 fn computing<T>(txn: &Txn, is_long: bool, mut work: impl FnMut() -> T) -> T {
-    let mut done = None;
-    if is_long {
-        txn.client.runtime.run_long(&mut || done = Some(work()));
-    }
-    done.unwrap_or_else(work)
+    if is_long { base::runtime::run_long(&*txn.client.runtime, &mut work) } else { work() }
 }
 
 /// Sends a run in the background. It has one number however it is cut or repeated, so it never takes its own keys for duplicates.

@@ -147,6 +147,27 @@ impl TxnClient {
         }
     }
 
+    /// Settles the intents on keys, as whoever reads them does.
+    pub(crate) async fn read_over(&self, keys: &[Key]) -> Result<()> {
+        let mut reader = self.begin();
+        let read = reader.get(keys).await;
+        reader.rollback().await;
+        read.map(drop)
+    }
+
+    /// As [`TxnClient::settle_in_background`], where only the keys are known.
+    pub(crate) fn read_over_in_background(&self, keys: Vec<Key>) {
+        if keys.is_empty() {
+            return;
+        }
+        let client = self.clone();
+        self.background(Box::pin(async move {
+            if let Err(error) = client.read_over(&keys).await {
+                tracing::debug!(%error, "intents are left to whoever meets them");
+            }
+        }));
+    }
+
     /// A wait for a lock is over, one way or another. What the detector knows of it would be part of a deadlock that is none. Should
     /// this arrive after the report of a later wait, that one is reported again soon.
     pub(crate) fn wait_is_over(&self, open: &Open) {

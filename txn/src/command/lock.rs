@@ -133,13 +133,13 @@ pub enum LockReply {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Locked {
-    /// False with `SkipLocked` when somebody else holds it: the rest is empty then. False with `Claim` when it is taken, and
+    /// False with `SkipLocked` when somebody else holds it: there is no value then. False with `Claim` when it is taken, and
     /// always with `Look`.
     pub granted: bool,
     pub value: Option<Bytes>,
     /// Timestamp of the newest committed version (a tombstone counts); zero when there is none.
     pub version_ts: Timestamp,
-    /// Who committed it.
+    /// Who committed it. Of a key that was skipped: the owner of its intent, if that has fallen silent.
     pub writer: Option<TxnId>,
     /// The transaction has written the key early: the value is its own, and its intent is all the lock it needs.
     pub own: bool,

@@ -31,7 +31,7 @@ impl Evaluator {
         self.locks.hear(lock.txn, self.now);
         if self.options.faults.lose_locks {
             let own = intents_on(reader, (lock.txn, lock.mode), lock.keys.iter())?.own;
-            return self.granted(lock, reader, &own, &BTreeSet::new());
+            return self.granted(lock, reader, &own, &Skipped::new());
         }
         if self.waits.is_withdrawn(token) || self.is_late(lock.txn, lock.releases) {
             return Ok(answer(&LockReply::Waiting(Vec::new())));
@@ -94,7 +94,7 @@ impl Evaluator {
             return Ok(self.lock_blocked(token, lock, blockers));
         }
         self.locks.confirm(lock.txn, keys.into_iter());
-        self.granted(lock, reader, &own, &BTreeSet::new())
+        self.granted(lock, reader, &own, &Skipped::new())
     }
 
     /// Waits for intents to go, or keeps the claims and lets the gateway look into what is in the way.
@@ -156,16 +156,17 @@ impl Evaluator {
             self.locks.acquire(token, (lock.txn, lock.begin_ts), key, lock.mode, self.now);
         }
         self.locks.confirm(lock.txn, lock.keys.iter());
-        self.granted(lock, reader, &own, &BTreeSet::new())
+        self.granted(lock, reader, &own, &Skipped::new())
     }
 
     fn lock_skipping(&mut self, token: Token, lock: &Lock, reader: &dyn Reader) -> Result<Outcome> {
         let Intents { own, blockers } = intents_on(reader, (lock.txn, lock.mode), lock.keys.iter())?;
-        let mut skipped: BTreeSet<&Key> = blockers.iter().map(|blocker| &blocker.key).collect();
+        let mut skipped: Skipped<'_> =
+            blockers.iter().map(|by| (&by.key, self.is_orphan(by).then_some(by.txn))).collect();
         for key in lock.keys.iter().filter(|key| !own.contains_key(*key)) {
             if self.locks.obstacle((lock.txn, lock.begin_ts), key, lock.mode).is_some() {
-                skipped.insert(key);
-            } else if !skipped.contains(key) {
+                skipped.entry(key).or_default();
+            } else if !skipped.contains_key(key) {
                 self.locks.acquire(token, (lock.txn, lock.begin_ts), key, lock.mode, self.now);
             }
         }
@@ -173,18 +174,12 @@ impl Evaluator {
         self.granted(lock, reader, &own, &skipped)
     }
 
-    fn granted(
-        &mut self,
-        lock: &Lock,
-        reader: &dyn Reader,
-        own: &OwnWrites,
-        skipped: &BTreeSet<&Key>,
-    ) -> Result<Outcome> {
+    fn granted(&mut self, lock: &Lock, reader: &dyn Reader, own: &OwnWrites, skipped: &Skipped<'_>) -> Result<Outcome> {
         let mut found = self.newest(reader, &lock.keys, own)?;
         for (key, found) in lock.keys.iter().zip(&mut found) {
-            match skipped.contains(key) {
-                true => *found = Locked::default(),
-                false => found.granted = true,
+            match skipped.get(key) {
+                Some(silent) => *found = Locked { writer: *silent, ..Locked::default() },
+                None => found.granted = true,
             }
         }
         self.tell_found(lock, found)
@@ -233,6 +228,9 @@ pub(super) struct Intents {
     /// The intents of others, at whatever timestamp.
     pub blockers: Vec<Blocker>,
 }
+
+/// The keys that are left out, each with the owner of its intent if that has fallen silent.
+type Skipped<'k> = BTreeMap<&'k Key, Option<TxnId>>;
 
 pub(super) type OwnWrites = BTreeMap<Key, Option<Bytes>>;
 

@@ -107,13 +107,17 @@ impl Evaluator {
         blockers: &[Blocker],
         patience: std::time::Duration,
     ) -> bool {
-        let is_orphan = |by: &Blocker| by.primary.is_some() && !self.liveness.is_alive(by.txn, by.early, self.now);
-        let patient = self.is_patient(token, patience) && !blockers.iter().any(is_orphan);
+        let patient = self.is_patient(token, patience) && !blockers.iter().any(|by| self.is_orphan(by));
         if patient {
             let keys = blockers.iter().map(|blocker| blocker.key.clone()).collect();
             self.waits.park(token, txn, keys, patience, self.now);
         }
         patient
+    }
+
+    /// Returns true for an intent whose owner has fallen silent.
+    pub(super) fn is_orphan(&self, blocker: &Blocker) -> bool {
+        blocker.primary.is_some() && !self.liveness.is_alive(blocker.txn, blocker.early, self.now)
     }
 
     pub(super) fn refresh(

@@ -148,7 +148,9 @@ fn instant(call: &Call<'_>, value: &Value) -> Result<i64> {
         Value::Date(days) => datetime::date_to_timestamp_saturating(*days),
         _ => 0,
     };
-    datetime::from_local(local, &call.context.format().time_zone)
+    // One that the zone takes beyond the range of timestamps is only early or late, and not infinite.
+    let beyond = if local < 0 { i64::MIN + 1 } else { i64::MAX - 1 };
+    Ok(datetime::from_local(local, &call.context.format().time_zone).unwrap_or(beyond))
 }
 
 fn records(registry: &mut Registry) {

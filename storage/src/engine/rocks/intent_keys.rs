@@ -71,9 +71,10 @@ impl IntentKeys {
     /// Returns a part of a span that has all of its keys; `None` if it has none.
     pub(super) fn narrow(&self, start: &[u8], end: &[u8]) -> Option<Span> {
         let (bounds, state) = (bounds(start, end)?, self.0.lock());
-        let whole = || Span::new(start.to_vec(), end.to_vec());
-        let overlap = state.unlisted.as_ref().and_then(|unlisted| Some(whole()).filter(|span| span.overlaps(unlisted)));
-        overlap.or_else(|| hull_of(state.keys.range::<[u8], _>(bounds).map(|key| &**key)))
+        if state.unlisted.as_ref().is_some_and(|unlisted| unlisted.overlaps_bounds(start, end)) {
+            return Some(Span::new(start.to_vec(), end.to_vec()));
+        }
+        hull_of(state.keys.range::<[u8], _>(bounds).map(|key| &**key))
     }
 
     pub(super) fn transient<'a>(&self, ops: &'a [WriteOp]) -> Transient<'a> {
@@ -95,15 +96,13 @@ impl IntentKeys {
 
     /// Notes a batch that has been written.
     pub(super) fn note(&self, ops: &[WriteOp], transient: &Transient<'_>) {
-        let ops = of_intents(ops).filter(|op| !transient.has(op));
-        if ops.clone().next().is_none() {
+        let ops: Vec<&WriteOp> = of_intents(ops).filter(|op| !transient.has(op)).collect();
+        if ops.is_empty() {
             return;
         }
-        let puts = ops.clone().filter_map(|op| if let WriteOp::Put { key, .. } = op { Some(&key[..]) } else { None });
-        let crowd = puts.clone().nth(PUTS_MAX).and_then(|_| puts.clone().min().zip(puts.max()));
-        let mut state = self.0.lock();
-        if let Some(span) = crowd.and_then(|ends| hull_of(<[_; 2]>::from(ends).into_iter())) {
-            state.unlist(span);
+        let (crowd, mut state) = (crowd_of(&ops), self.0.lock());
+        if let Some(span) = &crowd {
+            state.unlist(span.clone());
         }
         for op in ops {
             match op {
@@ -181,7 +180,14 @@ impl State {
     }
 }
 
-fn of_intents(ops: &[WriteOp]) -> impl Iterator<Item = &WriteOp> + Clone {
+/// Returns the span of the keys that are put, if they are too many to be listed.
+fn crowd_of(ops: &[&WriteOp]) -> Option<Span> {
+    let puts = || ops.iter().filter_map(|op| if let WriteOp::Put { key, .. } = op { Some(&key[..]) } else { None });
+    puts().nth(PUTS_MAX)?;
+    Some(closed_span(puts().min()?, puts().max()?))
+}
+
+fn of_intents(ops: &[WriteOp]) -> impl Iterator<Item = &WriteOp> {
     ops.iter().filter(|op| op.family() == ColumnFamily::Intent)
 }
 
@@ -197,7 +203,11 @@ fn bounds<'k>(start: &'k [u8], end: &'k [u8]) -> Option<(Bound<&'k [u8]>, Bound<
 /// Returns the least span that holds ascending keys.
 fn hull_of<'k>(mut keys: impl DoubleEndedIterator<Item = &'k [u8]>) -> Option<Span> {
     let first = keys.next()?;
-    Some(Span::new(first.to_vec(), [keys.next_back().unwrap_or(first), &[0]].concat()))
+    Some(closed_span(first, keys.next_back().unwrap_or(first)))
+}
+
+fn closed_span(first: &[u8], last: &[u8]) -> Span {
+    Span::new(first.to_vec(), [last, &[0]].concat())
 }
 
 #[cfg(test)]

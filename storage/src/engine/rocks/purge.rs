@@ -34,8 +34,7 @@ impl Deleted {
 /// Returns the least span that holds all of `deleted`, which have ends, if at least half of its bytes and `bytes_min` lie in them.
 /// So the work of purging is proportional to the garbage.
 pub(super) fn worth_purging(deleted: &[Span], bytes_min: u64, bytes_in: impl Fn(&Span) -> u64) -> Option<Span> {
-    let start = deleted.iter().map(|span| &span.start).min()?;
-    let hull = Span::new(start.clone(), deleted.iter().map(|span| &span.end).max()?.clone());
+    let hull = deleted.iter().cloned().reduce(|hull, span| hull.hull(&span))?;
     let garbage: u64 = deleted.iter().map(&bytes_in).sum();
     (garbage >= bytes_min.max(bytes_in(&hull) / 2)).then_some(hull)
 }

@@ -110,6 +110,7 @@ impl Stage for Files {
         let writing = self.data.as_ref().map(|span| self.engine.changes.begin_span(span));
         let installed = carry_out(&self.engine, &decided);
         drop(writing);
+        // Once more: a view that was taken since the last file still counts the span as being written.
         self.engine.present.pass();
         installed
     }
