@@ -29,6 +29,11 @@ impl Span {
         Span { start, end: end.into() }
     }
 
+    /// The keys from `first` to `last`, both included.
+    pub fn inclusive(first: &[u8], last: &[u8]) -> Span {
+        Span::new(Bytes::copy_from_slice(first), [last, &[0]].concat())
+    }
+
     /// All keys that begin with `prefix`.
     pub fn prefix(prefix: &[u8]) -> Span {
         Span { start: Bytes::copy_from_slice(prefix), end: prefix_end(prefix) }

@@ -43,8 +43,7 @@ pub(crate) struct Stopwatch {
 }
 
 impl Stopwatch {
-    pub fn start(runtime: &dyn Runtime) -> Stopwatch {
-        let ticks = runtime.ticks();
+    fn start(ticks: &'static AtomicU32) -> Stopwatch {
         Stopwatch { ticks, started: ticks.load(Ordering::Relaxed) }
     }
 
@@ -56,12 +55,12 @@ impl Stopwatch {
 
 impl Watch {
     pub fn new(cancelled: Arc<AtomicBool>, deadline: Option<Monotonic>, runtime: Arc<dyn Runtime>) -> Watch {
-        Watch { cancelled, deadline, held: Stopwatch::start(&*runtime), runtime, asked: 0 }
+        Watch { cancelled, deadline, held: Stopwatch::start(runtime.ticks()), runtime, asked: 0 }
     }
 
     /// Notes that the statement has got a thread. Returns what tells for how long it has had it.
     pub fn resume(&mut self) -> Stopwatch {
-        self.held.started = self.held.ticks.load(Ordering::Relaxed);
+        self.held = Stopwatch::start(self.held.ticks);
         self.held
     }
 

@@ -6,7 +6,8 @@
 //! | a long read | [`Outcome::Read`](crate::Outcome) | its answer |
 //! | a brief read | [`Outcome::BriefRead`](crate::Outcome) | its answer |
 //! | computing a large batch | [`Outcome::Compute`](crate::Outcome) | [`Finished::Computed`] |
-//! | applying a large entry | `range::apply` | [`Finished::Applied`] |
+//! | applying a large entry | `range::large_write` | [`Finished::Applied`] |
+//! | preparing the entry after it | `range::large_write` | [`Done::Silently`] |
 //! | reading a chunk of a snapshot | `range::snapshot` | [`Finished::ChunkRead`] |
 //! | staging a part of a snapshot | `range::staging` | [`Finished::Staged`] |
 //! | putting a snapshot into the engine | `range::snapshot` | [`Finished::Restored`] |
@@ -50,6 +51,8 @@ pub enum Done {
     Reply(Reply),
     /// To be given to the core, as [`Event::Finished`](crate::message::Event).
     Finished(Finished),
+    /// Nobody is to be told.
+    Silently,
 }
 
 /// The report of a job to the core.

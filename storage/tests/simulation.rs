@@ -6,6 +6,7 @@ mod failover;
 mod merges;
 mod moves;
 mod policies;
+mod runs;
 mod splits;
 mod upgrades;
 
@@ -97,6 +98,11 @@ fn leader_of(world: &World, key: &str) -> (RangeId, u64) {
         })
         .map(|(node, replica)| (replica.range, node))
         .expect("the range has a leader")
+}
+
+/// Returns the sum of a counter over the nodes that run.
+fn count(world: &World, counter: &str) -> u64 {
+    world.nodes.values().filter_map(|node| node.store.as_ref()?.counters().get(counter)).sum()
 }
 
 #[test]

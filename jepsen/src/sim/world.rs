@@ -334,6 +334,7 @@ impl World {
             Happening::JobEnds { node, done: Done::Finished(finished), .. } => {
                 self.step(node, Event::Finished(Box::new(finished)));
             }
+            Happening::JobEnds { done: Done::Silently, .. } => {}
             Happening::Released { node, life, effects } => {
                 if self.lives(node, life) {
                     self.perform(node, *effects);

@@ -301,7 +301,7 @@ pub fn dependent_key(oid: u32, dependent: u32) -> Bytes {
 /// Where whoever makes something that rests on an object meets whoever looks at what rests on it.
 pub fn dependents_span(oid: u32) -> Span {
     let (first, end) = (DEPENDENTS.key(&(oid, 0)), DEPENDENTS.key(&(oid, u32::MAX)));
-    Span::new(first, Span::point(end).end)
+    Span::inclusive(&first, &end)
 }
 
 /// Written whenever a relation changes in a way that matters to statements that are under way. A new name, owner or privilege does

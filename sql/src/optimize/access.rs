@@ -404,6 +404,11 @@ pub(crate) fn column(expr: &Expr) -> Option<(usize, DataType)> {
     }
 }
 
+/// Returns the slot of `inner`, if that is a column in whose keys the values of `outer` can be looked up.
+pub(super) fn keyed_column(inner: &Expr, outer: &Expr) -> Option<usize> {
+    column(inner).filter(|(_, ty)| comparable(*ty, outer.ty())).map(|(slot, _)| slot)
+}
+
 /// Whether a cast between comparable types rounds, cuts and refuses nothing.
 fn keeps_values(from: DataType, to: DataType) -> bool {
     from == to || (!matches!(to, DataType::NAME | DataType::JSON) && can_cast(from, to, CastContext::Implicit))

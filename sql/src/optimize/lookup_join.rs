@@ -3,7 +3,7 @@
 
 use super::{
     Methods,
-    access::{self, Reading, column, comparable},
+    access::{self, Reading, keyed_column},
     cost,
     estimate::{self, Estimate},
     rewrite_children,
@@ -76,6 +76,11 @@ fn joined(join: Join, [left, right]: [Option<Lookups>; 2], mut sides: Vec<Estima
     }
 }
 
+/// Whether a scan would read its whole table and lock nothing: then it may as well be asked for a few rows at a time.
+pub(super) fn is_open(scan: &Scan) -> bool {
+    scan.access.is_whole() && scan.limit.is_none() && scan.lock.is_none()
+}
+
 /// A table in which rows can be looked up.
 pub(super) struct Lookups {
     scan: Scan,
@@ -136,8 +141,7 @@ impl Lookups {
     /// Returns `None` for anything but a scan whose index is still open.
     pub fn of(plan: &Plan) -> Option<Lookups> {
         let Plan::Scan(scan) = plan else { return None };
-        let is_open = scan.access.is_whole() && scan.limit.is_none() && scan.lock.is_none();
-        is_open.then(|| Lookups { scan: Scan::clone(scan), fixed: access::fixed_columns(scan) })
+        is_open(scan).then(|| Lookups { scan: Scan::clone(scan), fixed: access::fixed_columns(scan) })
     }
 
     /// Returns the cheapest index, where the join has keys for these output columns of the scan.
@@ -186,8 +190,7 @@ impl Lookups {
 
     /// In each of the `keys` the outer side comes first.
     fn by_keys<'e>(self, keys: impl Iterator<Item = (&'e Expr, &'e Expr)>) -> Option<Found> {
-        let keyed = |(outer, inner): (&Expr, &Expr)| column(inner).filter(|(_, ty)| comparable(*ty, outer.ty()));
-        let keyed: Vec<usize> = keys.map(|pair| keyed(pair).map_or(usize::MAX, |(at, _)| at)).collect();
+        let keyed: Vec<usize> = keys.map(|(outer, inner)| keyed_column(inner, outer).unwrap_or(usize::MAX)).collect();
         Some(Found { choice: self.best(&keyed)?, table: self, first_rows: None })
     }
 }

@@ -7,7 +7,7 @@ use super::{
     access::{self, Reading},
     bottom_up, cost,
     disjunctions::cannot_fail,
-    estimate,
+    estimate, lookup_join,
     push_filters::filtered,
 };
 use crate::{
@@ -54,7 +54,7 @@ impl Search {
             return None;
         };
         // A table that is changed or locked is read once.
-        let is_open = table.access.is_whole() && table.limit.is_none() && table.mark.is_none() && !table.with_key;
+        let is_open = lookup_join::is_open(table) && table.mark.is_none() && !table.with_key;
         let on = join.on.as_ref().filter(|on| is_open && table.statistics.is_some() && !on.is_volatile())?;
         let on = seen_from(table, on.clone(), if is_turned { 0 } else { outer.width() });
         let is_guarded = has_guard(&on);

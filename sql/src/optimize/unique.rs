@@ -1,15 +1,11 @@
 //! Which columns of a plan tell its rows apart.
 
-use super::access::{column, comparable, fixed_columns};
-use crate::{
-    expr::Expr,
-    plan::{Join, Plan, Scan},
-};
+use super::access::{column, fixed_columns, keyed_column};
+use crate::plan::{Join, Plan, Scan};
 
 /// Whether the keys of a join lead from each left row to no more than one of the right side.
 pub(super) fn has_one_partner_at_most(join: &Join) -> bool {
-    let keyed = |(left, right): &(Expr, Expr)| column(right).filter(|(_, ty)| comparable(*ty, left.ty()));
-    is_unique(&join.right, &Vec::from_iter(join.keys.iter().filter_map(keyed).map(|(slot, _)| slot)))
+    is_unique(&join.right, &Vec::from_iter(join.keys.iter().filter_map(|(left, right)| keyed_column(right, left))))
 }
 
 /// Whether no two rows have the same values in these slots, unless one of the values is NULL.

@@ -271,13 +271,17 @@ impl Plan {
 
     /// Whether it gives other rows each time it runs, or changes something.
     pub fn is_volatile(&self) -> bool {
-        self.has_effects() || self.any_expr(Expr::is_volatile)
+        self.any(&Plan::is_effect) || self.any_expr(Expr::is_volatile)
     }
 
     /// As [`Plan::is_volatile`], with functions of users by what they declare.
     pub fn has_effects(&self) -> bool {
-        self.any(&|node| matches!(node, Plan::Sequence { .. } | Plan::Lock { .. } | Plan::Change(_)))
-            || self.any_expr(Expr::is_declared_volatile)
+        self.any(&Plan::is_effect) || self.any_expr(Expr::is_declared_volatile)
+    }
+
+    /// Whether this node does more than to yield rows.
+    fn is_effect(&self) -> bool {
+        matches!(self, Plan::Sequence { .. } | Plan::Lock { .. } | Plan::Change(_))
     }
 
     /// Whether it writes or locks rows.

@@ -194,6 +194,7 @@ impl Cluster {
                 match job.run().expect("a job ends well") {
                     Done::Reply(reply) => self.answer = Some(reply.response.body),
                     Done::Finished(finished) => self.queue.push_back((node, Event::Finished(Box::new(finished)))),
+                    Done::Silently => {}
                 }
             }
             effects.replies.into_iter().for_each(|reply| self.answer = Some(reply.response.body));

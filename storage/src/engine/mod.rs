@@ -16,7 +16,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 pub use self::changes::LastWrite;
-use self::run::SortedRun;
+use self::{rocks::RunFile, run::SortedRun};
 use crate::error::Result;
 
 /// The column families of DESIGN section 4.
@@ -104,8 +104,8 @@ impl PutRun {
 
     /// Returns the least span that holds the whole keys.
     fn span(&self) -> Span {
-        let whole = |key: &[u8]| Bytes::from([key, &self.key_suffix].concat());
-        Span::new(whole(self.run.first_key()), Span::point(whole(self.run.last_key())).end)
+        let whole = |key: &[u8]| [key, &self.key_suffix].concat();
+        Span::inclusive(&whole(self.run.first_key()), &whole(self.run.last_key()))
     }
 }
 
@@ -152,6 +152,27 @@ impl WriteBatch {
 
     pub fn is_empty(&self) -> bool {
         self.ops.is_empty()
+    }
+
+    /// Returns true if the first change of an encoded batch is a [`PutRun`]. Looks at a few bytes only.
+    pub fn begins_with_run(encoded: &[u8]) -> bool {
+        const PUT_RUN: u32 = 3;
+        matches!(postcard::from_bytes::<(usize, u32)>(encoded), Ok((1.., PUT_RUN)))
+    }
+}
+
+/// What [`Engine::prepare`] has made of a batch. Dropping it leaves no trace.
+#[derive(Debug)]
+pub struct Prepared {
+    batch: WriteBatch,
+    /// The run with which the batch begins. None if it is to go through memory, or was not looked at.
+    files: Vec<RunFile>,
+}
+
+impl Prepared {
+    /// Adds changes at the end.
+    pub fn append(&mut self, more: WriteBatch) {
+        self.batch.ops.extend(more.ops);
     }
 }
 
@@ -248,6 +269,16 @@ pub trait Engine: Reader + 'static {
     /// Applies the batch atomically, but see [`PutRun`]. Not durable until [`Engine::flush`]. Batches that are written at the same time
     /// must be about different keys.
     fn write(&self, batch: &WriteBatch) -> Result<()>;
+
+    /// Does the part of a write that nobody sees, and that need not wait for earlier writes.
+    fn prepare(&self, batch: WriteBatch) -> Result<Prepared> {
+        Ok(Prepared { batch, files: Vec::new() })
+    }
+
+    /// As [`Engine::write`], for a batch that this engine has prepared. It comes after all writes before this call.
+    fn write_prepared(&self, prepared: Prepared) -> Result<()> {
+        self.write(&prepared.batch)
+    }
 
     /// Blocks, for a second at most, while flushes lag behind. Large writes call it first, so that small ones never have to wait.
     fn await_room(&self) {}

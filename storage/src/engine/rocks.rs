@@ -12,7 +12,6 @@ mod stage;
 mod view;
 
 use std::{
-    fs,
     path::{Path, PathBuf},
     sync::{
         Arc,
@@ -31,13 +30,16 @@ use rocksdb::{
 };
 use rustix::process::{Resource, getrlimit};
 
+pub(super) use self::run_files::RunFile;
 use self::{
     cursor::{RocksCursor, bounded, few_entries},
     intent_keys::IntentKeys,
     purge::Deleted,
     view::{Present, View},
 };
-use super::{ColumnFamily, Cursor, Engine, PutRun, Reader, Stage, WriteBatch, WriteOp, changes::Changes, collect_few};
+use super::{
+    ColumnFamily, Cursor, Engine, Prepared, PutRun, Reader, Stage, WriteBatch, WriteOp, changes::Changes, collect_few,
+};
 use crate::error::{Error, Result};
 
 /// The directory, within the engine's, of files that are about to be ingested.
@@ -158,14 +160,34 @@ impl RocksEngine {
         }
     }
 
+    /// Writes a batch. `files` hold the run with which it begins, if they were written ahead.
+    fn write_with(&self, batch: &WriteBatch, files: &[RunFile]) -> Result<()> {
+        let transient = self.intent_keys.transient(&batch.ops);
+        let writing = self.changes.begin(&batch.ops);
+        let written = self.write_ops(&batch.ops, files, |op| transient.has(op));
+        drop(writing);
+        // In this order: whoever lists intents anew must see what was left unlisted.
+        self.present.pass();
+        match written {
+            Ok(()) => self.intent_keys.note(&batch.ops, &transient),
+            Err(_) => self.intent_keys.forget(),
+        }
+        written
+    }
+
     /// Writes changes that [`Changes`] has been told of.
-    fn write_ops<'a>(&self, ops: &'a [WriteOp], skipped: impl Fn(&'a WriteOp) -> bool) -> Result<()> {
+    fn write_ops<'a>(
+        &self,
+        ops: &'a [WriteOp],
+        files: &[RunFile],
+        skipped: impl Fn(&'a WriteOp) -> bool,
+    ) -> Result<()> {
         let mut rocks = rocksdb::WriteBatch::default();
         for (i, op) in ops.iter().enumerate().filter(|(_, op)| !skipped(op)) {
             match op {
                 WriteOp::Put { cf, key, value } => rocks.put_cf(family(&self.db, *cf)?, key, value),
                 WriteOp::Delete { cf, key } => rocks.delete_cf(family(&self.db, *cf)?, key),
-                WriteOp::PutRun(put) if i == 0 && self.ingest(put)? => {}
+                WriteOp::PutRun(put) if i == 0 && self.ingest(put, files)? => {}
                 WriteOp::PutRun(put) => {
                     let family = family(&self.db, put.cf)?;
                     put.for_each(|key, value| rocks.put_cf(family, key, value));
@@ -203,31 +225,32 @@ impl RocksEngine {
         Ok(last)
     }
 
-    /// Writes a run as files and ingests them. Returns false where memtables are the better way: for a small run, while compaction
-    /// lags behind, and where they would have to be flushed first, for which all writers would wait.
-    fn ingest(&self, put: &PutRun) -> Result<bool> {
-        if put.run.size_bytes() < INGEST_BYTES_MIN
-            || self.property(put.cf, "rocksdb.num-files-at-level0") >= INGEST_LEVEL0_FILES_MAX
-        {
+    /// Returns false where memtables are the better way: for a small run, and while compaction lags behind.
+    fn should_ingest(&self, put: &PutRun) -> bool {
+        put.run.size_bytes() >= INGEST_BYTES_MIN
+            && self.property(put.cf, "rocksdb.num-files-at-level0") < INGEST_LEVEL0_FILES_MAX
+    }
+
+    /// Ingests the files of a run, and first writes them unless they are given. Returns false if it [should not](Self::should_ingest), or
+    /// if memtables would have to be flushed first, for which all writers would wait.
+    fn ingest(&self, put: &PutRun, prepared: &[RunFile]) -> Result<bool> {
+        if !self.should_ingest(put) {
             return Ok(false);
         }
-        let (paths, sizes): (Vec<PathBuf>, Vec<u64>) = run_files::write(self, put)?.into_iter().unzip();
+        let files = if prepared.is_empty() { &run_files::write(self, put)? } else { prepared };
         let mut options = IngestExternalFileOptions::default();
         options.set_move_files(true);
         options.set_allow_blocking_flush(false);
         // While there is a snapshot, files get a sequence number.
         self.present.pass();
-        match self.db.ingest_external_file_cf_opts(family(&self.db, put.cf)?, &options, paths.iter().collect()) {
+        let paths = files.iter().map(|file| &file.path).collect();
+        match self.db.ingest_external_file_cf_opts(family(&self.db, put.cf)?, &options, paths) {
             Ok(()) => {
-                self.ingested_bytes.fetch_add(sizes.iter().sum(), Ordering::Relaxed);
+                self.ingested_bytes.fetch_add(files.iter().map(|file| file.size_bytes).sum(), Ordering::Relaxed);
                 Ok(true)
             }
             // "External file requires flush"
-            Err(error) if error.kind() == ErrorKind::InvalidArgument => paths
-                .iter()
-                .try_for_each(fs::remove_file)
-                .map(|()| false)
-                .map_err(|error| Error::of_disk(STAGING, error)),
+            Err(error) if error.kind() == ErrorKind::InvalidArgument => Ok(false),
             Err(error) => Err(failed(error)),
         }
     }
@@ -322,17 +345,19 @@ impl Reader for RocksEngine {
 
 impl Engine for RocksEngine {
     fn write(&self, batch: &WriteBatch) -> Result<()> {
-        let transient = self.intent_keys.transient(&batch.ops);
-        let writing = self.changes.begin(&batch.ops);
-        let written = self.write_ops(&batch.ops, |op| transient.has(op));
-        drop(writing);
-        // In this order: whoever lists intents anew must see what was left unlisted.
-        self.present.pass();
-        match written {
-            Ok(()) => self.intent_keys.note(&batch.ops, &transient),
-            Err(_) => self.intent_keys.forget(),
-        }
-        written
+        self.write_with(batch, &[])
+    }
+
+    fn prepare(&self, batch: WriteBatch) -> Result<Prepared> {
+        let files = match batch.ops.first() {
+            Some(WriteOp::PutRun(put)) if self.should_ingest(put) => run_files::write(self, put)?,
+            _ => Vec::new(),
+        };
+        Ok(Prepared { batch, files })
+    }
+
+    fn write_prepared(&self, prepared: Prepared) -> Result<()> {
+        self.write_with(&prepared.batch, &prepared.files)
     }
 
     #[expect(clippy::disallowed_methods, reason = "only threads for jobs wait here")]
@@ -404,6 +429,8 @@ impl Engine for RocksEngine {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
     use crate::RunBuilder;
 

@@ -43,7 +43,7 @@ impl SortedRun {
 
     /// Returns the least span that holds all keys.
     pub fn span(&self) -> Span {
-        Span::new(Bytes::copy_from_slice(self.first_key()), Span::point(Bytes::copy_from_slice(self.last_key())).end)
+        Span::inclusive(self.first_key(), self.last_key())
     }
 
     /// Returns true if the keys ascend strictly up to [`SortedRun::last_key`], and nothing follows it.

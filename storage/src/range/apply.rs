@@ -154,7 +154,11 @@ impl Replica {
     pub(super) fn apply(&mut self, committed: Vec<Entry>, cx: &mut Context<'_>) -> Result<()> {
         let has_job = self.machine.has_backlog();
         self.machine.enqueue(committed);
-        if has_job { self.observe_role(cx) } else { self.work_off(cx) }
+        if !has_job {
+            return self.work_off(cx);
+        }
+        self.machine.look_ahead(cx);
+        self.observe_role(cx)
     }
 
     /// Applies the backlog up to the first entry that is for a job, and starts that.
@@ -165,6 +169,7 @@ impl Replica {
             }
             self.raft.advance_apply_to(self.applied_index());
         }
+        self.machine.look_ahead(cx);
         self.observe_role(cx)?;
         self.begin_serving(cx);
         Ok(())

@@ -1,18 +1,16 @@
 //! The replicated state machine of one replica: what is applied, and the committed entries that come next. It knows nothing of
 //! leadership or of requests; `range::apply` drives it.
 
-use std::{collections::VecDeque, sync::Arc};
+use std::collections::VecDeque;
 
 use base::{NodeId, RangeId, Rng};
 use bytes::Bytes;
 use raft::eraftpb::Entry;
-use serde::Deserialize;
 
 use crate::{
     check::CheckId,
     engine::{Engine, WriteBatch},
     error::{Error, Result},
-    job::{Finished, Priority},
     keys,
     oracle::SystemState,
     range::{
@@ -20,6 +18,7 @@ use crate::{
         apply::{Applied, Body, Proposal, ReplicaState},
         border::Border,
         digest::{Capture, Hashing},
+        large_write::{LargeWrite, WriteHead, is_run},
         merge::Absorption,
         tombstone::Tombstone,
     },
@@ -28,6 +27,8 @@ use crate::{
 
 /// A follower with more than this to apply takes no further entries.
 const BACKLOG_BYTES_MAX: usize = 64 << 20;
+/// So many entries of the backlog are searched for a run to prepare.
+const LOOK_AHEAD_MAX: usize = 16;
 
 pub(super) struct StateMachine {
     id: RangeId,
@@ -40,6 +41,8 @@ pub(super) struct StateMachine {
     backlog: VecDeque<Entry>,
     /// The first entry of the backlog, while it waits for other replicas on this node to leave its keys.
     awaiting: Option<Absorption>,
+    /// A later entry of the backlog that is being prepared.
+    upcoming: Option<LargeWrite>,
     /// Its data is bad: see `range::shed`.
     is_shed: bool,
     /// The batches and the dice of [`crate::store::Faults::apply_twice`].
@@ -62,6 +65,7 @@ impl StateMachine {
             system,
             backlog: VecDeque::new(),
             awaiting: None,
+            upcoming: None,
             is_shed: false,
             planted: Vec::new(),
             rng,
@@ -131,10 +135,24 @@ impl StateMachine {
             && head.epoch == state.descriptor.epoch
             && state.borders.start != Border::Frozen
         {
-            start_job(first, state.clone(), cx);
+            let write =
+                self.upcoming.take_if(|write| write.index() == first.index).unwrap_or_else(|| LargeWrite::new(first));
+            let mut state = state.clone();
+            state.advance(first);
+            write.start(state, cx);
             return None;
         }
         Some(self.backlog.drain(..small.max(1)).collect())
+    }
+
+    /// Has the next large run of the backlog prepared, while a job is at work on the first entry.
+    pub(super) fn look_ahead(&mut self, cx: &mut Context<'_>) {
+        let applied = self.applied_index();
+        if self.upcoming.as_ref().is_none_or(|write| write.index() <= applied) {
+            let mut next = self.backlog.iter().skip(1).take(LOOK_AHEAD_MAX);
+            let run = next.find(|entry| entry.data.len() >= cx.options.apply_job_bytes && is_run(entry));
+            self.upcoming = run.map(|entry| LargeWrite::prepared_early(entry, cx));
+        }
     }
 
     /// The range that the first entry of the backlog waits to absorb.
@@ -281,38 +299,4 @@ fn split(
         right.put(batch)?;
     }
     Ok(Applied::Split(right))
-}
-
-/// Has a job write the batch of an entry, together with the state that follows `state`.
-fn start_job(entry: &Entry, mut state: ReplicaState, cx: &mut Context<'_>) {
-    state.advance(entry);
-    let (engine, data) = (Arc::clone(cx.engine), entry.data.clone());
-    cx.out.job(Priority::High, move || {
-        let Body::Write(mut batch) = Proposal::decode(&data)?.body else { unreachable!("its head is that of a write") };
-        state.put(&mut batch)?;
-        engine.await_room();
-        engine.write(&batch)?;
-        Ok(Finished::Applied { range: state.descriptor.id })
-    });
-}
-
-/// The beginning of a [`Proposal`] whose body is a write. It is decoded without the batch.
-#[derive(Deserialize)]
-struct WriteHead {
-    proposer: NodeId,
-    id: u64,
-    epoch: u64,
-    _body: OnlyWrite,
-}
-
-/// The first variant of [`Body`].
-#[derive(Deserialize)]
-enum OnlyWrite {
-    Write,
-}
-
-impl WriteHead {
-    fn of(entry: &Entry) -> Option<WriteHead> {
-        postcard::from_bytes(Proposal::bytes_of(entry)).ok()
-    }
 }

@@ -12,6 +12,7 @@ mod followers;
 pub mod heat;
 pub mod heritage;
 pub mod inbound;
+mod large_write;
 pub mod latch;
 mod leading;
 pub mod lease;

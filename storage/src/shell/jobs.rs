@@ -84,6 +84,7 @@ pub fn run(driver: &Driver, job: Job) -> Option<Reply> {
             }
             None
         }
+        Ok(Done::Silently) => None,
         Err(error) => driver.fail(&error),
     }
 }

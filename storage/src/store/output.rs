@@ -175,6 +175,15 @@ impl Output {
         self.jobs.push(Job::new(priority, || work().map(Done::Finished)));
     }
 
+    /// Starts a job of low priority that nobody waits for.
+    pub fn silent_job(&mut self, work: impl FnOnce() + Send + 'static) {
+        self.count("jobs");
+        self.jobs.push(Job::new(Priority::Low, || {
+            work();
+            Ok(Done::Silently)
+        }));
+    }
+
     pub fn range_changed(&mut self, target: Target, span: Span) {
         if let Some((client, id)) = target.request() {
             self.range_changed.push((client, id, span));

@@ -8,7 +8,7 @@ use storage::{
     message::{ClientId, RequestBody},
 };
 
-use super::{KEYS, Run, key, leader_of, play, seeds};
+use super::{KEYS, Run, count, key, leader_of, play, seeds};
 use crate::world::{World, toy::Toy};
 
 /// Any alarm stops the run.
@@ -84,8 +84,4 @@ fn check_and<const MOVES: bool>(run: &mut Run) {
     run.broadcast(&RequestBody::Check { range });
     run.work_for(pause_ms);
     if MOVES { run.reshape() } else { run.nemesis() }
-}
-
-fn count(world: &World, counter: &str) -> u64 {
-    world.nodes.values().filter_map(|node| node.store.as_ref()?.counters().get(counter)).sum()
 }

@@ -397,6 +397,7 @@ impl World {
             match job.run().unwrap() {
                 Done::Reply(reply) => effects.replies.push(reply),
                 Done::Finished(finished) => events.push(Event::Finished(Box::new(finished))),
+                Done::Silently => {}
             }
         }
         self.perform(id, now, effects);

@@ -177,8 +177,7 @@ impl Txn {
         }
         for request in &requests {
             if let (Some(first), Some(last)) = (request.work.first(), request.work.last()) {
-                let end = Span::point(batch.key(*last).clone()).end;
-                early.written.add_span(Span { start: batch.key(*first).clone(), end });
+                early.written.add_span(Span::inclusive(batch.key(*first), batch.key(*last)));
             }
         }
         let make = |items: &Vec<usize>| batch.write_early(items, read_ts, chunk, primary);

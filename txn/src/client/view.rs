@@ -115,7 +115,7 @@ impl Views {
             let mut state = view.lock();
             let replaced = std::mem::take(&mut state.replaced);
             if let Some((first, last)) = replaced.keys().next().zip(replaced.keys().next_back()) {
-                state.lose(Span { start: first.clone(), end: Span::point(last.clone()).end });
+                state.lose(Span::inclusive(first, last));
             }
         }
     }

@@ -106,7 +106,7 @@ pub fn list(reader: &dyn Reader, txn: TxnId, span: &Span, mut meter: Meter) -> R
         }
         cursor.next()?;
     }
-    let found = first.map(|first| Span::new(first, Span::point(Bytes::from(last)).end));
+    let found = first.map(|first| Span::inclusive(&first, &last));
     Ok(IntentList { found, resume: cursor.key().map(|key| Span::new(Bytes::copy_from_slice(key), span.end.clone())) })
 }
 

@@ -25,7 +25,7 @@ pub(super) struct Run<'k> {
 impl Run<'_> {
     /// The least span that holds the keys.
     pub(super) fn span(&self) -> Span {
-        Span::new(self.first.clone(), Span::point(self.last.clone()).end)
+        Span::inclusive(&self.first, &self.last)
     }
 }
 

@@ -96,15 +96,16 @@ impl IntentKeys {
 
     /// Notes a batch that has been written.
     pub(super) fn note(&self, ops: &[WriteOp], transient: &Transient<'_>) {
-        let ops: Vec<&WriteOp> = of_intents(ops).filter(|op| !transient.has(op)).collect();
-        if ops.is_empty() {
+        let mut lasting = of_intents(ops).filter(|op| !transient.has(op)).peekable();
+        if lasting.peek().is_none() {
             return;
         }
-        let (crowd, mut state) = (crowd_of(&ops), self.0.lock());
+        let crowd = if ops.len() > PUTS_MAX { crowd_of(lasting.clone()) } else { None };
+        let mut state = self.0.lock();
         if let Some(span) = &crowd {
             state.unlist(span.clone());
         }
-        for op in ops {
+        for op in lasting {
             match op {
                 WriteOp::Put { key, .. } if crowd.is_none() => state.insert(key),
                 WriteOp::Put { .. } => {}
@@ -181,13 +182,13 @@ impl State {
 }
 
 /// Returns the span of the keys that are put, if they are too many to be listed.
-fn crowd_of(ops: &[&WriteOp]) -> Option<Span> {
-    let puts = || ops.iter().filter_map(|op| if let WriteOp::Put { key, .. } = op { Some(&key[..]) } else { None });
+fn crowd_of<'o>(ops: impl Iterator<Item = &'o WriteOp> + Clone) -> Option<Span> {
+    let puts = || ops.clone().filter_map(|op| if let WriteOp::Put { key, .. } = op { Some(&key[..]) } else { None });
     puts().nth(PUTS_MAX)?;
-    Some(closed_span(puts().min()?, puts().max()?))
+    Some(Span::inclusive(puts().min()?, puts().max()?))
 }
 
-fn of_intents(ops: &[WriteOp]) -> impl Iterator<Item = &WriteOp> {
+fn of_intents(ops: &[WriteOp]) -> impl Iterator<Item = &WriteOp> + Clone {
     ops.iter().filter(|op| op.family() == ColumnFamily::Intent)
 }
 
@@ -203,11 +204,7 @@ fn bounds<'k>(start: &'k [u8], end: &'k [u8]) -> Option<(Bound<&'k [u8]>, Bound<
 /// Returns the least span that holds ascending keys.
 fn hull_of<'k>(mut keys: impl DoubleEndedIterator<Item = &'k [u8]>) -> Option<Span> {
     let first = keys.next()?;
-    Some(closed_span(first, keys.next_back().unwrap_or(first)))
-}
-
-fn closed_span(first: &[u8], last: &[u8]) -> Span {
-    Span::new(first.to_vec(), [last, &[0]].concat())
+    Some(Span::inclusive(first, keys.next_back().unwrap_or(first)))
 }
 
 #[cfg(test)]

@@ -100,7 +100,7 @@ impl Stage for Files {
         let mut keys = entries.iter().filter(|(cf, ..)| *cf == ColumnFamily::Data).map(|(_, key, _)| key);
         if let Some(first) = keys.next() {
             let start = self.data.take().map_or_else(|| first.clone(), |data| data.start);
-            self.data = Some(Span::new(start, Span::point(keys.next_back().unwrap_or(first).clone()).end));
+            self.data = Some(Span::inclusive(&start, keys.next_back().unwrap_or(first)));
         }
         Ok(())
     }
