@@ -383,21 +383,21 @@ impl IndexLayout {
             |parts: &[KeyColumn]| parts.iter().rposition(|part| wanted(part.slot)).map_or(0, |at| at + 1);
         let rest = &rest[..through_last(rest)];
         let own = if rest.is_empty() { &self.columns[..through_last(&self.columns)] } else { &self.columns };
+        let mut unwanted = Value::Null;
         for part in own.iter().chain(rest) {
-            let value = key::take(&mut input, part).map_err(|_| corrupt("a malformed key"))?;
-            if wanted(part.slot) {
-                row[part.slot] = value;
-            }
+            let place = if wanted(part.slot) { &mut row[part.slot] } else { &mut unwanted };
+            key::take_into(&mut input, part, place).map_err(|_| corrupt("a malformed key"))?;
         }
         Ok(())
     }
 
     fn decode_value(&self, value: &[u8], row: &mut [Value], wanted: &impl Fn(usize) -> bool) -> Result<()> {
         self.each_field(value, wanted, |column, field| {
-            row[column.slot] = match field {
-                Some(field) => field.decode(column.ty).ok_or_else(|| corrupt("a malformed column"))?,
-                None => column.missing.clone(),
-            };
+            let place = &mut row[column.slot];
+            match field {
+                Some(field) => field.decode_into(column.ty, place).ok_or_else(|| corrupt("a malformed column"))?,
+                None => *place = column.missing.clone(),
+            }
             Ok(())
         })
     }
@@ -480,6 +480,18 @@ impl IndexLayout {
 fn find_field<'v>(fields: &mut Option<value::Fields<'v>>, id: u16) -> Result<Option<value::Field<'v>>> {
     let fields = fields.as_mut().ok_or_else(|| corrupt("a row of an unknown version"))?;
     fields.find(id).map_err(|_| corrupt("a malformed row"))
+}
+
+/// Stores a number as an `int4`, if that is the type, or else as an `int8`. Returns `None` if it does not fit.
+#[inline]
+fn put_integer(number: i64, ty: DataType, place: &mut Value) -> Option<()> {
+    match (ty == DataType::INT4, place) {
+        (true, Value::Int4(old)) => *old = number.try_into().ok()?,
+        (true, place) => *place = Value::Int4(number.try_into().ok()?),
+        (false, Value::Int8(old)) => *old = number,
+        (false, place) => *place = Value::Int8(number),
+    }
+    Some(())
 }
 
 #[cold]

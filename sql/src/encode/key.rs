@@ -161,6 +161,18 @@ pub fn take(input: &mut &[u8], column: &KeyColumn) -> std::result::Result<Value,
     Ok(value)
 }
 
+/// As [`take`]. Integers are made in their `place`: a value that was just put together costs as much again to move.
+#[inline]
+pub fn take_into(input: &mut &[u8], column: &KeyColumn, place: &mut Value) -> std::result::Result<(), Malformed> {
+    match (column.ty, input.split_first()) {
+        (DataType::INT4 | DataType::INT8, Some((&NOT_NULL, rest))) if !column.descending => {
+            *input = rest;
+            super::put_integer(keycode::take_i64(input)?, column.ty, place).ok_or(Malformed)
+        }
+        _ => take(input, column).map(|value| *place = value),
+    }
+}
+
 fn take_plain(input: &mut &[u8], ty: DataType) -> std::result::Result<Value, Malformed> {
     let (marker, rest) = input.split_first().ok_or(Malformed)?;
     *input = rest;

@@ -107,6 +107,17 @@ impl Field<'_> {
     pub fn decode(&self, ty: DataType) -> Option<Value> {
         decode(self.kind, self.content, ty)
     }
+
+    /// As [`Field::decode`], for the same reason as [`take_into`](super::key::take_into).
+    #[inline]
+    pub fn decode_into(&self, ty: DataType, place: &mut Value) -> Option<()> {
+        match (self.kind, ty) {
+            (NUMBER, DataType::INT4 | DataType::INT8) => {
+                super::put_integer(unzigzag(take_varint(&mut &*self.content)?), ty, place)
+            }
+            _ => self.decode(ty).map(|value| *place = value),
+        }
+    }
 }
 
 /// Decodes a [`Field::raw`].

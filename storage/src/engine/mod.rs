@@ -9,7 +9,7 @@ pub mod memory;
 pub mod rocks;
 pub mod run;
 
-use std::sync::Arc;
+use std::{panic, sync::Arc, thread};
 
 use base::Span;
 use bytes::Bytes;
@@ -308,4 +308,13 @@ pub trait Engine: Reader + 'static {
     fn sizes(&self) -> Vec<(&'static str, u64)> {
         Vec::new()
     }
+}
+
+/// Does two pieces of work, each on a thread if another one is to be had.
+fn both<A, B: Send>(first: impl FnOnce() -> A, mut second: impl FnMut() -> B + Send) -> (A, B) {
+    let (first, helped) = thread::scope(|scope| {
+        let helper = thread::Builder::new().name("helper".into()).spawn_scoped(scope, &mut second);
+        (first(), helper.map(|helper| helper.join().unwrap_or_else(|panic| panic::resume_unwind(panic))))
+    });
+    (first, helped.unwrap_or_else(|_no_thread| second()))
 }

@@ -3,11 +3,15 @@
 //!
 //! An entry is the length of its key, the length of its value (both LEB128), the key and the value.
 
+mod sorter;
+
 use std::mem;
 
 use base::Span;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+
+use self::sorter::Sorter;
 
 /// Entries in ascending order of their keys. One that was received must pass [`SortedRun::is_valid`] before it is relied on.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -179,103 +183,6 @@ impl Iterator for Runs {
     }
 }
 
-/// Sorts numbers in place of entries: each is an abbreviated key, as in PostgreSQL's sorts, with the offset of its entry in the lowest
-/// bits. Whole keys are compared only where the abbreviations are equal.
-struct Sorter {
-    entries: Vec<u8>,
-    order: Vec<u128>,
-    offset_bits: u32,
-    /// Positions in `order`: so many were handed out, and so many are in their final place.
-    taken: usize,
-    sorted: usize,
-}
-
-/// Entries that are fetched together, so that their cache misses overlap.
-const FETCHED_MAX: usize = if cfg!(test) { 3 } else { 64 };
-
-impl Sorter {
-    fn new(entries: Vec<u8>, len: usize) -> Sorter {
-        let (telling, offset_bits) = (telling_positions(&entries), usize::BITS - entries.len().leading_zeros());
-        let (mut order, mut rest, mut offset) = (Vec::with_capacity(len), Entries(&entries), 0);
-        while let Some((key, _)) = rest.next() {
-            let abbreviated = u128::from_be_bytes(telling.map(|position| key.get(position).copied().unwrap_or(0)));
-            order.push(abbreviated >> offset_bits << offset_bits | offset as u128);
-            offset = entries.len() - rest.0.len();
-        }
-        order.sort_unstable();
-        Sorter { entries, order, offset_bits, taken: 0, sorted: 0 }
-    }
-
-    /// Removes and returns the least entries, until they fill `size_bytes`.
-    fn take(&mut self, size_bytes: usize) -> Result<SortedRun, Duplicate> {
-        let capacity = size_bytes.saturating_add(size_bytes / 16).min(self.entries.len());
-        let (mut run, mut last) = (Vec::with_capacity(capacity), 0);
-        while run.len() <= size_bytes && self.taken < self.order.len() {
-            let end = self.order.len().min(self.taken + FETCHED_MAX);
-            self.break_ties_before(end)?;
-            let mut fetched = [&[][..]; FETCHED_MAX];
-            for (entry, number) in fetched.iter_mut().zip(&self.order[self.taken..end]) {
-                *entry = encoded_entry(&self.entries[offset_in(*number, self.offset_bits)..]);
-            }
-            for entry in &fetched[..end - self.taken] {
-                last = run.len();
-                run.extend_from_slice(entry);
-                self.taken += 1;
-                if run.len() > size_bytes {
-                    break;
-                }
-            }
-        }
-        Ok(SortedRun { entries: run.into(), last })
-    }
-
-    /// Gives all entries before position `end` their final place.
-    fn break_ties_before(&mut self, end: usize) -> Result<(), Duplicate> {
-        let bits = self.offset_bits;
-        let entry = |number: &u128| entry_at(&self.entries, offset_in(*number, bits));
-        let mut ties = self.order[self.sorted..].chunk_by_mut(|a, b| a >> bits == b >> bits);
-        while self.sorted < end
-            && let Some(tied) = ties.next()
-        {
-            self.sorted += tied.len();
-            if tied.len() > 1 {
-                tied.sort_unstable_by_key(|number| (entry(number).0, *number));
-                if let Some(pair) = tied.windows(2).find(|pair| entry(&pair[0]).0 == entry(&pair[1]).0) {
-                    let (key, value) = entry(&pair[1]);
-                    return Err(Duplicate::new(key, value));
-                }
-            }
-        }
-        Ok(())
-    }
-}
-
-#[inline]
-fn offset_in(number: u128, offset_bits: u32) -> usize {
-    (number & !(u128::MAX << offset_bits)) as usize
-}
-
-/// Returns the first positions at which not all keys have the same byte. The others say nothing about their order, and are most in keys of
-/// small numbers.
-fn telling_positions(entries: &[u8]) -> [usize; 16] {
-    let first = entry_at(entries, 0).0;
-    let mut differences = vec![0; first.len()];
-    for (key, _) in Entries(entries) {
-        differences.truncate(key.len());
-        differences.iter_mut().zip(first.iter().zip(key)).for_each(|(difference, (a, b))| *difference |= a ^ b);
-    }
-    let mut telling = (0..).filter(|position: &usize| differences.get(*position) != Some(&0));
-    std::array::from_fn(|_| telling.next().unwrap_or(usize::MAX))
-}
-
-/// Returns the first entry with its lengths.
-#[inline(always)]
-fn encoded_entry(entries: &[u8]) -> &[u8] {
-    let mut rest = Entries(entries);
-    rest.next();
-    &entries[..entries.len() - rest.0.len()]
-}
-
 #[inline(always)]
 fn entry_at(entries: &[u8], offset: usize) -> (&[u8], &[u8]) {
     entries.get(offset..).and_then(|rest| Entries(rest).next()).unwrap_or_default()
@@ -313,6 +220,25 @@ mod tests {
 
     use super::*;
 
+    fn check_runs(entries: &[(Vec<u8>, Vec<u8>)], size_bytes: usize) -> Result<(), TestCaseError> {
+        let mut builder = RunBuilder::default();
+        entries.iter().for_each(|(key, value)| builder.push(key, value));
+        let expected: BTreeMap<Vec<u8>, Vec<u8>> = entries.iter().cloned().collect();
+        let runs: Result<Vec<SortedRun>, Duplicate> = builder.into_runs(size_bytes).collect();
+        prop_assert_eq!(runs.is_ok(), expected.len() == entries.len());
+        let (Ok(runs), mut found) = (runs, Vec::new()) else { return Ok(()) };
+        for mut run in runs {
+            prop_assert!(run.is_valid() && run.last <= size_bytes);
+            while !run.is_empty() {
+                let piece = run.take_front(&[], size_bytes / 2);
+                prop_assert!(piece.is_valid() && run.is_valid());
+                found.extend(piece.iter().map(|(key, value)| (key.to_vec(), value.to_vec())));
+            }
+        }
+        prop_assert_eq!(found, Vec::from_iter(expected));
+        Ok(())
+    }
+
     proptest! {
         #[test]
         fn a_run_is_its_entries_in_order_however_it_is_cut(
@@ -325,21 +251,25 @@ mod tests {
                 let place = place.min(key.len());
                 key.splice(place..place, shared.iter().copied());
             }
-            let mut builder = RunBuilder::default();
-            entries.iter().for_each(|(key, value)| builder.push(key, value));
-            let expected: BTreeMap<Vec<u8>, Vec<u8>> = entries.iter().cloned().collect();
-            let runs: Result<Vec<SortedRun>, Duplicate> = builder.into_runs(size_bytes).collect();
-            prop_assert_eq!(runs.is_ok(), expected.len() == entries.len());
-            let (Ok(runs), mut found) = (runs, Vec::new()) else { return Ok(()) };
-            for mut run in runs {
-                prop_assert!(run.is_valid() && run.last <= size_bytes);
-                while !run.is_empty() {
-                    let piece = run.take_front(&[], size_bytes / 2);
-                    prop_assert!(piece.is_valid() && run.is_valid());
-                    found.extend(piece.iter().map(|(key, value)| (key.to_vec(), value.to_vec())));
-                }
+            check_runs(&entries, size_bytes)?;
+        }
+
+        /// More or fewer bytes vary than fit into an abbreviation. `odd` spoils the likeness of one entry.
+        #[test]
+        fn entries_that_are_alike_are_put_together_again(
+            varying in vec(any::<bool>(), 1..30),
+            keys in vec(vec(0..3u8, 30), 0..20),
+            (value, odd, size_bytes) in (vec(any::<u8>(), 0..3), 0..6, 0..600usize),
+        ) {
+            let like = |key: &Vec<u8>| key.iter().zip(&varying).map(|(byte, varies)| if *varies { *byte } else { 7 }).collect();
+            let mut entries: Vec<(Vec<u8>, Vec<u8>)> = keys.iter().map(|key| (like(key), value.clone())).collect();
+            match (odd, entries.last_mut()) {
+                (0, Some((key, _))) => key.push(0),
+                (1, Some((_, value))) => value.push(0),
+                (2, Some((_, value))) => value.iter_mut().for_each(|byte| *byte = !*byte),
+                _ => {}
             }
-            prop_assert_eq!(found, Vec::from_iter(expected));
+            check_runs(&entries, size_bytes)?;
         }
 
         #[test]

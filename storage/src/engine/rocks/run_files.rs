@@ -1,11 +1,14 @@
 //! A sorted run as files that can be ingested. Its range may be waiting for them, so a large one is written by two threads.
 
-use std::{fs, panic, path::PathBuf, thread};
+use std::{fs, path::PathBuf};
 
 use rocksdb::SstFileWriter;
 
 use super::{INGEST_BYTES_MIN, RocksEngine, failed};
-use crate::{engine::PutRun, error::Result};
+use crate::{
+    engine::{PutRun, both},
+    error::Result,
+};
 
 /// A file in the directory for staging. Dropping it removes it from there.
 #[derive(Debug)]
@@ -28,15 +31,8 @@ pub(super) fn write(engine: &RocksEngine, put: &PutRun) -> Result<Vec<RunFile>> 
     // One entry may be most of the run.
     let Some(front) = front.filter(|_| !rest.is_empty()) else { return Ok(vec![write_file(engine, put)?]) };
     let [first, second] = [front, rest].map(|run| PutRun { run, ..put.clone() });
-    thread::scope(|scope| {
-        let helper = thread::Builder::new().name("run-file".into()).spawn_scoped(scope, || write_file(engine, &second));
-        let first = write_file(engine, &first);
-        let second = match helper {
-            Ok(helper) => helper.join().unwrap_or_else(|panic| panic::resume_unwind(panic)),
-            Err(_no_thread) => write_file(engine, &second),
-        };
-        Ok(vec![first?, second?])
-    })
+    let (first, second) = both(|| write_file(engine, &first), || write_file(engine, &second));
+    Ok(vec![first?, second?])
 }
 
 fn write_file(engine: &RocksEngine, put: &PutRun) -> Result<RunFile> {
