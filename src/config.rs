@@ -75,6 +75,9 @@ pub struct NodeSettings {
     /// Memory for the columns of tables that are scanned again and again, in bytes; 0: none [default: 1073741824]
     #[arg(long, env = "LOCUS_COLUMN_CACHE_BYTES", value_name = "BYTES")]
     pub column_cache_bytes: Option<usize>,
+    /// Memory for the rows that short scans read again and again, in bytes; 0: none [default: 134217728]
+    #[arg(long, env = "LOCUS_ROW_CACHE_BYTES", value_name = "BYTES")]
+    pub row_cache_bytes: Option<usize>,
     /// Memory of one table of new data, in bytes; when full it is written out
     #[arg(long, env = "LOCUS_WRITE_BUFFER_BYTES", value_name = "BYTES")]
     pub write_buffer_bytes: Option<usize>,
@@ -201,6 +204,7 @@ impl NodeSettings {
                 locality,
                 block_cache_bytes,
                 column_cache_bytes,
+                row_cache_bytes,
                 write_buffer_bytes,
                 split_bytes,
                 split_load,
@@ -237,6 +241,8 @@ impl NodeSettings {
         options.outside_limits.clock = storage::shell::worked;
         let cache_of = |bytes_max| txn::ColumnCache::new(bytes_max, txn::SegmentLimits::default()).into();
         set(&mut options.columns, self.column_cache_bytes.map(cache_of));
+        let cache_of = |bytes_max| txn::RowCache::new(txn::RowCacheOptions { bytes_max, ..Default::default() }).into();
+        set(&mut options.rows, self.row_cache_bytes.map(cache_of));
         set(&mut options.faults, self.planted_fault.map(PlantedFault::on_leaders));
         options
     }

@@ -75,15 +75,18 @@ impl Sources {
         self.node.get_or_init(|| node);
     }
 
-    pub fn add_column_cache(&self, cache: Arc<txn::ColumnCache>) {
+    pub fn add_caches(&self, leaders: &txn::server::Options) {
+        let (columns, rows) = (leaders.columns.clone(), leaders.rows.clone());
         self.add(move || {
-            let stats = cache.stats();
-            let metric =
-                |(name, is_counter, value)| Metric { name: format!("locus_column_cache_{name}"), is_counter, value };
+            let (columns, rows) = (columns.stats(), rows.stats());
+            let metric = |(name, is_counter, value)| Metric { name: format!("locus_{name}"), is_counter, value };
             let all = [
-                ("bytes", false, stats.bytes),
-                ("rows_scanned", true, stats.rows_scanned),
-                ("segments_made", true, stats.segments_made),
+                ("column_cache_bytes", false, columns.bytes),
+                ("column_cache_rows_scanned", true, columns.rows_scanned),
+                ("column_cache_segments_made", true, columns.segments_made),
+                ("row_cache_bytes", false, rows.bytes),
+                ("row_cache_hits", true, rows.hits),
+                ("row_cache_blocks_filled", true, rows.blocks_filled),
             ];
             all.map(metric).into()
         });

@@ -138,7 +138,7 @@ pub async fn run(mut arguments: NodeArgs, file: &File, mut stop: StopSignal) -> 
     let traces = arguments.collector.export(sampling, file, ("node", id.0.to_string()), &exporter.sources)?;
     options.tracer = traces.tracer.clone();
     let leaders = settings.leaders();
-    exporter.sources.add_column_cache(leaders.columns.clone());
+    exporter.sources.add_caches(&leaders);
     let factory = prepare(&mut options, &data, cluster, &settings, leaders);
     let node = tokio::select! {
         started = Node::start_repairing(options.clone(), factory) => started.with_context(|| cannot_start(id, &data))?,

@@ -63,7 +63,7 @@ pub async fn run(arguments: StartArgs, file: &File, stop: StopSignal) -> Result<
     // No session outlives this process, so none comes back for its locks.
     let leaders = txn::server::Options { grace: std::time::Duration::ZERO, ..node_settings.leaders() };
     let exporter = arguments.metrics.serve(file).await?;
-    exporter.sources.add_column_cache(leaders.columns.clone());
+    exporter.sources.add_caches(&leaders);
     let node = node::start(options, data, cluster, &node_settings, leaders)?;
     exporter.sources.add_node(node.client());
     let routing = RouterOptions::within(id, node.local_addr().to_string());

@@ -69,6 +69,11 @@ fn an_old_timestamp_for_a_read_that_brings_none_is_found() {
 }
 
 #[test]
+fn a_row_cache_that_misses_writes_is_found() {
+    Bug::new(Planted::StaleRows, "bank", &[Fault::Split]).must_be_found();
+}
+
+#[test]
 fn a_column_cache_that_misses_writes_is_found() {
     Bug { shape: Shape::SecondaryIndex, ..Bug::new(Planted::StaleColumns, "bank", &[Fault::Split]) }.must_be_found();
 }

@@ -183,6 +183,12 @@ pub trait Cluster: Send + Sync + 'static {
     /// request.
     fn stamp(&self, deadline: Monotonic) -> BoxFuture<'_, Result<Stamp>>;
 
+    /// Takes the least timestamp `above` another among those that the oracle has handed out to this gateway and that nobody has used. It
+    /// is as unique as any, but not fresh. `None` if there is no such one; asks nobody.
+    fn spare_stamp(&self, _above: Timestamp) -> Option<Stamp> {
+        None
+    }
+
     /// Changes a fence, durably, and returns a stamp allocated after the change.
     fn fence(&self, op: FenceOp, deadline: Monotonic) -> BoxFuture<'_, Result<Stamp>>;
 

@@ -35,7 +35,11 @@ pub use command::{
     Verdict, WaitEdge, WaitPolicy,
 };
 pub use error::{Error, Result, RetryReason};
-pub use mvcc::{column_cache::ColumnCache, segment::SegmentLimits};
+pub use mvcc::{
+    column_cache::ColumnCache,
+    row_cache::{RowCache, RowCacheOptions},
+    segment::SegmentLimits,
+};
 pub use rows::{Rows, RowsLeft};
 /// And what it needs to show and change who holds the ranges.
 pub use storage::MemberChange;

@@ -1,5 +1,8 @@
 //! Many short byte strings in one allocation.
 
+use std::ops::Range;
+
+use base::Span;
 use serde::{Serialize, Serializer};
 
 /// A list of byte strings, of less than 4 GiB together.
@@ -21,8 +24,51 @@ impl ByteStrings {
     /// Panics beyond the end.
     #[inline]
     pub fn get(&self, position: usize) -> &[u8] {
-        let start = position.checked_sub(1).map_or(0, |before| self.ends[before]);
-        &self.bytes[start as usize..self.ends[position] as usize]
+        &self.bytes[self.start(position) as usize..self.ends[position] as usize]
+    }
+
+    #[inline]
+    fn start(&self, position: usize) -> u32 {
+        position.checked_sub(1).map_or(0, |before| self.ends[before])
+    }
+
+    /// Returns the position of a string in a sorted list, or else the one where it would belong.
+    pub(crate) fn search(&self, string: &[u8]) -> Result<usize, usize> {
+        let at = self.count_below(string);
+        if at < self.len() && self.get(at) == string { Ok(at) } else { Err(at) }
+    }
+
+    /// Returns the positions of the strings of a sorted list that lie in a span.
+    pub(crate) fn positions_in(&self, span: &Span) -> Range<usize> {
+        self.count_below(&span.start)..if span.end.is_empty() { self.len() } else { self.count_below(&span.end) }
+    }
+
+    /// Returns the number of strings of a sorted list that are less than a bound.
+    pub(crate) fn count_below(&self, bound: &[u8]) -> usize {
+        let (mut low, mut high) = (0, self.len());
+        while low < high {
+            let middle = low.midpoint(high);
+            if self.get(middle) < bound { low = middle + 1 } else { high = middle }
+        }
+        low
+    }
+
+    /// Adds a string before the one at `position`, and moves all from there on.
+    pub(crate) fn insert(&mut self, position: usize, string: &[u8]) {
+        self.ends.insert(position, self.start(position));
+        self.replace(position, string);
+    }
+
+    /// Replaces a string. Unless its length stays, that moves all behind it. Keeps no more spare room than an eighth.
+    pub(crate) fn replace(&mut self, position: usize, string: &[u8]) {
+        let (start, old_end) = (self.start(position), self.ends[position]);
+        let new_end = start + string.len() as u32;
+        self.bytes.reserve_exact(new_end.saturating_sub(old_end) as usize);
+        self.bytes.splice(start as usize..old_end as usize, string.iter().copied());
+        if new_end != old_end {
+            self.ends[position..].iter_mut().for_each(|end| *end = *end - old_end + new_end);
+            self.bytes.shrink_to(self.bytes.len() + self.bytes.len() / 8);
+        }
     }
 
     #[inline]

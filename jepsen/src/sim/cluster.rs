@@ -246,6 +246,13 @@ fn node(mut options: store::Options, planted: Option<Planted>, close_after: Dura
         server.columns = Arc::new(cache.ignoring_writes(planted == Some(Planted::StaleColumns)));
         server.trial_versions_max = 2;
     }
+    // Blocks have a few rows. The row cache is off, too small for them all, or large.
+    server.rows = Arc::new(txn::RowCache::new(txn::RowCacheOptions {
+        bytes_max: [0, 8 << 10, 1 << 20][(rng.clone().below(1 << 30) % 3) as usize],
+        block_bytes: 1 << 10,
+        misses_per_fill: 2,
+        ignores_writes: planted == Some(Planted::StaleRows),
+    }));
     if planted == Some(Planted::SkipGrace) {
         server.grace = Duration::ZERO;
     }

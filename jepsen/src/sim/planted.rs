@@ -63,6 +63,8 @@ pub enum Planted {
     StaleFollower,
     /// Transactions: the short path of reads takes a timestamp that is 50 ms old.
     StalePointReads,
+    /// Transactions: the row cache does not take in what is written.
+    StaleRows,
     /// Storage: a read that gets its timestamp on arrival gets one that is 50 ms old.
     StaleStampedReads,
     /// Transactions: an optimistic change commits over whatever has been written since its read.
@@ -72,7 +74,7 @@ pub enum Planted {
 }
 
 impl Planted {
-    pub const ALL: [Planted; 33] = [
+    pub const ALL: [Planted; 34] = [
         Planted::AckBeforeFsync,
         Planted::AckBeforeQuorum,
         Planted::ApplyTwice,
@@ -103,6 +105,7 @@ impl Planted {
         Planted::StaleColumns,
         Planted::StaleFollower,
         Planted::StalePointReads,
+        Planted::StaleRows,
         Planted::StaleStampedReads,
         Planted::TrustOptimism,
         Planted::TrustOwnMemory,
@@ -141,6 +144,7 @@ impl Planted {
             Planted::StaleColumns => "stale-columns",
             Planted::StaleFollower => "stale-follower",
             Planted::StalePointReads => "stale-point-reads",
+            Planted::StaleRows => "stale-rows",
             Planted::StaleStampedReads => "stale-stamped-reads",
             Planted::TrustOptimism => "trust-optimism",
             Planted::TrustOwnMemory => "trust-own-memory",

@@ -140,6 +140,7 @@ pub fn gateways(seed: u64) -> (World, [Arc<Database>; 2]) {
 
 pub fn gateways_with(seed: u64, leaders: txn::server::Options) -> (World, [Arc<Database>; 2]) {
     let mut world = World::new(seed, txn::server::evaluate_factory(Arc::new(Compiler), leaders));
+    world.has_spares = true;
     let databases = [(); 2].map(|()| Database::new(world.gateway(txn::Options::default()).1, Options::default()));
     for database in databases.clone() {
         world.block_on(async move { database.bootstrap().await }).expect("bootstrap");

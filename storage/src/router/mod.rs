@@ -8,6 +8,7 @@
 mod cache;
 mod chase;
 mod checks;
+pub mod spares;
 mod stamps;
 
 #[cfg(test)]
@@ -15,7 +16,7 @@ mod router_test;
 
 use std::{cmp::Reverse, collections::BTreeMap, sync::Arc, time::Duration};
 
-use base::{BoxFuture, Monotonic, NodeId, RangeId, Runtime, Span};
+use base::{BoxFuture, Monotonic, NodeId, RangeId, Runtime, Span, Timestamp};
 use bytes::Bytes;
 use futures::future::join_all;
 use parking_lot::Mutex;
@@ -395,6 +396,10 @@ impl Inner {
 impl Cluster for Router {
     fn stamp(&self, deadline: Monotonic) -> BoxFuture<'_, Result<Stamp>> {
         Box::pin(stamps::stamp(&self.inner, deadline))
+    }
+
+    fn spare_stamp(&self, above: Timestamp) -> Option<Stamp> {
+        self.inner.stamps.lock().spares.take(above)
     }
 
     fn fence(&self, op: FenceOp, deadline: Monotonic) -> BoxFuture<'_, Result<Stamp>> {

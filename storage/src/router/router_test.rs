@@ -426,11 +426,11 @@ fn concurrent_stamps_share_a_request_that_was_sent_after_they_began() {
             (i, before, stamp)
         }
     })));
-    assert_eq!(bench.counts(), [1, 9], "the first alone; all who came meanwhile together");
+    assert_eq!(bench.counts(), [2, 10], "the first alone; all who came meanwhile together; each time a spare");
     let mut stamps: Vec<_> = results.iter().map(|(_, _, stamp)| *stamp).collect();
+    stamps.extend(std::iter::from_fn(|| bench.router.spare_stamp(Timestamp::ZERO)).map(|spare| spare.timestamp));
     stamps.sort_unstable();
-    stamps.dedup();
-    assert_eq!(stamps.len(), 10, "every caller has a timestamp of its own");
+    assert_eq!(stamps, Vec::from_iter((100..112).map(Timestamp)), "each timestamp has one taker");
     // Whoever began when the first request was out has a timestamp of the second.
     assert!(results.iter().filter(|(_, before, _)| *before > 0).all(|(_, _, stamp)| *stamp > Timestamp(100)));
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use base::{Monotonic, Timestamp, runtime::timeout_at};
 use futures::channel::oneshot;
 
-use super::{Inner, unavailable};
+use super::{Inner, spares::Spares, unavailable};
 use crate::{
     cluster::Stamp,
     error::{Error, Result},
@@ -23,6 +23,7 @@ pub struct Stamps {
     waiting: Vec<Waiter>,
     /// Somebody serves the waiters.
     served: bool,
+    pub(super) spares: Spares,
 }
 
 struct Waiter {
@@ -35,7 +36,7 @@ pub async fn stamp(router: &Arc<Inner>, deadline: Monotonic) -> Result<Stamp> {
     let silence = || unavailable("the timestamp oracle does not answer");
     loop {
         let received = match router.line_up(deadline) {
-            Place::Alone(_duty) => router.ask_stamp(RequestBody::Stamp { count: 1 }, deadline).await,
+            Place::Alone(_duty) => router.allocate(1, deadline).await,
             Place::Waiting(answer) => match timeout_at(&*router.runtime, deadline, answer).await {
                 Some(Ok(received)) => received,
                 Some(Err(oneshot::Canceled)) | None => Err(silence()),
@@ -85,6 +86,13 @@ impl Inner {
         Place::Waiting(receiver)
     }
 
+    /// Returns the first of `count` consecutive timestamps, and keeps one more as a spare.
+    async fn allocate(&self, count: u32, deadline: Monotonic) -> Result<Stamp> {
+        let first = self.ask_stamp(RequestBody::Stamp { count: count + 1 }, deadline).await?;
+        self.stamps.lock().spares.add(Stamp { timestamp: Timestamp(first.timestamp.0 + u64::from(count)), ..first });
+        Ok(first)
+    }
+
     fn take_batch(&self) -> Vec<Waiter> {
         let mut stamps = self.stamps.lock();
         let count = stamps.waiting.len().min(BATCH_MAX);
@@ -113,7 +121,7 @@ impl Inner {
         if batch.is_empty() {
             return;
         }
-        match self.ask_stamp(RequestBody::Stamp { count: batch.len() as u32 }, deadline).await {
+        match self.allocate(batch.len() as u32, deadline).await {
             Ok(first) => {
                 for (i, waiter) in batch.into_iter().enumerate() {
                     let timestamp = Timestamp(first.timestamp.0 + i as u64);

@@ -1,6 +1,7 @@
 //! The real world behind [`base::Runtime`]: tokio, the machine's clocks, the operating system's randomness.
 
 use std::{
+    cell::Cell,
     sync::{
         Once,
         atomic::{AtomicU32, Ordering},
@@ -30,9 +31,23 @@ pub fn monotonic_now() -> Monotonic {
 
 /// The time that this thread has worked. It stands still while others have the processor: what is bounded by it gets as far on a busy
 /// machine as on an idle one.
+///
+/// That clock takes a system call. So for 100 µs after a reading the thread is taken to have worked all the time, and the answer may be
+/// ahead by as much.
 pub fn worked() -> Monotonic {
+    const EXTRAPOLATED_MAX: Duration = Duration::from_micros(100);
+    thread_local! {
+        /// The last reading, and when it was made.
+        static LAST: Cell<(Monotonic, Monotonic)> = const { Cell::new((Monotonic(0), Monotonic(0))) };
+    }
+    let ((worked, read_at), now) = (LAST.get(), monotonic_now());
+    if now.since(read_at) < EXTRAPOLATED_MAX {
+        return worked + now.since(read_at);
+    }
     let worked = clock_gettime(ClockId::ThreadCPUTime);
-    Monotonic(worked.tv_sec as u64 * 1_000_000_000 + worked.tv_nsec as u64)
+    let worked = Monotonic(worked.tv_sec as u64 * 1_000_000_000 + worked.tv_nsec as u64);
+    LAST.set((worked, now));
+    worked
 }
 
 /// The wall clock in microseconds since 1970. It may jump.

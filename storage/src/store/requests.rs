@@ -46,7 +46,8 @@ impl Store {
                 }
             }
             RequestBody::Stamp { count } => {
-                self.demand.count(SYSTEM_RANGE, client, count.min(STAMPS_MAX));
+                // The last of several is the gateway's spare.
+                self.demand.count(SYSTEM_RANGE, client, count.clamp(2, STAMPS_MAX) - 1);
                 self.oracle.want_stamp(
                     Waiting { target, count: count.min(STAMPS_MAX), deadline, maybe_applied: false },
                     &self.replicas,

@@ -31,6 +31,8 @@ pub(super) struct Attempt {
     two_phase: bool,
     /// The primary may stand at an earlier write timestamp.
     primary_may_stand: bool,
+    /// A range has refused an earlier write timestamp.
+    was_pushed: bool,
 }
 
 /// Why a commit stopped.
@@ -111,7 +113,7 @@ impl Txn {
                 // This timestamp is dead, whatever else became of it: a range has refused it for good. No later one has been
                 // sent yet.
                 attempt.unclear = false;
-                Box::pin(self.move_forward(at_least)).await.map_err(Stop::definite)?;
+                Box::pin(self.move_past(at_least, attempt)).await.map_err(Stop::definite)?;
                 pending = batch.items();
                 continue;
             }
@@ -132,6 +134,18 @@ impl Txn {
             } else {
                 Box::pin(self.wait_out(&mut patience, tally.blockers)).await.map_err(Stop::unclear)?;
             }
+        }
+    }
+
+    /// Moves a commit that was pushed. The shorter the way, the less can have changed of what it has read: so it first tries a spare
+    /// timestamp. If that is refused too it takes fresh ones, which are ahead of all readers.
+    async fn move_past(&mut self, at_least: Timestamp, attempt: &mut Attempt) -> Result<()> {
+        let is_first = !std::mem::replace(&mut attempt.was_pushed, true);
+        // The argument for fences has a schema change commit where it opened its own, or at a fresh timestamp.
+        let gains = is_first && self.times.serial && !self.reads.is_empty() && !self.fence;
+        match gains.then(|| self.client.cluster.spare_stamp(at_least)).flatten() {
+            Some(spare) => self.move_to(self.client.noted(spare)).await,
+            None => self.move_forward(at_least).await,
         }
     }
 

@@ -39,7 +39,7 @@ impl TxnClient {
         Ok(self.noted(self.cluster.stamp(deadline).await?))
     }
 
-    fn noted(&self, stamp: Stamp) -> Stamp {
+    pub(super) fn noted(&self, stamp: Stamp) -> Stamp {
         self.shared.newest.fetch_max(stamp.timestamp.0, Ordering::Relaxed);
         stamp
     }

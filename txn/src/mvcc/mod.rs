@@ -1,5 +1,5 @@
 //! Multi-version storage of keys: how versions, intents and markers lie in the engine, and pure functions over a
-//! [`storage::Reader`] that read them and compute batches. Nothing here waits or writes, and only [`column_cache`] remembers.
+//! [`storage::Reader`] that read them and compute batches. Nothing here waits or writes, and only [`column_cache`] and [`row_cache`] remember.
 //!
 //! # What lies where
 //!
@@ -46,6 +46,7 @@
 //! [`data_end`] and the check of the user key in every walk. Ranges are cut at prefixes or complete keys only
 //! ([`split_key`]), so a key, its intent, versions and markers are always in one range.
 
+pub mod block;
 pub mod bulk;
 pub mod column_cache;
 pub mod cuts;
@@ -54,6 +55,7 @@ pub mod history;
 pub mod meter;
 pub mod read;
 pub mod resolve;
+pub mod row_cache;
 pub mod scan;
 pub mod segment;
 pub mod write;

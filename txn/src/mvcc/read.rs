@@ -21,10 +21,21 @@ pub struct Found {
 }
 
 impl Found {
+    pub fn new(ts: Timestamp, version: Version<'_>) -> Found {
+        Found { ts, writer: version.writer, batch: version.batch, has_value: version.value.is_some() }
+    }
+
     /// Whether the transaction wrote it in bulk, before its commit: to itself that is neither a conflict nor a commit.
     pub fn is_bulk_of(&self, txn: TxnId) -> bool {
         self.writer == txn && self.batch.is_some()
     }
+}
+
+/// The newest version of a key, if it has one, and its value.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Head {
+    pub found: Option<Found>,
+    pub value: Option<Bytes>,
 }
 
 /// A cursor over the versions of single keys. One serves all keys of a command: making one costs as much as a seek.
@@ -42,6 +53,14 @@ impl<'r> Versions<'r> {
         let cursor = reader.cursor(ColumnFamily::Data, &data_key(lowest, Timestamp::MAX), &end)?;
         end.clear();
         Ok(Versions { cursor, probe: end })
+    }
+
+    /// A cursor that may look at the keys of a span.
+    pub fn within(reader: &'r dyn Reader, span: &Span) -> Result<Versions<'r>> {
+        Ok(Versions {
+            cursor: reader.cursor(ColumnFamily::Data, &span.start, &data_end(&span.end))?,
+            probe: Vec::new(),
+        })
     }
 
     /// A cursor for all of these keys, in whatever order.
@@ -99,9 +118,49 @@ impl<'r> Versions<'r> {
     fn found(&self, key: &[u8]) -> Result<Option<Found>> {
         let Some(raw) = self.cursor.key() else { return Ok(None) };
         let Some(ts) = timestamp_of(raw, key)? else { return Ok(None) };
-        let version = Version::decode(self.cursor.value())?;
-        Ok(Some(Found { ts, writer: version.writer, batch: version.batch, has_value: version.value.is_some() }))
+        Ok(Some(Found::new(ts, Version::decode(self.cursor.value())?)))
     }
+}
+
+/// The newest version of one key, borrowed.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Newest<'a> {
+    pub key: &'a [u8],
+    pub ts: Timestamp,
+    /// The version as the engine has it.
+    pub stored: &'a [u8],
+}
+
+/// Offers the newest version of each key in a span, deletions included, until `takes` returns false. Returns the key that it has not taken.
+pub(super) fn walk_newest(
+    reader: &dyn Reader,
+    span: &Span,
+    mut takes: impl FnMut(Newest<'_>) -> Result<bool>,
+) -> Result<Option<Key>> {
+    let (mut cursor, mut probe) = (reader.cursor(ColumnFamily::Data, &span.start, &data_end(&span.end))?, Vec::new());
+    cursor.seek(&span.start)?;
+    while let Some(raw) = cursor.key() {
+        let (key, ts) = parse_data_key(raw)?;
+        if !span.end.is_empty() && *key >= span.end[..] {
+            break;
+        }
+        if *key >= span.start[..] && !takes(Newest { key, ts, stored: cursor.value() })? {
+            return Ok(Some(Bytes::copy_from_slice(key)));
+        }
+        put_after_versions(&mut probe, key);
+        skip_to(&mut *cursor, &probe)?;
+    }
+    Ok(None)
+}
+
+/// Returns the newest version of each key.
+pub fn heads(reader: &dyn Reader, keys: &[Key]) -> Result<Vec<Head>> {
+    let mut versions = Versions::over(reader, keys.iter())?;
+    let head = |key: &Key| match versions.seek(key, Timestamp::MAX)? {
+        None => Ok(Head::default()),
+        found => Ok(Head { found, value: versions.value()? }),
+    };
+    keys.iter().map(head).collect()
 }
 
 /// Returns the newest value of a key at or below `ts`. A view of the engine does that for less than [`Versions`] costs.

@@ -4,9 +4,10 @@
 //! span. It tells which part of the span it *covered*: that part was read, intents included, and nothing else was. So a
 //! page that is cut short protects no more than it must, and the next one goes on where this one ended.
 
+mod cached;
 mod columnar;
 
-use std::cmp::Ordering;
+use std::{cmp::Ordering, sync::Arc};
 
 use base::{Span, Timestamp, TxnId};
 use bytes::Bytes;
@@ -14,6 +15,7 @@ use storage::{ColumnFamily, Cursor, Error, Reader, Result};
 
 use super::{
     Record, Version,
+    block::Block,
     column_cache::ColumnCache,
     data_end, data_key, early_owner,
     meter::{Limits, Meter},
@@ -62,20 +64,32 @@ pub struct Scanned {
     pub is_spent: bool,
 }
 
-/// Reads one page. With a cache that the program can use, the page may exceed its limits by one slice of a segment.
+/// What a forward scan may read in the place of the engine's versions.
+#[derive(Clone, Copy, Debug)]
+pub enum Cache<'a> {
+    None,
+    /// See [`Prefix::blocks`](super::row_cache::Prefix).
+    Rows(&'a [Arc<Block>]),
+    Columns(&'a ColumnCache),
+}
+
+/// Reads one page. With columns that the program can use, the page may exceed its limits by one slice of a segment.
 pub fn scan(
     reader: &dyn Reader,
     request: &Request,
     sink: Option<&mut (dyn RowSink + '_)>,
-    cache: Option<&ColumnCache>,
+    cache: Cache<'_>,
 ) -> Result<Scanned> {
     let mut output = Output { page: Page::default(), meter: Meter::start(request.limits), sink, request };
     // Below the key of one zero byte there is only the empty key, which nobody has.
     let stop = match (request.span.is_empty() || request.span.end[..] == [0], request.reverse) {
         (true, _) => None,
-        (false, false) => match cache.filter(|cache| cache.is_on() && output.column_sink().is_some()) {
-            Some(cache) => columnar::forward(reader, cache, &mut output)?,
-            None => forward(reader, request, &mut output)?,
+        (false, false) => match cache {
+            Cache::Rows(blocks) => cached::forward(reader, blocks, &mut output)?,
+            Cache::Columns(cache) if cache.is_on() && output.column_sink().is_some() => {
+                columnar::forward(reader, cache, &mut output)?
+            }
+            Cache::Columns(_) | Cache::None => forward(reader, request, &mut output)?,
         },
         (false, true) => reverse(reader, request, &mut output)?,
     };
@@ -401,9 +415,9 @@ impl<'a> Intents<'a> {
         loop {
             let Some(at) = self.cursor.key() else {
                 // The window reaches up to its border, and not further than needed.
-                let is_enough = key
-                    .is_some_and(|key| if request.reverse { self.border[..] <= *key } else { *key < self.border[..] });
-                if is_enough || !self.next_window()? {
+                let reaches =
+                    |key: &[u8]| if request.reverse { self.border[..] <= *key } else { *key < self.border[..] };
+                if self.ahead.is_none() || key.is_some_and(reaches) || !self.next_window()? {
                     break;
                 }
                 continue;

@@ -4,10 +4,12 @@
 use std::{ops::Range, sync::Arc};
 
 use base::{Span, Timestamp};
-use bytes::Bytes;
-use storage::{ColumnFamily, Error, Reader, Result};
+use storage::{Error, Reader, Result};
 
-use super::{Version, data_end, parse_data_key, put_after_versions, read::skip_to};
+use super::{
+    Version,
+    read::{Newest, walk_newest},
+};
 use crate::{
     ByteStrings,
     command::{ColumnSink, Columns},
@@ -59,29 +61,19 @@ impl Segment {
     ) -> Result<Segment> {
         let mut transposer = sink.transposer(known.map(|known| &*known.columns));
         let (mut keys, mut newest_ts, mut passed, mut bytes) = (ByteStrings::default(), Timestamp::ZERO, 0, 0);
-        let mut cursor = reader.cursor(ColumnFamily::Data, &span.start, &data_end(&span.end))?;
-        let mut probe = Vec::new();
-        cursor.seek(&span.start)?;
-        while let Some(raw) = cursor.key() {
-            let (key, version_ts) = parse_data_key(raw)?;
-            if !span.end.is_empty() && *key >= span.end[..] {
-                break;
-            }
+        let stop = walk_newest(reader, &span, |Newest { key, ts, stored }| {
             if passed >= limits.keys_max || bytes >= limits.bytes_max {
-                span.end = Bytes::copy_from_slice(key);
-                break;
+                return Ok(false);
             }
-            if *key >= span.start[..] {
-                (newest_ts, passed) = (newest_ts.max(version_ts), passed + 1);
-                if let Some(value) = Version::decode(cursor.value())?.value {
-                    transposer.row(key, value).map_err(Error::Refused)?;
-                    keys.push(key);
-                    bytes += key.len() + value.len();
-                }
+            (newest_ts, passed) = (newest_ts.max(ts), passed + 1);
+            if let Some(value) = Version::decode(stored)?.value {
+                transposer.row(key, value).map_err(Error::Refused)?;
+                keys.push(key);
+                bytes += key.len() + value.len();
             }
-            put_after_versions(&mut probe, key);
-            skip_to(&mut *cursor, &probe)?;
-        }
+            Ok(true)
+        })?;
+        span.end = stop.unwrap_or(span.end);
         let columns = transposer.finish().map_err(Error::Refused)?;
         let (row_bytes, fill) = (bytes / keys.len().max(1), limits.fill(passed as u64, bytes as u64));
         Ok(Segment { span, newest_ts, row_bytes, fill, keys: Keys::of(&keys), columns })
@@ -128,11 +120,6 @@ impl Keys {
         let Some(bound) = bound.strip_prefix(&self.prefix[..]) else {
             return if *bound < self.prefix[..] { 0 } else { self.len() };
         };
-        let mut rows = 0..self.len();
-        while !rows.is_empty() {
-            let middle = rows.start.midpoint(rows.end);
-            rows = if self.suffixes.get(middle) < bound { middle + 1..rows.end } else { rows.start..middle };
-        }
-        rows.start
+        self.suffixes.count_below(bound)
     }
 }

@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use base::{Span, Timestamp, TxnId};
+use base::{Span, TxnId};
 use bytes::Bytes;
 use storage::{Outcome, Reader, Result, Token};
 
@@ -19,7 +19,7 @@ use crate::{
     command::{Blocker, Key, Lock, LockMode, LockReply, Locked, SpanMode, Unlock, WaitPolicy},
     mvcc::{
         get_intent,
-        read::{Found, Versions},
+        read::{self, Found, Head},
     },
 };
 
@@ -187,17 +187,16 @@ impl Evaluator {
 
     /// What is there now: the newest committed versions, or what the transaction has written itself. Nothing is granted yet.
     pub(super) fn newest(&mut self, reader: &dyn Reader, keys: &[Key], own: &OwnWrites) -> Result<Vec<Locked>> {
-        let mut versions = Versions::over(reader, keys.iter())?;
+        let heads = self.rows.heads(keys)?.map_or_else(|| read::heads(reader, keys), Ok)?;
         let mut found = Vec::with_capacity(keys.len());
-        for key in keys {
-            let newest = versions.seek(key, Timestamp::MAX)?;
+        for (key, Head { found: newest, value }) in keys.iter().zip(heads) {
             // A large statement would push out all that small ones have brought, and its own keys.
             if keys.len() <= HEADS_PER_LOCK_MAX {
                 self.remembered.learn_head(key, newest);
             }
             let mut locked = match newest {
                 Some(Found { ts, writer, .. }) => {
-                    Locked { value: versions.value()?, version_ts: ts, writer: Some(writer), ..Locked::default() }
+                    Locked { value, version_ts: ts, writer: Some(writer), ..Locked::default() }
                 }
                 None => Locked::default(),
             };

@@ -54,7 +54,14 @@ use self::{
 };
 use crate::{
     command::{self, Command, Key, Pushdown, Read},
-    mvcc::{self, column_cache::ColumnCache, gc, meter::Limits, read::View},
+    mvcc::{
+        self,
+        column_cache::ColumnCache,
+        gc,
+        meter::Limits,
+        read::View,
+        row_cache::{CachedRows, RowCache},
+    },
 };
 
 /// A longer command is decoded twice rather than kept, perhaps for long.
@@ -92,8 +99,9 @@ pub struct Options {
     pub outside_limits: Limits,
     /// A scan without a limit of rows that has more versions leaves the core. Only there it uses `columns`.
     pub trial_versions_max: u64,
-    /// One for all replicas of a node.
+    /// One of each for all replicas of a node.
     pub columns: Arc<ColumnCache>,
+    pub rows: Arc<RowCache>,
     /// Entries of one of the two generations of the timestamp cache, and its age.
     pub cache_entries_max: usize,
     pub cache_rotate_after: Duration,
@@ -116,6 +124,7 @@ impl Default for Options {
             outside_limits: Limits { bytes_max: 32 << 20, time_max: Duration::from_millis(50), ..Limits::default() },
             trial_versions_max: 2048,
             columns: Arc::default(),
+            rows: Arc::default(),
             cache_entries_max: 32 << 10,
             cache_rotate_after: Duration::from_secs(10),
             faults: Faults::default(),
@@ -158,6 +167,7 @@ pub struct Evaluator {
     told: Told,
     written: Written,
     remembered: Remembered,
+    rows: CachedRows,
     locks: LockTable,
     grace: Grace,
     spans: SpanLocks,
@@ -196,6 +206,7 @@ impl Evaluator {
             cache: new_cache(&options, Timestamp::ZERO, start),
             written: Written::new(Timestamp::MAX),
             remembered: Remembered::default(),
+            rows: CachedRows::new(options.rows.clone()),
             told: Told::new(Timestamp::ZERO, start),
             locks: LockTable::new(options.place_ttl, options.owner_ttl),
             grace: Grace::new(options.grace),
@@ -300,6 +311,7 @@ impl Evaluator {
     /// Every batch passes here before it is proposed.
     fn note(&mut self, batch: &WriteBatch) {
         self.written.note(batch);
+        self.rows.note(batch);
         if !self.options.faults.remember_too_long {
             self.remembered.note(batch);
         }
@@ -367,6 +379,9 @@ impl Evaluate for Evaluator {
     }
 
     fn finished(&mut self, token: Token, applied: bool) {
+        if !applied {
+            self.rows.clear();
+        }
         if let Some(proposed) = self.proposed.remove(&token).filter(|_| applied) {
             self.apply_effects(proposed);
         }
@@ -415,6 +430,7 @@ impl Evaluate for Evaluator {
 
     fn split(&mut self, at: &[u8]) -> Box<dyn Evaluate> {
         self.waits.wake_all();
+        self.rows.clear();
         let at = Bytes::copy_from_slice(at);
         Box::new(Evaluator {
             pushdown: self.pushdown.clone(),
@@ -422,6 +438,7 @@ impl Evaluate for Evaluator {
             cache: self.cache.split(&at),
             written: self.written.clone(),
             remembered: Remembered::default(),
+            rows: CachedRows::new(self.options.rows.clone()),
             told: self.told.split(&at),
             locks: self.locks.split(&at, self.now),
             grace: self.grace,

@@ -11,7 +11,7 @@ use crate::{
     mvcc::{
         get_intent,
         meter::Meter,
-        read::{self, Comparison, Sight, Standing, Versions, View},
+        read::{self, Comparison, Head, Sight, Standing, Versions, View},
     },
 };
 
@@ -62,6 +62,10 @@ impl Evaluator {
             for key in keys {
                 self.cache.record_key(key, read.read_ts, read.txn);
             }
+        }
+        let is_visible = |head: &Head| head.found.is_none_or(|found| found.ts <= read.read_ts);
+        if let Some(heads) = self.rows.heads(keys)?.filter(|heads| heads.iter().all(is_visible)) {
+            return Ok(Outcome::Reply(overlaid(heads.into_iter().map(|head| head.value).collect(), shown)));
         }
         if keys.len() > BRIEF_KEYS_MAX {
             return values_of(keys, read.read_ts, shown, reader).map(Outcome::Reply);
@@ -237,14 +241,19 @@ fn intents_of(read: &Read, keys: &[Key], reader: &dyn Reader) -> Result<std::res
 
 /// The encoded answer to a read of keys on which nobody is in the way.
 fn values_of(keys: &[Key], read_ts: Timestamp, shown: Shown, reader: &dyn Reader) -> Result<Bytes> {
-    let mut values: Vec<Option<Bytes>> = if let [key] = keys {
+    let values = if let [key] = keys {
         vec![read::value_at(reader, key, read_ts)?]
     } else {
         let mut versions = Versions::over(reader, keys.iter())?;
         keys.iter().map(|key| Ok(versions.read(key, read_ts)?.0)).collect::<Result<_>>()?
     };
+    Ok(overlaid(values, shown))
+}
+
+/// Encodes the answer that has these committed values, but where intents are shown.
+fn overlaid(mut values: Vec<Option<Bytes>>, shown: Shown) -> Bytes {
     for (position, value) in shown {
         values[position] = value;
     }
-    Ok(command::encode(&ReadReply::Values(values)))
+    command::encode(&ReadReply::Values(values))
 }

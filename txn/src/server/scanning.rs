@@ -13,11 +13,13 @@ use super::{Evaluator, Options, answer};
 use crate::{
     command::{self, HistoryScan, Pushdown, Read, ReadReply, Scan},
     mvcc::{
+        block::Block,
         column_cache::ColumnCache,
         history,
         meter::Limits,
         read::View,
-        scan::{self, Scanned},
+        row_cache::Prefix,
+        scan::{self, Cache, Scanned},
     },
 };
 
@@ -30,6 +32,8 @@ pub(super) struct Scanner {
     outside_limits: Limits,
     trial_versions_max: u64,
     columns: Arc<ColumnCache>,
+    /// From the row cache. They are true only within the core.
+    blocks: Vec<Arc<Block>>,
 }
 
 /// Where a scan runs.
@@ -45,23 +49,22 @@ impl Evaluator {
     pub(super) fn scanner(&self) -> Scanner {
         let Options { page_bytes_max, limits, outside_limits, trial_versions_max, .. } = self.options;
         let (pushdown, columns) = (self.pushdown.clone(), self.options.columns.clone());
-        Scanner { pushdown, page_bytes_max, limits, outside_limits, trial_versions_max, columns }
+        Scanner { pushdown, page_bytes_max, limits, outside_limits, trial_versions_max, columns, blocks: Vec::new() }
     }
 
     pub(super) fn scan(&mut self, token: Token, read: &Read, scan: &Scan, reader: &dyn Reader) -> Result<Outcome> {
-        let scanner = self.scanner();
         // Who wants a few rows only would find the rest protected for nothing.
         let may_leave = scan.limit_rows == 0;
         let tried = match may_leave {
             true if scan.is_long => None,
-            true => Some(scanner.run(read, scan, Place::Trial, reader)?),
-            false => Some(scanner.run(read, scan, Place::Core, reader)?),
+            true => Some(self.scan_in_core(read, scan, Place::Trial, reader)?),
+            false => Some(self.scan_in_core(read, scan, Place::Core, reader)?),
         };
         let Some(scanned) = tried.filter(|scanned| !scanned.is_spent) else {
             if read.protect {
                 self.cache.record(&scan.span, read.read_ts, read.txn);
             }
-            let (read, scan) = (read.clone(), scan.clone());
+            let (scanner, read, scan) = (self.scanner(), read.clone(), scan.clone());
             return Ok(Outcome::Read(Box::new(move |reader| {
                 Ok(command::encode(&reply(scanner.run(&read, &scan, Place::Outside, reader)?)))
             })));
@@ -75,6 +78,18 @@ impl Evaluator {
                 Ok(answer(&reply(scanned)))
             }
         }
+    }
+
+    /// Scans with the row cache, and tells it what was missing there.
+    fn scan_in_core(&mut self, read: &Read, scan: &Scan, place: Place, reader: &dyn Reader) -> Result<Scanned> {
+        let Prefix { blocks, gap } = if scan.reverse { Prefix::default() } else { self.rows.prefix(&scan.span) };
+        let scanned = Scanner { blocks, ..self.scanner() }.run(read, scan, place, reader)?;
+        // A trial may have been spent on old versions alone.
+        let wanted = if scanned.is_spent { Some(&scan.span) } else { scanned.covered.as_ref() };
+        if let Some(missed) = gap.zip(wanted).and_then(|(gap, wanted)| gap.intersect(wanted)) {
+            self.rows.missed(&missed, reader, self.options.limits.brief(u64::MAX))?;
+        }
+        Ok(scanned)
     }
 
     /// A history is always read outside the core.
@@ -123,11 +138,11 @@ impl Scanner {
             },
             is_trial: place == Place::Trial,
         };
-        let cache = (place == Place::Outside).then_some(&*self.columns);
+        let cache = if place == Place::Outside { Cache::Columns(&self.columns) } else { Cache::Rows(&self.blocks) };
         // Not `map`: a closure would shorten the life of the trait object.
         match &mut sink {
             Some(sink) => scan::scan(reader, &request, Some(&mut **sink), cache),
-            None => scan::scan(reader, &request, None, None),
+            None => scan::scan(reader, &request, None, cache),
         }
     }
 }

@@ -2,12 +2,12 @@
 
 use std::{collections::BTreeMap, ops::Bound, sync::Arc, time::Duration};
 
-use base::{BoxFuture, Monotonic, NodeId, RangeId, Runtime, runtime::timeout_at};
+use base::{BoxFuture, Monotonic, NodeId, RangeId, Runtime, Timestamp, runtime::timeout_at};
 use bytes::Bytes;
 use parking_lot::Mutex;
 use storage::{
     Cluster, Descriptor, Error, Evaluated, FenceOp, MemberChange, Members, NodeStatus, RangeStatus, Result, Route,
-    Stamp,
+    Stamp, router::spares::Spares,
 };
 
 use super::{
@@ -24,11 +24,13 @@ pub struct Gateway {
     runtime: SimRuntime,
     /// By start key.
     routes: Mutex<BTreeMap<Bytes, Descriptor>>,
+    /// `None`: it takes no spare timestamps.
+    spares: Option<Mutex<Spares>>,
 }
 
 impl Gateway {
-    pub(super) fn new(cell: Arc<Cell>, runtime: SimRuntime) -> Gateway {
-        Gateway { cell, runtime, routes: Mutex::default() }
+    pub(super) fn new(cell: Arc<Cell>, runtime: SimRuntime, has_spares: bool) -> Gateway {
+        Gateway { cell, runtime, routes: Mutex::default(), spares: has_spares.then(Mutex::default) }
     }
 
     fn heal(&self, descriptors: &[Descriptor]) {
@@ -120,7 +122,17 @@ fn route(descriptor: Descriptor) -> Route {
 
 impl Cluster for Gateway {
     fn stamp(&self, deadline: Monotonic) -> BoxFuture<'_, Result<Stamp>> {
-        Box::pin(self.until_answered(deadline, "oracle", || self.cell.stamp()))
+        Box::pin(self.until_answered(deadline, "oracle", || {
+            let stamp = self.cell.stamp();
+            if let Some(spares) = &self.spares {
+                spares.lock().add(self.cell.stamp());
+            }
+            stamp
+        }))
+    }
+
+    fn spare_stamp(&self, above: Timestamp) -> Option<Stamp> {
+        self.spares.as_ref()?.lock().take(above)
     }
 
     fn fence(&self, op: FenceOp, deadline: Monotonic) -> BoxFuture<'_, Result<Stamp>> {

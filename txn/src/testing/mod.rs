@@ -36,6 +36,8 @@ pub struct World {
     pub executor: Executor,
     pub cell: Arc<Cell>,
     pub rng: Rng,
+    /// New gateways take [spare timestamps](storage::Cluster::spare_stamp). Off at first: stories are easier to follow without them.
+    pub has_spares: bool,
 }
 
 impl World {
@@ -53,14 +55,14 @@ impl World {
         let mut rng = Rng::new(seed);
         let executor = Executor::new(rng.split());
         let cell = Cell::new(executor.runtime(Group(0)), factory, rng.split());
-        World { executor, cell, rng }
+        World { executor, cell, rng, has_spares: false }
     }
 
     /// A new gateway. What runs on it can be killed with [`World::kill`].
     pub fn gateway(&mut self, options: Options) -> (Group, TxnClient) {
         let group = self.executor.new_group();
         let runtime = Arc::new(self.executor.runtime(group));
-        let cluster = Gateway::new(self.cell.clone(), self.executor.runtime(group));
+        let cluster = Gateway::new(self.cell.clone(), self.executor.runtime(group), self.has_spares);
         (group, TxnClient::new(Arc::new(cluster), runtime, options))
     }
 

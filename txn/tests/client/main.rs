@@ -7,6 +7,7 @@ mod divided;
 mod history;
 mod plain;
 mod programs;
+mod pushed;
 mod random;
 mod releasing;
 mod replay;

@@ -49,7 +49,7 @@ struct Run {
 fn run(seed: u64, workload: Workload, faults: Faults, server: server::Options) -> Result<Summary, String> {
     // In every other seed everything leaves the buffer at once.
     let early_write_bytes = if seed.is_multiple_of(2) { 0 } else { 4 << 20 };
-    let world = World::with_server(seed, server);
+    let world = World { has_spares: true, ..World::with_server(seed, server) };
     let operation_timeout = Duration::from_secs(3);
     let options = Options { operation_timeout, early_write_bytes, staged_keys_max: 4, faults, ..Options::default() };
     let until = Monotonic(0) + RUN;

@@ -1,17 +1,18 @@
 //! Reads against a model: versions and intents in a plain list, read in the most naive way.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 use base::{Span, Timestamp, TxnId};
 use bytes::Bytes;
 use proptest::prelude::*;
-use storage::{ColumnFamily, Engine, WriteBatch, engine::memory::MemoryEngine};
+use storage::{ColumnFamily, Engine, PutRun, RunBuilder, WriteBatch, WriteOp, engine::memory::MemoryEngine};
 use txn::command::Known;
 use txn::mvcc::{
-    Intent, Record, gc,
+    Intent, Record, Version, data_key, gc,
     meter::{Limits, Meter},
-    read::{Comparison, Versions, compare},
-    scan::{Request, scan},
+    read::{Comparison, Versions, compare, heads},
+    row_cache::{CachedRows, Prefix, RowCache, RowCacheOptions},
+    scan::{Cache, Request, Scanned, scan},
     write::put_version,
 };
 
@@ -98,6 +99,91 @@ fn span() -> impl Strategy<Value = Span> {
     ]
 }
 
+/// Blocks have about three rows, and every miss fills one while there is room.
+fn row_cache(bytes_max: usize) -> Arc<RowCache> {
+    Arc::new(RowCache::new(RowCacheOptions { bytes_max, block_bytes: 450, misses_per_fill: 1, ignores_writes: false }))
+}
+
+/// Returns cached rows in which these spans have been missed.
+fn warmed(engine: &MemoryEngine, spans: &[Span]) -> CachedRows {
+    let mut rows = CachedRows::new(row_cache(1 << 20));
+    spans.iter().for_each(|span| miss(&mut rows, engine, span));
+    rows
+}
+
+fn miss(rows: &mut CachedRows, engine: &MemoryEngine, span: &Span) {
+    if let Prefix { gap: Some(gap), .. } = rows.prefix(span) {
+        rows.missed(&gap, engine, Limits::default()).unwrap();
+    }
+}
+
+fn scan_with(rows: &CachedRows, engine: &MemoryEngine, request: &Request) -> Scanned {
+    scan(engine, request, None, Cache::Rows(&rows.prefix(&request.span).blocks)).unwrap()
+}
+
+/// What happens to a leader that has a row cache.
+#[derive(Clone, Debug)]
+enum Event {
+    Miss(Span),
+    Put(u8, u64, Option<Vec<u8>>),
+    Run(u8, u64),
+    Collect(u64),
+    Clear(u8),
+}
+
+fn event() -> impl Strategy<Value = Event> {
+    let value = proptest::option::of(prop::collection::vec(any::<u8>(), 0..60));
+    prop_oneof![
+        8 => span().prop_map(Event::Miss),
+        8 => (0u8..8, 1u64..80, value).prop_map(|(n, ts, value)| Event::Put(n, ts, value)),
+        1 => (0u8..6, 1u64..80).prop_map(|(n, ts)| Event::Run(n, ts)),
+        2 => (1u64..80).prop_map(Event::Collect),
+        1 => (0u8..8).prop_map(Event::Clear),
+    ]
+}
+
+impl Event {
+    fn happen(self, rows: &mut CachedRows, engine: &MemoryEngine) {
+        let mut batch = WriteBatch::default();
+        match self {
+            Event::Miss(span) => miss(rows, engine, &span),
+            Event::Put(n, ts, value) => put_version(&mut batch, &key(n), Timestamp(ts), WRITER, value.as_deref()),
+            Event::Run(n, ts) => {
+                let mut run = RunBuilder::default();
+                [n, n + 2].into_iter().for_each(|n| run.push(&key(n), b"run"));
+                let (run, key_suffix) = (run.finish().unwrap(), data_key(&[], Timestamp(ts)).into());
+                let value_prefix = Version { writer: WRITER, batch: Some(1), value: Some(&[]) }.encode();
+                batch.ops.push(WriteOp::PutRun(PutRun { cf: ColumnFamily::Data, run, key_suffix, value_prefix }));
+            }
+            Event::Collect(below) => {
+                (_, batch) = gc::collect(engine, &Span::all(), Timestamp(below), 100, Limits::default()).unwrap();
+            }
+            Event::Clear(n) => batch.delete_range(ColumnFamily::Data, key(n), key(n + 2)),
+        }
+        rows.note(&batch);
+        engine.write(&batch).unwrap();
+    }
+}
+
+#[test]
+fn the_number_of_small_blocks_is_bounded() {
+    let options = RowCacheOptions { bytes_max: 128 << 10, misses_per_fill: 1, ..RowCacheOptions::default() };
+    let (engine, mut rows) = (MemoryEngine::new(), CachedRows::new(Arc::new(RowCache::new(options))));
+    (0..=u8::MAX).for_each(|n| miss(&mut rows, &engine, &Span::point(key(n))));
+    assert_eq!((0..=u8::MAX).filter(|n| rows.heads(&[key(*n)]).unwrap().is_some()).count(), 16);
+}
+
+#[test]
+fn a_block_that_is_read_outlasts_those_that_are_not() {
+    let (engine, cache) = (MemoryEngine::new(), row_cache(2000));
+    let mut rows = CachedRows::new(cache.clone());
+    for n in 0..=u8::MAX {
+        miss(&mut rows, &engine, &Span::point(key(n)));
+        assert!(rows.heads(&[key(0)]).unwrap().is_some(), "it has gone after {n} misses");
+    }
+    assert!(cache.stats().blocks_filled > 20, "nothing had to go: {cache:?}");
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(1000))]
 
@@ -110,13 +196,37 @@ proptest! {
         }
     }
 
+    /// Two leaders share the cache, and have the same keys in engines of their own.
+    #[test]
+    fn the_row_cache_has_what_the_engine_has(
+        worlds in [world(), world()], events in prop::collection::vec((0usize..2, event()), 1..40),
+        bytes_max in 1500usize..6000, block_bytes in 350usize..750,
+    ) {
+        let options = RowCacheOptions { bytes_max, block_bytes, misses_per_fill: 1, ignores_writes: false };
+        let cache = Arc::new(RowCache::new(options));
+        let mut leaders = worlds.map(|world| (CachedRows::new(cache.clone()), world.store()));
+        for (leader, event) in events {
+            let (rows, engine) = &mut leaders[leader];
+            event.happen(rows, engine);
+            for keys in (0..8).map(|n| [key(n)]) {
+                if let Some(cached) = rows.heads(&keys).unwrap() {
+                    prop_assert_eq!(cached, heads(engine, &keys).unwrap());
+                }
+            }
+            prop_assert!(cache.stats().bytes <= bytes_max as u64);
+        }
+        drop(leaders);
+        prop_assert_eq!(cache.stats().bytes, 0);
+    }
+
     /// Page after page, in either direction, however small: together they are the model's rows, and they cover the span.
     #[test]
     fn pages_add_up_to_what_the_model_sees(
         world in world(), ts in 0u64..50, span in span(), reverse: bool,
-        rows_max in 1u64..5, bytes_max in 1u64..30, versions_max in 1u64..20,
+        rows_max in 1u64..5, bytes_max in 1u64..30, versions_max in 1u64..20, cached in prop::collection::vec(span(), 0..6),
     ) {
         let engine = world.store();
+        let cached = warmed(&engine, &cached);
         let (expected, intent) = world.scan(&span, ts, reverse);
         let (mut rows, mut rest) = (Vec::new(), Some(span.clone()));
         let mut blocked = None;
@@ -125,7 +235,7 @@ proptest! {
                 txn: READER, read_ts: Timestamp(ts), known: Vec::new(), span: span.clone(), reverse, rows_max, bytes_max,
                 limits: Limits { versions_max, ..Limits::default() }, is_trial: false,
             };
-            let scanned = scan(&engine, &request, None, None).unwrap();
+            let scanned = scan_with(&cached, &engine, &request);
             let Some(covered) = scanned.covered else {
                 prop_assert!(scanned.page.rows.is_empty());
                 let keys = scanned.blockers.iter().map(|blocker| blocker.key.clone());
@@ -154,7 +264,7 @@ proptest! {
     fn early_writes_are_seen_by_whom_they_concern(
         world in world(), early in prop::collection::btree_map(0u8..8, proptest::option::weighted(0.8, any::<u8>()), 0..6),
         ts in 0u64..80, own: bool, commit_ts in proptest::option::of(60u64..80), span in span(), reverse: bool,
-        rows_max in 1u64..5, versions_max in 1u64..20,
+        rows_max in 1u64..5, versions_max in 1u64..20, cached in prop::collection::vec(span(), 0..6),
     ) {
         let mut world = World { intents: BTreeMap::new(), ..world };
         let engine = world.store();
@@ -167,6 +277,7 @@ proptest! {
             batch.put(ColumnFamily::Intent, key(*n), Record::Intent(intent).encode());
         }
         engine.write(&batch).unwrap();
+        let cached = warmed(&engine, &cached);
         let known = if own { Vec::new() } else { vec![Known { txn: WRITER, commit_ts: commit_ts.map(Timestamp) }] };
         if own || commit_ts.is_some_and(|commit_ts| commit_ts <= ts) {
             world.versions.retain(|(n, _), _| !early.contains_key(n));
@@ -178,7 +289,7 @@ proptest! {
                 txn: if own { WRITER } else { READER }, read_ts: Timestamp(ts), known: known.clone(), span: span.clone(), reverse,
                 rows_max, bytes_max: 1000, limits: Limits { versions_max, ..Limits::default() }, is_trial: false,
             };
-            let scanned = scan(&engine, &request, None, None).unwrap();
+            let scanned = scan_with(&cached, &engine, &request);
             prop_assert!(scanned.covered.is_some());
             prop_assert!(scanned.page.rows.len() as u64 <= rows_max);
             prop_assert!(scanned.page.resume.as_ref() != Some(&span), "no progress");

@@ -18,7 +18,8 @@ ordered!(Padded);
 
 impl Padded {
     fn order(&self) -> &str {
-        self.0.trim_end_matches(' ')
+        // By bytes: `trim_end_matches` decodes characters, for each comparison of a sort.
+        &self.0[..self.0.bytes().rposition(|byte| byte != b' ').map_or(0, |last| last + 1)]
     }
 }
 
