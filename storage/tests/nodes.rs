@@ -132,6 +132,21 @@ impl Client {
         }
     }
 
+    /// Waits until all nodes have applied as much of a range as any has now.
+    async fn await_applied(&self, range: RangeId) {
+        let deadline = monotonic_now() + PATIENCE;
+        let applied = async || -> BTreeSet<_> {
+            let statuses = self.router.nodes(deadline).await.expect("nodes");
+            let views = statuses.iter().map(|status| status.replicas.iter().find(|view| view.range == range));
+            views.map(|view| view.map(|view| view.applied_index)).collect()
+        };
+        let at_first = applied().await;
+        while applied().await.first() < at_first.last() {
+            assert!(monotonic_now() < deadline, "a replica of {range} stays behind");
+            self.runtime.sleep(Duration::from_millis(5)).await;
+        }
+    }
+
     /// The sum of a counter over all nodes.
     async fn counter(&self, name: &str) -> u64 {
         let statuses = self.router.nodes(monotonic_now() + PATIENCE).await.expect("nodes");
@@ -450,7 +465,8 @@ async fn a_founder_remembers_the_others() {
     let mut nodes = Nodes::start(3);
     nodes.client.append("k", 1).await;
     nodes.client.await_cluster_id().await;
-    // It has taken part in a write since.
+    nodes.client.await_applied(SYSTEM_RANGE).await;
+    // A write that needs n1 makes its log durable, and with it the list of members.
     nodes.kill(NodeId(2));
     nodes.client.append("k", 2).await;
     nodes.kill(NodeId(1));
