@@ -29,6 +29,7 @@ load -M prepared -T 14 -b select-only
 load -M prepared -T 6 -b tpcb-like -b simple-update
 load -M prepared -T 6 -c 32 -f "$here/single.sql"
 load -M prepared -T 5 -f "$here/order.sql"
+load -M prepared -T 5 -f "$here/pages.sql"
 load -M extended -T 2 -f "$here/order.sql" -b select-only@5
 load -M simple -T 2 -f "$here/order.sql" -b tpcb-like
 echo "reports and bulk work"
