@@ -207,7 +207,8 @@ pub enum ReadReply {
     /// The newest value at or below `read_ts` of each key, in the order asked.
     Values(Vec<Option<Bytes>>),
     Rows(Page),
-    /// Foreign intents at or below `read_ts` are in the way and were not resolved within the leader's patience.
+    /// Foreign intents at or below `read_ts` are in the way and were not resolved within the leader's patience. With none, a
+    /// key is reserved for a commit: ask again.
     Blocked(Vec<Blocker>),
     /// Versions that were there at `read_ts` may have been dropped.
     TooOld,

@@ -41,6 +41,13 @@ impl Evaluator {
         if let Some(outcome) = self.begin_writing(token, prewrite)? {
             return Ok(outcome);
         }
+        self.use_reservations(prewrite);
+        // A check pushes writers as a read does.
+        let checked = prewrite.checks.iter().map(|check| Span::point(check.key.clone()));
+        if let Some(key) = self.reservations.find(checked, (txn, prewrite.write_ts), self.now) {
+            let is_parked = self.wait_for_reserved(token, txn, key);
+            return Ok(self.commit_blocked(token, txn, is_parked, Vec::new()));
+        }
         let known = (self.remembered.heads(), |key: &[u8]| self.written.newest_of(key));
         let finding = match write::examine(reader, known, &self.as_seen(prewrite), self.horizon())? {
             Finding::Present if mode == Mode::OneRange => Finding::Clear(Clear::all_present(prewrite)),
@@ -51,6 +58,7 @@ impl Evaluator {
             Err(outcome) => return Ok(outcome),
         };
         if let Some(at_least) = self.pushed(prewrite, &clear) {
+            self.reservations.pushed(prewrite, at_least, self.options.first_turn, self.now);
             return Ok(self.commit_refused(txn, &PrewriteReply::Pushed { at_least }));
         }
         // From here on nothing is written under what was looked at.
@@ -61,7 +69,10 @@ impl Evaluator {
             return Ok(self.commit_over(prewrite, &PrewriteReply::Done));
         }
         let batch = match mode {
-            Mode::OneRange => write::put_versions(prewrite, &clear.own_intents),
+            Mode::OneRange => {
+                self.end_reservations(txn);
+                write::put_versions(prewrite, &clear.own_intents)
+            }
             Mode::Prewrite => write::put_intents(prewrite),
         };
         let effects = Proposed {
@@ -108,7 +119,10 @@ impl Evaluator {
         let txn = prewrite.txn;
         let clear = match finding {
             Finding::Clear(clear) => clear,
-            Finding::Intents(blockers) => return Ok(Err(self.commit_blocked(token, txn, blockers))),
+            Finding::Intents(blockers) => {
+                let is_parked = self.wait_for_intents(token, txn, &blockers, self.options.lock_patience);
+                return Ok(Err(self.commit_blocked(token, txn, is_parked, blockers)));
+            }
             Finding::Present => return Ok(Err(self.commit_over(prewrite, &PrewriteReply::Done))),
             Finding::Committed(ts) => return Ok(Err(self.commit_over(prewrite, &PrewriteReply::Committed(ts)))),
             Finding::Aborted => return Ok(Err(self.commit_refused(txn, &PrewriteReply::Aborted))),
@@ -121,11 +135,8 @@ impl Evaluator {
         let written = prewrite.writes.iter().map(|write| Span::point(write.key.clone()));
         let opponents = self.span_opponents(txn, written, (SpanMode::RowExclusive, 0), reader)?;
         if !opponents.is_empty() {
-            if self.wait_for_spans(token, txn) {
-                return Ok(Err(Outcome::Blocked));
-            }
-            self.locks.detach(token, txn, self.now);
-            return Ok(Err(answer(&PrewriteReply::Blocked(opponents))));
+            let is_parked = self.wait_for_spans(token, txn);
+            return Ok(Err(self.commit_blocked(token, txn, is_parked, opponents)));
         }
         Ok(match self.lock_writes(token, prewrite, &clear) {
             Acquired::Yes => Ok(clear),
@@ -172,8 +183,8 @@ impl Evaluator {
         at_least
     }
 
-    fn commit_blocked(&mut self, token: Token, txn: TxnId, blockers: Vec<Blocker>) -> Outcome {
-        if self.wait_for_intents(token, txn, &blockers, self.options.lock_patience) {
+    fn commit_blocked(&mut self, token: Token, txn: TxnId, is_parked: bool, blockers: Vec<Blocker>) -> Outcome {
+        if is_parked {
             return Outcome::Blocked;
         }
         self.locks.detach(token, txn, self.now);
@@ -200,6 +211,7 @@ impl Evaluator {
         commit_ts: Option<Timestamp>,
         reader: &dyn Reader,
     ) -> Result<Outcome> {
+        self.end_reservations(txn);
         let resolved = resolve::resolve(reader, txn, keys, commit_ts)?;
         if resolved.batch.is_empty() {
             return Ok(Outcome::Reply(Bytes::new()));

@@ -9,7 +9,7 @@ use std::{collections::BTreeMap, time::Duration};
 use base::{Monotonic, Timestamp, TxnId};
 use storage::{Duplicate, Outcome, Reader, Result, Token};
 
-use super::{Evaluator, Proposed, answer, cache::TimestampCache};
+use super::{Evaluator, Proposed, answer, cache::TimestampCache, reservations::Turn};
 use crate::{
     command::{Key, Prewrite, PrewriteReply, TxnStatus},
     mvcc::{
@@ -23,7 +23,6 @@ const TOLD_MAX: usize = 32 << 10;
 const TOLD_FOR: Duration = Duration::from_secs(600);
 /// For so long readers wait for a transaction that they have kept from committing once; twice as long after each further time.
 const TURN: Duration = Duration::from_millis(500);
-const TURN_DOUBLINGS_MAX: u32 = 6;
 
 /// What readers were told about transactions whose primaries are in this range.
 #[derive(Debug)]
@@ -31,8 +30,8 @@ pub(super) struct Told {
     /// By primary: who reads at or below this timestamp counts on a later commit. It has a cache of its own, as in the other one
     /// everything counts as read after a few seconds.
     reads: TimestampCache,
-    /// Transactions that had to move because of that: how often, and until when readers give way to them.
-    pushed: BTreeMap<TxnId, (u32, Monotonic)>,
+    /// Transactions that had to move because of that.
+    pushed: BTreeMap<TxnId, Turn>,
 }
 
 impl Told {
@@ -43,7 +42,7 @@ impl Told {
     /// Whether a reader can be told that the transaction commits after its timestamp, if at all. Then it is so from now on.
     fn promise(&mut self, txn: TxnId, primary: &Key, (reader, at): (TxnId, Timestamp), now: Monotonic) -> bool {
         let known = at <= self.reads.last_read(primary).ts;
-        let gives_way = self.pushed.get(&txn).is_some_and(|(_, until)| now < *until);
+        let gives_way = self.pushed.get(&txn).is_some_and(|turn| now < turn.until);
         if !known && !gives_way {
             self.reads.record_key(primary, at, reader);
         }
@@ -51,14 +50,12 @@ impl Told {
     }
 
     fn push(&mut self, txn: TxnId, now: Monotonic) {
-        let (times, until) = self.pushed.entry(txn).or_default();
-        *until = now + TURN * (1 << (*times).min(TURN_DOUBLINGS_MAX));
-        *times += 1;
+        self.pushed.entry(txn).or_default().renew(TURN, now);
     }
 
     pub(super) fn tick(&mut self, now: Monotonic) {
         self.reads.tick(now);
-        self.pushed.retain(|_, (_, until)| now.since(*until) < TOLD_FOR);
+        self.pushed.retain(|_, turn| now.since(turn.until) < TOLD_FOR);
     }
 
     pub(super) fn split(&mut self, at: &[u8]) -> Told {

@@ -72,6 +72,7 @@ impl Evaluator {
             }
             self.locks.outdate(*txn, releases.saturating_add(1));
             self.waits.withdraw(*txn);
+            self.end_reservations(*txn);
         }
         Outcome::Reply(Bytes::new())
     }

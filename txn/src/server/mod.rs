@@ -32,6 +32,7 @@ pub mod reading;
 mod recent;
 pub mod record;
 mod remembered;
+mod reservations;
 mod runs;
 mod scanning;
 mod span_lock;
@@ -50,7 +51,8 @@ use storage::{
 
 use self::{
     cache::TimestampCache, deadlock::Detector, early::Told, grace::Grace, jobs::Computing, lock::LockTable,
-    record::Liveness, remembered::Remembered, runs::Prefetched, span_lock::SpanLocks, wait::Waits, written::Written,
+    record::Liveness, remembered::Remembered, reservations::Reservations, runs::Prefetched, span_lock::SpanLocks,
+    wait::Waits, written::Written,
 };
 use crate::{
     command::{self, Command, Key, Pushdown, Read},
@@ -81,6 +83,8 @@ pub struct Options {
     /// The same for one that has stood in a lock's queue for long. By more than a tick below the time after which a router takes a
     /// silent leader for a slow one (`storage::RouterOptions::hedge_after`).
     pub queue_patience_max: Duration,
+    /// How long readers give way at first to a commit that they have pushed twice (`reservations`).
+    pub first_turn: Duration,
     /// How long a place in a lock's queue is kept for a gateway that was told to ask again.
     pub place_ttl: Duration,
     /// How long locks are kept for a transaction that is not heard of.
@@ -114,6 +118,7 @@ impl Default for Options {
             read_patience: Duration::from_millis(20),
             lock_patience: Duration::from_millis(50),
             queue_patience_max: Duration::from_millis(300),
+            first_turn: Duration::from_millis(100),
             place_ttl: Duration::from_secs(3),
             owner_ttl: Duration::from_secs(5),
             grace: Duration::from_secs(5),
@@ -165,6 +170,7 @@ pub struct Evaluator {
     options: Options,
     cache: TimestampCache,
     told: Told,
+    reservations: Reservations,
     written: Written,
     remembered: Remembered,
     rows: CachedRows,
@@ -208,6 +214,7 @@ impl Evaluator {
             remembered: Remembered::default(),
             rows: CachedRows::new(options.rows.clone()),
             told: Told::new(Timestamp::ZERO, start),
+            reservations: Reservations::default(),
             locks: LockTable::new(options.place_ttl, options.owner_ttl),
             grace: Grace::new(options.grace),
             spans: SpanLocks::default(),
@@ -408,6 +415,7 @@ impl Evaluate for Evaluator {
         self.detector.tick(self.now);
         self.cache.tick(self.now);
         self.told.tick(self.now);
+        self.reservations.tick(self.now);
         self.remembered.tick(self.now);
         self.tick_spans();
         self.waits.tick(self.now);
@@ -440,6 +448,7 @@ impl Evaluate for Evaluator {
             remembered: Remembered::default(),
             rows: CachedRows::new(self.options.rows.clone()),
             told: self.told.split(&at),
+            reservations: Reservations::default(),
             locks: self.locks.split(&at, self.now),
             grace: self.grace,
             spans: self.spans.split(),

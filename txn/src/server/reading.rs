@@ -30,20 +30,19 @@ impl Evaluator {
         if read.read_ts < self.horizon() {
             return Ok(answer(&ReadReply::TooOld));
         }
-        let opponents = match &read.body {
-            ReadBody::Get { keys } => {
-                let keys = keys.iter().map(|key| Span::point(key.clone()));
-                self.span_opponents(read.txn, keys, (SpanMode::Reading, usize::MAX), reader)?
-            }
-            ReadBody::Scan(Scan { span, .. }) | ReadBody::History(HistoryScan { span, .. }) => {
-                let spans = std::iter::once_with(|| span.clone());
-                self.span_opponents(read.txn, spans, (SpanMode::Reading, usize::MAX), reader)?
-            }
-        };
+        let opponents = self.span_opponents(read.txn, spans_of(read), (SpanMode::Reading, usize::MAX), reader)?;
         if !opponents.is_empty() {
             return Ok(match self.wait_for_spans(token, read.txn) {
                 true => Outcome::Blocked,
                 false => answer(&ReadReply::Blocked(opponents)),
+            });
+        }
+        if read.protect
+            && let Some(key) = self.reservations.find(spans_of(read), (read.txn, read.read_ts), self.now)
+        {
+            return Ok(match self.wait_for_reserved(token, read.txn, key) {
+                true => Outcome::Blocked,
+                false => answer(&ReadReply::Blocked(Vec::new())),
             });
         }
         match &read.body {
@@ -205,6 +204,15 @@ impl Evaluator {
         same.retain(|span| !span.is_empty());
         Ok(Compared::Same { spans: same, unseen })
     }
+}
+
+/// Returns the spans that a read looks at. They are made only if they are asked for.
+fn spans_of(read: &Read) -> impl Iterator<Item = Span> + Clone {
+    let (keys, span) = match &read.body {
+        ReadBody::Get { keys } => (&keys[..], None),
+        ReadBody::Scan(Scan { span, .. }) | ReadBody::History(HistoryScan { span, .. }) => (&[][..], Some(span)),
+    };
+    keys.iter().map(|key| Span::point(key.clone())).chain(span.into_iter().cloned())
 }
 
 /// What came of comparing spans.

@@ -11,6 +11,7 @@ mod pushed;
 mod random;
 mod releasing;
 mod replay;
+mod starving;
 mod story;
 mod waiting;
 
