@@ -41,7 +41,7 @@ impl Evaluator {
         if let Some(outcome) = self.begin_writing(token, prewrite)? {
             return Ok(outcome);
         }
-        self.use_reservations(prewrite);
+        self.reservations.release(prewrite, &mut self.waits);
         // A check pushes writers as a read does.
         let checked = prewrite.checks.iter().map(|check| Span::point(check.key.clone()));
         if let Some(key) = self.reservations.find(checked, (txn, prewrite.write_ts), self.now) {
@@ -70,7 +70,7 @@ impl Evaluator {
         }
         let batch = match mode {
             Mode::OneRange => {
-                self.end_reservations(txn);
+                self.reservations.end(txn, &mut self.waits, self.now);
                 write::put_versions(prewrite, &clear.own_intents)
             }
             Mode::Prewrite => write::put_intents(prewrite),
@@ -211,7 +211,7 @@ impl Evaluator {
         commit_ts: Option<Timestamp>,
         reader: &dyn Reader,
     ) -> Result<Outcome> {
-        self.end_reservations(txn);
+        self.reservations.end(txn, &mut self.waits, self.now);
         let resolved = resolve::resolve(reader, txn, keys, commit_ts)?;
         if resolved.batch.is_empty() {
             return Ok(Outcome::Reply(Bytes::new()));

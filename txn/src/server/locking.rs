@@ -72,7 +72,7 @@ impl Evaluator {
             }
             self.locks.outdate(*txn, releases.saturating_add(1));
             self.waits.withdraw(*txn);
-            self.end_reservations(*txn);
+            self.reservations.end(*txn, &mut self.waits, self.now);
         }
         Outcome::Reply(Bytes::new())
     }

@@ -118,6 +118,15 @@ impl Evaluator {
         patient
     }
 
+    /// Parks a request until the reservation of `key` ends. Returns false if it has waited long enough, and must be sent again.
+    pub(super) fn wait_for_reserved(&mut self, token: Token, txn: TxnId, key: Key) -> bool {
+        let is_patient = self.is_patient(token, self.options.read_patience);
+        if is_patient {
+            self.waits.park(token, txn, vec![key], self.options.read_patience, self.now);
+        }
+        is_patient
+    }
+
     /// Returns true for an intent whose owner has fallen silent.
     pub(super) fn is_orphan(&self, blocker: &Blocker) -> bool {
         blocker.primary.is_some() && !self.liveness.is_alive(blocker.txn, blocker.early, self.now)

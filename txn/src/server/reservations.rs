@@ -7,9 +7,8 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use base::{Monotonic, Span, Timestamp, TxnId};
-use storage::Token;
 
-use super::Evaluator;
+use super::wait::Waits;
 use crate::command::{Key, Prewrite};
 
 /// Limits for one range. Beyond them commits take their chances.
@@ -94,34 +93,23 @@ impl Reservations {
         self.keys.retain(|_, reservation| now < reservation.until);
         self.commits.retain(|_, commit| now < commit.turn.until + REMEMBERED_FOR);
     }
-}
-
-impl Evaluator {
-    /// Parks a request until the reservation of `key` ends. Returns false if it has waited long enough, and must be sent again.
-    pub(super) fn wait_for_reserved(&mut self, token: Token, txn: TxnId, key: Key) -> bool {
-        let is_patient = self.is_patient(token, self.options.read_patience);
-        if is_patient {
-            self.waits.park(token, txn, vec![key], self.options.read_patience, self.now);
-        }
-        is_patient
-    }
 
     /// Releases the keys of a request that has come back. If it writes them, its latches hold the readers. If it has to wait, that may be
     /// for one of them.
-    pub(super) fn use_reservations(&mut self, prewrite: &Prewrite) {
+    pub(super) fn release(&mut self, prewrite: &Prewrite, waits: &mut Waits) {
         for write in &prewrite.writes {
-            if self.reservations.keys.get(&write.key).is_some_and(|by| by.txn == prewrite.txn) {
-                self.reservations.keys.remove(&write.key);
-                self.waits.wake_for(&write.key);
+            if self.keys.get(&write.key).is_some_and(|by| by.txn == prewrite.txn) {
+                self.keys.remove(&write.key);
+                waits.wake_for(&write.key);
             }
         }
     }
 
     /// Forgets a commit that has ended.
-    pub(super) fn end_reservations(&mut self, txn: TxnId) {
-        if self.reservations.commits.remove(&txn).is_some_and(|commit| self.now < commit.turn.until) {
-            for (key, _) in self.reservations.keys.extract_if(.., |_, by| by.txn == txn) {
-                self.waits.wake_for(&key);
+    pub(super) fn end(&mut self, txn: TxnId, waits: &mut Waits, now: Monotonic) {
+        if self.commits.remove(&txn).is_some_and(|commit| now < commit.turn.until) {
+            for (key, _) in self.keys.extract_if(.., |_, by| by.txn == txn) {
+                waits.wake_for(&key);
             }
         }
     }

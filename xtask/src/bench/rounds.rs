@@ -38,7 +38,7 @@ impl Comparison {
     ) -> Result<Comparison> {
         let mut comparison = Comparison { names: systems.map(System::name), rounds: [Vec::new(), Vec::new()] };
         for side in 0..2 {
-            for _ in (0..WARM_UPS_MAX).take_while(|done| *done == 0 || !systems[side].has_settled()) {
+            for _ in warm_ups(systems[side]) {
                 eprintln!("warm-up: {:<28} {}", comparison.names[side], measure(side)?);
             }
         }
@@ -64,6 +64,11 @@ impl Comparison {
     fn ratio(&self) -> f64 {
         median(self.rounds[0].iter().zip(&self.rounds[1]).map(|(ours, theirs)| ours.counts.tps / theirs.counts.tps))
     }
+}
+
+/// Yields once for each round of warm-up: at least one, and more until the system has settled.
+pub fn warm_ups(system: &dyn System) -> impl Iterator {
+    (0..WARM_UPS_MAX).take_while(|done| *done == 0 || !system.has_settled())
 }
 
 impl fmt::Display for Comparison {

@@ -11,7 +11,7 @@ use super::{
     Common, System, median, pgbench,
     postgres::psql,
     quiet,
-    rounds::Traffic,
+    rounds::{Traffic, warm_ups},
     rows::{self, row},
 };
 
@@ -77,10 +77,19 @@ fn compare(
     directory: &Path,
 ) -> Result<()> {
     quiet(system);
+    let measure = |case: &Case| {
+        let scripts = [pgbench::script(directory, &case.table, &case.script)?];
+        anyhow::Ok(pgbench::measure(system, &arguments.traffic, "prepared", &scripts)?.0)
+    };
+    // A case whose leaders have yet to come to the clients would be slower for that alone.
+    for case in cases.iter() {
+        for _ in warm_ups(system) {
+            eprintln!("warm-up: {:<34} {}", case.name, measure(case)?);
+        }
+    }
     for round in 1..=common.rounds {
         for case in cases.iter_mut() {
-            let scripts = [pgbench::script(directory, &case.table, &case.script)?];
-            let (measurement, _) = pgbench::measure(system, &arguments.traffic, "prepared", &scripts)?;
+            let measurement = measure(case)?;
             eprintln!("round {round}: {:<34} {measurement}", case.name);
             ensure!(measurement.counts.failed == 0, "transactions have failed");
             case.latencies_ms.push(measurement.counts.latency_ms);
