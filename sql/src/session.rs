@@ -12,6 +12,7 @@
 //!
 //! What a transaction is like (isolation level, read-only) is in `modes`, queries of the past in `past`.
 
+mod admission;
 mod background;
 mod backup;
 mod bound;
@@ -103,6 +104,8 @@ pub struct Session {
     statements: Statements,
     state: State,
     repetitions: Repetitions,
+    /// So many of its next blocks are under load control (`admission`).
+    contending_blocks: u32,
     notices: Notices,
     channels: Channels,
     programs: program::Programs,
@@ -152,6 +155,7 @@ impl Session {
             statements: Statements::new(&database),
             state: State::Idle,
             repetitions: Repetitions::new(Arc::clone(&database)),
+            contending_blocks: 0,
             notices: Notices::default(),
             channels: Channels::default(),
             programs: program::Programs::default(),

@@ -4,6 +4,7 @@ use sqlparser::ast::Statement as Ast;
 
 use super::{
     Ending, Session, Statement,
+    admission::admit,
     constraints::set_constraints,
     modes::{apply_modes, begin_implicit_block, mirror_characteristics, set_default_modes, set_transaction},
     repeat::{begin_attempts, recover},
@@ -48,7 +49,9 @@ async fn begin_block(session: &mut Session, start: bool, modes: &[Mode]) -> Resu
     let was_open = matches!(session.state, State::Open(_));
     match std::mem::replace(&mut session.state, State::Idle) {
         State::Idle => {
-            let transaction = session.new_transaction();
+            let ticket = admit(session).await?;
+            let mut transaction = session.new_transaction();
+            transaction.ticket = ticket;
             open_block(session, transaction);
         }
         // What the pipeline has done so far becomes part of the block.

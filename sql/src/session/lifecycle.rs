@@ -98,6 +98,9 @@ impl Session {
         let anticipated = self.channels.anticipate(&transaction.signals);
         match transaction.txn.commit().await {
             Ok(commit) => {
+                if let Some(ticket) = transaction.ticket {
+                    ticket.commit();
+                }
                 if wrote {
                     self.activity.now.lock().last_commit = Some(commit);
                 }

@@ -19,6 +19,7 @@ use futures::FutureExt;
 
 use super::{
     Portal, Session, Statement, Step,
+    admission::note_conflict,
     conflict::explain,
     listen::add_signal,
     modes::mirror_characteristics,
@@ -116,6 +117,7 @@ pub(super) async fn recover(session: &mut Session, error: SqlError, attempts: &m
     if !error.fields().retryable {
         return Err(error);
     }
+    note_conflict(session);
     let conflict = Conflict::new(&error, &session.activity, &session.database);
     let recovered = Box::pin(begin_anew(session, error, attempts)).await;
     match recovered {

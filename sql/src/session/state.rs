@@ -15,7 +15,7 @@ use crate::{
     plan::Writing,
     settings::{Characteristics, SettingsMark},
     shared::activity::Activity,
-    shared::{Database, signals::Signals},
+    shared::{Database, load_control::Ticket, signals::Signals},
 };
 
 /// The savepoint of a block of PL/pgSQL that handles exceptions. No client can give this name.
@@ -114,6 +114,8 @@ pub(super) struct Transaction {
     pub deferral: Deferral,
     /// To be done with its commit.
     pub signals: Signals,
+    /// Its place under load control, which it keeps when it is begun anew.
+    pub ticket: Option<Ticket>,
     /// For the writes that it has buffered.
     buffered: Option<Reservation>,
 }
@@ -165,6 +167,7 @@ impl Transaction {
             cursors: BTreeMap::new(),
             deferral: Deferral::default(),
             signals: Signals::default(),
+            ticket: None,
             buffered: None,
         }
     }

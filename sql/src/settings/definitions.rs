@@ -135,6 +135,7 @@ pub const DEFINITIONS: &[Definition] = &[
     define("lc_time", Kind::Locale, "C", "Sets the locale for formatting date and time values."),
     define("lo_compat_privileges", Kind::Enum(&["off"]), "off", "There are no large objects."),
     define("lock_timeout", Kind::Millis(0, INT_MAX), "0", "Sets the maximum allowed duration of any wait for a lock."),
+    define("locus.load_control", Kind::Bool, "on", "Lets BEGIN wait for a moment while transactions keep failing each other."),
     define("locus.retry_transactions", Kind::Bool, "on", "Repeats transactions that meet a conflict where the client cannot notice; from the next one on."),
     define("locus.traceparent", Kind::Traceparent, "", "Makes statements part of this trace of the client, where the gateway exports traces."),
     define("log_duration", Kind::Bool, "off", IGNORED),

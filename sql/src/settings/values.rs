@@ -32,6 +32,8 @@ pub struct Frequent {
     pub default_characteristics: Characteristics,
     /// `locus.retry_transactions`.
     pub retries_transactions: bool,
+    /// `locus.load_control`.
+    pub controls_load: bool,
 }
 
 impl Values {
@@ -64,6 +66,7 @@ impl Values {
                 deferrable: is_on("default_transaction_deferrable"),
             },
             retries_transactions: is_on("locus.retry_transactions"),
+            controls_load: is_on("locus.load_control"),
         })
     }
 }

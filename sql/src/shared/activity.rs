@@ -215,6 +215,8 @@ pub struct Now {
     pub query_start: Option<i64>,
     pub state_change: Option<i64>,
     pub transaction_start: Option<i64>,
+    /// Its `BEGIN` stands in the queue of load control.
+    pub awaits_admission: bool,
     /// The transaction that it has begun last.
     pub transaction: Option<TxnId>,
     /// What its last transaction that wrote something has cost.

@@ -21,6 +21,7 @@ use super::{
     cache::CatalogCache,
     conflict_statistics::ConflictStatistics,
     history::History,
+    load_control::LoadControl,
     notification::Listeners,
     presence::Presence,
     sequence::SequenceCache,
@@ -147,6 +148,7 @@ pub struct Database {
     pub(crate) statistics: Statistics,
     pub(crate) history: History,
     pub(crate) conflicts: ConflictStatistics,
+    pub(crate) load_control: Arc<LoadControl>,
     pub(crate) transfers: Transfers,
     /// The tokens of the leases on slots that sessions of this gateway have.
     pub(crate) slot_leases: Mutex<BTreeSet<u64>>,
@@ -167,6 +169,7 @@ impl Database {
             statistics: Statistics::default(),
             history: History::new(client.clone()),
             conflicts: ConflictStatistics::default(),
+            load_control: LoadControl::new(Arc::clone(&client.runtime)),
             transfers: Transfers::default(),
             memory: MemoryPool::new(options.memory_bytes_max),
             temp_files: Arc::new(FileBudget::new(options.temp_files_max)),
@@ -298,7 +301,11 @@ impl Database {
     /// Returns this gateway's counters and gauges.
     pub fn metrics(&self) -> Vec<txn::Metric> {
         let (totals, (conflicts_avoided, conflicts_shown)) = (self.statistics.totals(), self.conflicts.totals());
-        let gauges = [("sessions", self.activities().len() as u64), ("memory_used_bytes", self.memory_used() as u64)];
+        let gauges = [
+            ("sessions", self.activities().len() as u64),
+            ("memory_used_bytes", self.memory_used() as u64),
+            ("blocks_limit", self.load_control.limit().unwrap_or(0) as u64),
+        ];
         let counters = [
             ("statements", totals.calls),
             ("point_reads", self.statistics.point_reads()),
@@ -308,6 +315,7 @@ impl Database {
             ("statement_retries", totals.retries),
             ("conflicts_avoided", conflicts_avoided),
             ("conflicts_shown", conflicts_shown),
+            ("blocks_queued", self.load_control.queued()),
             ("statement_rows", totals.rows),
             ("statement_micros", totals.micros),
             ("fingerprints_forgotten", totals.forgotten),

@@ -12,6 +12,7 @@ pub(crate) mod database;
 pub(crate) mod garbage;
 pub(crate) mod history;
 pub(crate) mod holds;
+pub(crate) mod load_control;
 pub(crate) mod moment;
 pub(crate) mod notification;
 pub(crate) mod placement;

@@ -107,6 +107,7 @@ impl SystemViews {
         for activity in self.database.activities() {
             let now = activity.now.lock().clone();
             let waits = match now.state {
+                "active" if now.awaits_admission => Some(("IPC", "LoadControl")),
                 "active" => self.awaited_lock(&activity).map(|lock| ("Lock", lock)),
                 _ => Some(("Client", "ClientRead")),
             };

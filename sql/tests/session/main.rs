@@ -15,6 +15,7 @@ mod archive;
 mod changes;
 mod columns;
 mod guessing;
+mod load_control;
 mod optimistic;
 mod planning;
 mod point;

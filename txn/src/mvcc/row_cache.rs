@@ -150,9 +150,12 @@ impl CachedRows {
     /// allow. The caller still has its latch.
     pub fn missed(&mut self, gap: &Span, reader: &dyn Reader, limits: Limits) -> Result<()> {
         let options @ RowCacheOptions { bytes_max, block_bytes, misses_per_fill, .. } = self.cache.options;
+        if gap.is_empty() || bytes_max < 2 * block_bytes {
+            return Ok(());
+        }
         let is_full = self.cache.state.lock().load_bytes(options) + 2 * block_bytes > bytes_max;
         let odds = misses_per_fill * if is_full { RELUCTANCE_WHEN_FULL } else { 1 };
-        if gap.is_empty() || bytes_max < 2 * block_bytes || !self.rng.chance(1, odds) {
+        if !self.rng.chance(1, odds) {
             return Ok(());
         }
         let block = Block::read(reader, gap, block_bytes, Meter::start(limits))?;

@@ -67,7 +67,6 @@ pub struct Scanned {
 /// What a forward scan may read in the place of the engine's versions.
 #[derive(Clone, Copy, Debug)]
 pub enum Cache<'a> {
-    None,
     /// See [`Prefix::blocks`](super::row_cache::Prefix).
     Rows(&'a [Arc<Block>]),
     Columns(&'a ColumnCache),
@@ -89,7 +88,7 @@ pub fn scan(
             Cache::Columns(cache) if cache.is_on() && output.column_sink().is_some() => {
                 columnar::forward(reader, cache, &mut output)?
             }
-            Cache::Columns(_) | Cache::None => forward(reader, request, &mut output)?,
+            Cache::Columns(_) => forward(reader, request, &mut output)?,
         },
         (false, true) => reverse(reader, request, &mut output)?,
     };

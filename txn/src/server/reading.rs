@@ -1,6 +1,8 @@
 //! Reads and refreshes: what a transaction sees at its timestamp, and whether it is still so at a later one. What was read
 //! goes into the timestamp cache before it is answered.
 
+use std::time::Duration;
+
 use base::{Span, Timestamp, TxnId};
 use bytes::Bytes;
 use storage::{Outcome, Reader, Result, Token};
@@ -108,21 +110,21 @@ impl Evaluator {
         token: Token,
         txn: TxnId,
         blockers: &[Blocker],
-        patience: std::time::Duration,
+        patience: Duration,
     ) -> bool {
-        let patient = self.is_patient(token, patience) && !blockers.iter().any(|by| self.is_orphan(by));
-        if patient {
-            let keys = blockers.iter().map(|blocker| blocker.key.clone()).collect();
-            self.waits.park(token, txn, keys, patience, self.now);
-        }
-        patient
+        let keys = blockers.iter().map(|blocker| blocker.key.clone());
+        !blockers.iter().any(|by| self.is_orphan(by)) && self.wait_for_keys(token, txn, keys.collect(), patience)
     }
 
     /// Parks a request until the reservation of `key` ends. Returns false if it has waited long enough, and must be sent again.
     pub(super) fn wait_for_reserved(&mut self, token: Token, txn: TxnId, key: Key) -> bool {
-        let is_patient = self.is_patient(token, self.options.read_patience);
+        self.wait_for_keys(token, txn, vec![key], self.options.read_patience)
+    }
+
+    fn wait_for_keys(&mut self, token: Token, txn: TxnId, keys: Vec<Key>, patience: Duration) -> bool {
+        let is_patient = self.is_patient(token, patience);
         if is_patient {
-            self.waits.park(token, txn, vec![key], self.options.read_patience, self.now);
+            self.waits.park(token, txn, keys, patience, self.now);
         }
         is_patient
     }

@@ -68,6 +68,9 @@ impl Reservations {
             commit.refused = write_ts;
             commit.turn.renew(first_turn, now);
         }
+        if commit.turn.until <= now {
+            return;
+        }
         let reservation = Reservation { txn, above, until: commit.turn.until };
         let writes = prewrite.writes.iter().take(KEYS_MAX - self.keys.len());
         self.keys.extend(writes.map(|write| (write.key.clone(), reservation)));
