@@ -8,7 +8,7 @@ mod search;
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use base::runtime::{Runtime, timeout_at};
+use base::{Monotonic, Runtime, runtime::timeout_at};
 use futures::channel::oneshot;
 use parking_lot::Mutex;
 
@@ -52,7 +52,7 @@ impl LoadControl {
 
     /// Waits until a block may begin, in the order of arrival: for [`WAIT_MAX`] at most, or for a shorter `patience`.
     pub(crate) async fn admit(self: &Arc<Self>, patience: Option<Duration>) -> Ticket {
-        let (number, turn) = self.state.lock().arrive();
+        let (number, turn) = self.state.lock().arrive(self.runtime.now());
         let ticket = Ticket { control: Arc::clone(self), number, outcome: Outcome::default() };
         let Some(mut turn) = turn else { return ticket };
         let deadline = self.runtime.now() + WAIT_MAX.min(patience.unwrap_or(WAIT_MAX));
@@ -84,7 +84,9 @@ impl LoadControl {
 
 impl State {
     /// Returns the number of a new ticket, and the signal of its turn if it has to wait.
-    fn arrive(&mut self) -> (u64, Option<oneshot::Receiver<()>>) {
+    fn arrive(&mut self, now: Monotonic) -> (u64, Option<oneshot::Receiver<()>>) {
+        self.search.expire(now);
+        self.start_next();
         self.arrived += 1;
         if self.has_room() {
             self.running += 1;

@@ -4,7 +4,7 @@
 //! limit moves a step after each sample, and turns round when the rate of commits has fallen. This is the method of incremental steps of
 //! Heiss and Wagner, "Adaptive Load Control in Transaction Processing Systems" (VLDB 1991).
 
-use std::mem;
+use std::{mem, time::Duration};
 
 use base::Monotonic;
 
@@ -17,6 +17,8 @@ const SAMPLE_TURNOVER: usize = 4;
 const RARE: usize = 20;
 /// The most samples between two trials of a limit.
 const REST_SAMPLES_MAX: u32 = 32;
+/// After so long without the end of a block, a limit is that of other work.
+pub(super) const EXPIRY: Duration = Duration::from_secs(1);
 
 /// The end of one block.
 #[derive(Clone, Copy, Debug, Default)]
@@ -28,8 +30,9 @@ pub(super) struct Outcome {
 pub(super) struct Search {
     phase: Phase,
     sample: Sample,
-    /// Commits per second in the sample before.
-    last_rate: f64,
+    /// Of the sample before.
+    last: Rates,
+    last_end: Monotonic,
     /// The samples to rest for if the next trial fails. Doubles each time.
     next_rest: u32,
 }
@@ -56,9 +59,21 @@ struct Sample {
     demand: usize,
 }
 
+/// Counts of a sample, per second.
+#[derive(Clone, Copy, Default)]
+struct Rates {
+    blocks: f64,
+    commits: f64,
+}
+
 impl Sample {
     fn new(began: Monotonic) -> Sample {
         Sample { began, ..Sample::default() }
+    }
+
+    fn rates(&self, ended: Monotonic) -> Rates {
+        let seconds = ended.since(self.began).as_secs_f64();
+        Rates { blocks: self.blocks as f64 / seconds, commits: self.commits as f64 / seconds }
     }
 
     /// Returns the limit one step below: by a quarter, or by half where most blocks have met a conflict.
@@ -70,7 +85,13 @@ impl Sample {
 
 impl Search {
     pub(super) fn new(now: Monotonic) -> Search {
-        Search { phase: Phase::Free { rest: 0 }, sample: Sample::new(now), last_rate: 0.0, next_rest: 1 }
+        Search {
+            phase: Phase::Free { rest: 0 },
+            sample: Sample::new(now),
+            last: Rates::default(),
+            last_end: now,
+            next_rest: 1,
+        }
     }
 
     pub(super) fn limit(&self) -> Option<usize> {
@@ -82,6 +103,7 @@ impl Search {
 
     /// Counts a block that has ended while `demand` blocks ran or waited.
     pub(super) fn record(&mut self, outcome: Outcome, demand: usize, now: Monotonic) {
+        self.last_end = now;
         self.sample.blocks += 1;
         self.sample.conflicts += usize::from(outcome.had_conflict);
         self.sample.commits += usize::from(outcome.is_committed);
@@ -89,6 +111,13 @@ impl Search {
         let at_once = self.limit().unwrap_or(self.sample.demand);
         if self.sample.blocks >= SAMPLE_BLOCKS_MIN.max(SAMPLE_TURNOVER * at_once) && now > self.sample.began {
             self.step(now);
+        }
+    }
+
+    /// Begins anew after a pause.
+    pub(super) fn expire(&mut self, now: Monotonic) {
+        if now.since(self.last_end) >= EXPIRY {
+            *self = Search::new(now);
         }
     }
 
@@ -101,8 +130,9 @@ impl Search {
 
     fn step(&mut self, now: Monotonic) {
         let sample = mem::replace(&mut self.sample, Sample::new(now));
-        let rate = sample.commits as f64 / now.since(sample.began).as_secs_f64();
-        let has_gained = rate > mem::replace(&mut self.last_rate, rate);
+        let rates = sample.rates(now);
+        let last = mem::replace(&mut self.last, rates);
+        let has_gained = rates.commits > last.commits;
         let is_contended = RARE * sample.conflicts >= sample.blocks;
         if has_gained && matches!(self.phase, Phase::Trial(_) | Phase::Falling(_)) {
             self.next_rest = self.next_rest.div_ceil(2);
@@ -111,6 +141,8 @@ impl Search {
             (Phase::Free { rest: 0 }, _) if is_contended => Phase::Trial(sample.below(sample.demand)),
             (Phase::Free { rest }, _) => Phase::Free { rest: rest.saturating_sub(1) },
             (Phase::Trial(_), false) => return self.give_up(now),
+            // No step explains that: the work has changed.
+            _ if 2.0 * rates.blocks < last.blocks => Phase::Free { rest: 0 },
             (Phase::Trial(limit) | Phase::Falling(limit), true) | (Phase::Rising(limit), false) if is_contended => {
                 Phase::Falling(sample.below(limit))
             }

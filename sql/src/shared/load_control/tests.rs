@@ -3,7 +3,10 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use futures::{FutureExt, future::join_all};
 use txn::testing::World;
 
-use super::{search::LIMIT_MIN, *};
+use super::{
+    search::{EXPIRY, LIMIT_MIN},
+    *,
+};
 
 /// Runs a test in simulated time.
 fn simulate<F: Future<Output: Send> + Send + 'static>(test: impl FnOnce(Arc<LoadControl>) -> F) -> F::Output {
@@ -12,27 +15,34 @@ fn simulate<F: Future<Output: Send> + Send + 'static>(test: impl FnOnce(Arc<Load
     world.block_on(test(LoadControl::new(runtime)))
 }
 
-/// Clients that never pause. A block takes 10 ms on average, and longer where more than `capacity` are open.
+/// Clients that never pause. A block takes `block_micros` on average, and longer where more than `capacity` are open.
 #[derive(Clone, Copy)]
 struct Load {
     clients: usize,
     capacity: u64,
+    block_micros: u64,
+    seconds: u64,
     /// The chance that one open block fails another.
     clashes_percent: u64,
 }
 
-const THRASHING: Load = Load { clients: 64, capacity: 5, clashes_percent: 3 };
+const THRASHING: Load = Load { clients: 64, capacity: 5, block_micros: 10_000, seconds: 30, clashes_percent: 3 };
 
 impl Load {
-    /// Returns the commits of 30 seconds. Without `patience` nobody waits.
+    /// Returns the number of commits. Without `patience` nobody waits.
     async fn run(self, control: &Arc<LoadControl>, patience: Duration) -> f64 {
         let runtime = &control.runtime;
-        let (open, commits, end) = (AtomicU64::new(0), AtomicU64::new(0), runtime.now() + Duration::from_secs(30));
+        let (open, commits, end) =
+            (AtomicU64::new(0), AtomicU64::new(0), runtime.now() + Duration::from_secs(self.seconds));
         let client = |_| async {
             while runtime.now() < end {
                 let mut ticket = control.admit(Some(patience)).await;
                 let sharing = self.capacity.max(open.fetch_add(1, Relaxed) + 1);
-                runtime.sleep(Duration::from_micros(runtime.random_u64() % 20_000 * sharing / self.capacity)).await;
+                runtime
+                    .sleep(Duration::from_micros(
+                        runtime.random_u64() % (2 * self.block_micros) * sharing / self.capacity,
+                    ))
+                    .await;
                 if (1..open.fetch_sub(1, Relaxed)).any(|_| runtime.random_u64() % 100 < self.clashes_percent) {
                     ticket.note_conflict();
                 } else {
@@ -76,7 +86,7 @@ fn many_clients_commit_nearly_as_much_as_the_best_number() {
 
 #[test]
 fn little_is_lost_where_processors_are_idle() {
-    let load = Load { clients: 16, capacity: 16, clashes_percent: 1 };
+    let load = Load { clients: 16, capacity: 16, clashes_percent: 1, ..THRASHING };
     let share = load.commits(WAIT_MAX) / load.commits(Duration::ZERO);
     assert!(share > 0.95, "{share}");
 }
@@ -91,6 +101,26 @@ fn the_limit_ends_with_the_conflicts() {
         let queued = control.queued();
         calm.run(&control, WAIT_MAX).await;
         assert_eq!((control.limit(), control.queued()), (None, queued));
+    });
+}
+
+#[test]
+fn the_limit_of_other_work_is_soon_forgotten() {
+    let slow = Load { clients: 32, capacity: 32, block_micros: 50_000, seconds: 5, clashes_percent: 1 };
+    let commits = simulate(async move |control| {
+        THRASHING.run(&control, WAIT_MAX).await;
+        slow.run(&control, WAIT_MAX).await
+    });
+    let share = commits / slow.commits(Duration::ZERO);
+    assert!(share > 0.75, "{share}");
+}
+
+#[test]
+fn the_limit_ends_with_a_pause() {
+    simulate(async |control| {
+        let _idle = fill(&control).await;
+        control.runtime.sleep(EXPIRY).await;
+        assert_eq!(time_to_admit(&control, None).await.0, Duration::ZERO);
     });
 }
 
