@@ -29,7 +29,7 @@ use crate::{
     },
     interrupt::Watched,
     types::{Row, SessionView},
-    vector::Partials,
+    vector::{Chunk, Partials},
 };
 
 /// What a range leader does with the rows of a scan. Expressions see storage rows (see `encode`); they must be frozen and
@@ -325,7 +325,9 @@ impl RowSink for Sink {
 
     fn finish(&mut self) -> std::result::Result<Option<Bytes>, String> {
         let piped = self.attempt(|sink| sink.flow.take().map(|flow| flow.finish(&sink.context)).transpose())?;
-        let pushed = match (self.failure.take(), piped.flatten()) {
+        let piped = piped.flatten();
+        let size_bytes = piped.iter().flat_map(|piped| &piped.chunks).map(Chunk::size_bytes).sum();
+        let pushed = match (self.failure.take(), piped) {
             (Some(error), _) => {
                 let fields = error.fields();
                 Pushed::Failed {
@@ -339,7 +341,9 @@ impl RowSink for Sink {
             (None, Some(piped)) => Pushed::Groups(piped.partials.map(as_groups).unwrap_or_default()),
             (None, None) => return Ok(None),
         };
-        postcard::to_stdvec(&pushed).map(|bytes| Some(bytes.into())).map_err(|error| error.to_string())
+        postcard::to_io(&pushed, Vec::with_capacity(size_bytes))
+            .map(|bytes| Some(bytes.into()))
+            .map_err(|error| error.to_string())
     }
 }
 

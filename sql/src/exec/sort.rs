@@ -68,8 +68,15 @@ impl Pile {
     /// Returns the positions of the rows that are wanted, in their order.
     async fn order(&mut self, run: &mut Run<'_>) -> Result<Vec<u32>> {
         let (keys, orders) = (&self.held.keys, &self.orders[..]);
-        let by_keys = |a: &u32, b: &u32| keys.compare(*a as usize, (keys, *b as usize), orders);
-        let mut order = sort_by(positions(0..keys.len()), self.memory.another(), run, by_keys).await?;
+        let first = keys.columns().first().zip(orders.first());
+        let abbreviations = first.and_then(|(key, order)| key.abbreviations(*order)).unwrap_or_default();
+        let mut memory = self.memory.another();
+        memory.add_bytes(size_of_val(&abbreviations[..]))?;
+        let by_keys = |a: &u32, b: &u32| {
+            let (a, b) = (*a as usize, *b as usize);
+            abbreviations.get(a).cmp(&abbreviations.get(b)).then_with(|| keys.compare(a, (keys, b), orders))
+        };
+        let mut order = sort_by(positions(0..keys.len()), memory, run, by_keys).await?;
         order.truncate(self.most);
         if let Some(last) = order.last().filter(|_| order.len() == self.most) {
             self.bound = Some(keys.gather(&[*last]));

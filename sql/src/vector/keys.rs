@@ -10,6 +10,8 @@ use crate::types::{Value, compare::split_mix};
 
 /// What a key takes besides its values: its hash, and its place in the table.
 const ENTRY_BYTES: usize = 16;
+/// A set begins with room for its first keys, up to so many: they may all be equal.
+const FIRST_CAPACITY_MAX: usize = 128;
 
 impl Chunk {
     /// Returns a hash of each row. Those of different seeds have nothing to do with each other.
@@ -98,6 +100,9 @@ impl KeySet {
 
     fn insert_each(&mut self, keys: &Chunk) -> (Vec<u32>, Vec<u32>) {
         let (known, mut numbers, mut added) = (self.len(), Vec::with_capacity(keys.len()), Vec::new());
+        if known == 0 {
+            self.numbers = HashTable::with_capacity(keys.len().min(FIRST_CAPACITY_MAX));
+        }
         for (at, hash) in keys.hashes(self.seed).into_iter().enumerate() {
             let is_equal = |number: &u32| match (*number as usize).checked_sub(known) {
                 None => self.keys.equals(*number as usize, (keys, at)),

@@ -3,8 +3,9 @@
 //! A [`Vector`] is one column of a [`Chunk`]. Its form follows from the values in it and never changes an answer: it only decides whether
 //! a loop over plain numbers can do the work, or the one evaluator of expressions, row by row.
 //!
-//! Reading order: this file, `unit`, `chunk`, `kernels` and `evaluate` (expressions), `keys`, `groups`, `join`.
+//! Reading order: this file, `unit`, `chunk`, `kernels` and `evaluate` (expressions), `keys`, `abbreviation`, `groups`, `join`.
 
+mod abbreviation;
 mod chunk;
 mod evaluate;
 mod groups;

@@ -17,7 +17,8 @@ pub struct Padded(pub Arc<str>);
 ordered!(Padded);
 
 impl Padded {
-    fn order(&self) -> &str {
+    /// Returns the text without its trailing spaces.
+    pub(crate) fn order(&self) -> &str {
         // By bytes: `trim_end_matches` decodes characters, for each comparison of a sort.
         &self.0[..self.0.bytes().rposition(|byte| byte != b' ').map_or(0, |last| last + 1)]
     }
