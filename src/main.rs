@@ -25,6 +25,8 @@ mod status;
 mod table;
 mod traces;
 mod web;
+#[cfg(target_os = "linux")]
+mod workers;
 
 use std::{os::unix::process::CommandExt, path::PathBuf, process::ExitCode};
 
@@ -114,6 +116,18 @@ struct SqlArgs {
     arguments: Vec<String>,
 }
 
+fn start_threads() -> std::io::Result<tokio::runtime::Runtime> {
+    let cores = std::thread::available_parallelism().map_or(1, usize::from);
+    let mut runtime = tokio::runtime::Builder::new_multi_thread();
+    // More workers than cores wait for each other while a core is idle. A long call leaves its place (`Runtime::run_long`).
+    runtime.worker_threads(cores.max(2));
+    // Address space, not memory: a session finds its room there and need not make it.
+    runtime.thread_stack_size(sql::stack::BYTES + (2 << 20));
+    #[cfg(target_os = "linux")]
+    workers::keep_apart(&mut runtime);
+    runtime.enable_all().build()
+}
+
 fn main() -> ExitCode {
     match run(Cli::parse()) {
         Ok(code) => code,
@@ -146,15 +160,7 @@ fn run(cli: Cli) -> Result<ExitCode> {
         _ => {}
     }
     process::raise_file_limit();
-    let cores = std::thread::available_parallelism().map_or(1, usize::from);
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        // More workers than cores wait for each other while a core is idle. A long call leaves its place (`Runtime::run_long`).
-        .worker_threads(cores.max(2))
-        // Address space, not memory: a session finds its room there and need not make it.
-        .thread_stack_size(sql::stack::BYTES + (2 << 20))
-        .enable_all()
-        .build()
-        .context("cannot start threads")?;
+    let runtime = start_threads().context("cannot start threads")?;
     let outcome = runtime.block_on(async {
         let stop = process::StopSignal::listen(cli.global.stop_with_stdin)?;
         match cli.command {
