@@ -69,7 +69,7 @@ pub struct NodeSettings {
     /// Where the node stands, the widest tier first: region=eu,zone=eu-1. The copies of a range are kept as far apart as can be
     #[arg(long, env = "LOCUS_LOCALITY", value_name = "TIERS")]
     pub locality: Option<storage::Locality>,
-    /// Memory for blocks of stored data, in bytes
+    /// Memory for blocks of stored data, in bytes [default: a sixteenth of the machine's or container's, at least 268435456]
     #[arg(long, env = "LOCUS_BLOCK_CACHE_BYTES", value_name = "BYTES")]
     pub block_cache_bytes: Option<usize>,
     /// Memory for the columns of tables that are scanned again and again, in bytes; 0: none [default: 1073741824]
@@ -220,7 +220,8 @@ impl NodeSettings {
 
     pub fn apply(&self, options: &mut storage::shell::NodeOptions) {
         set(&mut options.store.locality, self.locality.clone());
-        set(&mut options.rocks.block_cache_bytes, self.block_cache_bytes);
+        let share = storage::shell::usable_memory_bytes().map_or(0, |bytes| (bytes / 16) as usize);
+        options.rocks.block_cache_bytes = self.block_cache_bytes.unwrap_or(share.max(options.rocks.block_cache_bytes));
         set(&mut options.rocks.write_buffer_bytes, self.write_buffer_bytes);
         set(&mut options.store.split_bytes, self.split_bytes);
         let unless_zero = |value: u64| (value > 0).then_some(value);

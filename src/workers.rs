@@ -14,7 +14,10 @@ use std::{
 };
 
 use base::Monotonic;
-use rustix::thread::{CpuSet, sched_getaffinity, sched_getcpu, sched_setaffinity};
+use rustix::{
+    process::getpid,
+    thread::{CpuSet, sched_getaffinity, sched_getcpu, sched_setaffinity},
+};
 use storage::shell::monotonic_now;
 
 /// With more cores the kernel is left alone: it has more idle ones to choose from, and nothing was measured there.
@@ -106,14 +109,27 @@ fn allowed_cores() -> Vec<usize> {
     (0..CpuSet::MAX_CPU).filter(|core| allowed.is_set(*core)).collect()
 }
 
-/// Moves this thread to a core, if it may still run there. It stays free to run wherever it could before.
+/// Moves this thread to a core, if it may still run there. Afterwards it may run wherever the main thread may.
+///
+/// The main thread never moves, and `taskset -a` changes it before the others. So a change that a move overwrites is found there.
 fn move_to(core: usize) -> rustix::io::Result<()> {
+    let of_process = || sched_getaffinity(Some(getpid()));
     let allowed = sched_getaffinity(None)?;
-    if allowed.is_set(core) {
-        sched_setaffinity(None, &only(core))?;
-        sched_setaffinity(None, &allowed)?;
+    if allowed.is_set(core) && allowed == of_process()? {
+        visit(core, of_process)?;
     }
     Ok(())
+}
+
+/// Binds this thread to a core, and then to the `wanted` ones, until those have not changed meanwhile.
+fn visit(core: usize, mut wanted: impl FnMut() -> rustix::io::Result<CpuSet>) -> rustix::io::Result<()> {
+    let mut cores = only(core);
+    loop {
+        sched_setaffinity(None, &cores)?;
+        if std::mem::replace(&mut cores, wanted()?) == cores {
+            return Ok(());
+        }
+    }
 }
 
 fn only(core: usize) -> CpuSet {
@@ -151,6 +167,29 @@ mod tests {
         assert_eq!(claims.claim(0, at(1)), Some(0));
         claims.note_move(NOW, at(50));
         assert_eq!([5000, 5050].map(|millis| claims.claim(1, at(millis))), [None, Some(1)]);
+    }
+
+    #[test]
+    fn a_worker_that_wakes_on_a_claimed_core_runs_on_another() {
+        let cores = allowed_cores();
+        let has_left = |_: &u32| {
+            let (claims, here) = (Claims::new(&cores), sched_getcpu());
+            claims.claim(here, monotonic_now());
+            settle(&claims).is_some_and(|core| core != here && core == sched_getcpu())
+        };
+        // The kernel may move it again at any time, but seldom does.
+        assert!(cores.len() < 2 || (0..40).filter(has_left).count() > 20);
+    }
+
+    #[test]
+    fn a_restriction_during_a_move_holds() {
+        let moves = || {
+            let cores = allowed_cores();
+            let mut before = Some(sched_getaffinity(None));
+            visit(cores[cores.len() - 1], || before.take().unwrap_or(Ok(only(cores[0])))).unwrap();
+            assert_eq!(allowed_cores(), cores[..1]);
+        };
+        std::thread::spawn(moves).join().unwrap();
     }
 
     #[test]

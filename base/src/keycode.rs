@@ -77,6 +77,11 @@ pub fn take_i64(input: &mut &[u8]) -> Result<i64, Malformed> {
 }
 
 pub fn put_f64(key: &mut Vec<u8>, value: f64) {
+    put_u64(key, ordered_bits(value));
+}
+
+/// Returns a number that is ordered as SQL orders floats: the zeros are equal, and NaN is the greatest.
+pub fn ordered_bits(value: f64) -> u64 {
     // One representation for each of NaN and zero, so that equal values are equal keys.
     let value = if value.is_nan() {
         f64::NAN
@@ -86,7 +91,7 @@ pub fn put_f64(key: &mut Vec<u8>, value: f64) {
         value
     };
     let bits = value.to_bits() & if value.is_nan() { !SIGN } else { u64::MAX };
-    put_u64(key, if bits & SIGN == 0 { bits ^ SIGN } else { !bits });
+    if bits & SIGN == 0 { bits ^ SIGN } else { !bits }
 }
 
 pub fn take_f64(input: &mut &[u8]) -> Result<f64, Malformed> {

@@ -4,6 +4,7 @@ mod backup;
 mod bad_input;
 mod between;
 mod certificates;
+mod checkouts;
 mod cli;
 mod common;
 mod damage;

@@ -40,3 +40,12 @@ SELECT id, array_agg(id) OVER (ORDER BY f RANGE BETWEEN 'inf' FOLLOWING AND 'inf
        array_agg(id) OVER (ORDER BY n RANGE BETWEEN 'inf' PRECEDING AND 'inf' PRECEDING),
        array_agg(id) OVER (ORDER BY f DESC RANGE BETWEEN 'inf' PRECEDING AND 'inf' FOLLOWING)
   FROM extremes ORDER BY id;
+
+-- Frames by value in a partition that lies in a file, with ties and gaps.
+SET work_mem = '64kB';
+SELECT sum(behind), sum(around), sum(ahead) FROM (
+    SELECT sum(n) OVER (w RANGE 900 PRECEDING) AS behind, count(*) OVER (w RANGE BETWEEN 7 PRECEDING AND 3000 FOLLOWING) AS around,
+        first_value(k) OVER (w RANGE BETWEEN 40 FOLLOWING AND 90 FOLLOWING) AS ahead
+    FROM (SELECT n, nullif(n / 3 + n / 5000 * 800, 77) AS k FROM generate_series(1, 30000) n) s WINDOW w AS (ORDER BY k)
+) frames;
+RESET work_mem;

@@ -20,6 +20,8 @@ pub(super) struct Frames {
     last: Option<(usize, Value)>,
     /// Instead of all that, where the start of the frame moves.
     sliding: Option<Sliding>,
+    /// The start and the end of the last frame.
+    edges: [usize; 2],
 }
 
 impl Frames {
@@ -28,7 +30,17 @@ impl Frames {
             WindowFunction::Aggregate(aggregate) => Some(aggregate.start()?),
             _ => None,
         };
-        Ok(Frames { state, done: 0, last: None, sliding: None })
+        Ok(Frames { state, done: 0, last: None, sliding: None, edges: [0; 2] })
+    }
+
+    /// Returns the number of places at which a call reads that may be far from the current row.
+    pub fn places(call: &WindowCall) -> usize {
+        let has_offset =
+            |bound: &FrameBound| usize::from(matches!(bound, FrameBound::Preceding(_) | FrameBound::Following(_)));
+        match call.function {
+            WindowFunction::Lag | WindowFunction::Lead => usize::from(call.args.len() > 1),
+            _ => has_offset(&call.frame.start) + has_offset(&call.frame.end),
+        }
     }
 
     /// The value for the current row.
@@ -48,7 +60,7 @@ impl Frames {
             WindowFunction::Ntile => ntile(call, partition, run).await?,
             WindowFunction::Lag => offset(call, -1, partition, run).await?,
             WindowFunction::Lead => offset(call, 1, partition, run).await?,
-            _ => framed(call, partition, run).await?,
+            _ => framed(call, &mut self.edges, partition, run).await?,
         })
     }
 
@@ -59,7 +71,7 @@ impl Frames {
         partition: &mut Partition,
         run: &mut Run<'_>,
     ) -> Result<Value> {
-        let pieces = frame(call, partition, run).await?;
+        let pieces = frame(call, &mut self.edges, partition, run).await?;
         let (state, end) = (self.state.as_mut().ok_or_else(mismatch)?, pieces[0].end);
         // A frame that only grows at its end is computed by one running state.
         let grows =
@@ -114,8 +126,13 @@ async fn offset(call: &WindowCall, direction: i64, partition: &mut Partition, ru
     call.args.get(2).map_or(Ok(Value::Null), |default| default.eval(row, run.eval))
 }
 
-async fn framed(call: &WindowCall, partition: &mut Partition, run: &mut Run<'_>) -> Result<Value> {
-    let mut rows = frame(call, partition, run).await?.into_iter().flatten();
+async fn framed(
+    call: &WindowCall,
+    edges: &mut [usize; 2],
+    partition: &mut Partition,
+    run: &mut Run<'_>,
+) -> Result<Value> {
+    let mut rows = frame(call, edges, partition, run).await?.into_iter().flatten();
     let chosen = match call.function {
         WindowFunction::FirstValue => rows.next(),
         WindowFunction::LastValue => rows.next_back(),
@@ -131,10 +148,16 @@ async fn framed(call: &WindowCall, partition: &mut Partition, run: &mut Run<'_>)
     }
 }
 
-/// The positions of the current row's frame: before what it excludes, within that, and behind it.
-async fn frame(call: &WindowCall, partition: &mut Partition, run: &mut Run<'_>) -> Result<[Range<usize>; 3]> {
-    let start = edge(call, &call.frame.start, false, partition, run).await?;
-    let end = edge(call, &call.frame.end, true, partition, run).await?;
+/// The positions of the current row's frame: before what it excludes, within that, and behind it. Moves `edges` on to it.
+async fn frame(
+    call: &WindowCall,
+    edges: &mut [usize; 2],
+    partition: &mut Partition,
+    run: &mut Run<'_>,
+) -> Result<[Range<usize>; 3]> {
+    let start = edge(call, &call.frame.start, false, edges[0], partition, run).await?;
+    let end = edge(call, &call.frame.end, true, edges[1], partition, run).await?;
+    *edges = [start, end];
     let own = partition.current()..partition.current() + 1;
     let peers = partition.start(partition.group())..partition.start(partition.group() + 1);
     let (hole, kept) = match call.frame.exclusion {
@@ -146,11 +169,12 @@ async fn frame(call: &WindowCall, partition: &mut Partition, run: &mut Run<'_>) 
     Ok([start..hole.start, kept, hole.end..end].map(|piece| piece.start.max(start)..piece.end.min(end)))
 }
 
-/// The position of the frame's first row or, for its end, the one behind its last row.
+/// The position of the frame's first row or, for its end, the one behind its last row. `near` is where it was for the row before.
 async fn edge(
     call: &WindowCall,
     bound: &FrameBound,
     is_end: bool,
+    near: usize,
     partition: &mut Partition,
     run: &mut Run<'_>,
 ) -> Result<usize> {
@@ -160,7 +184,7 @@ async fn edge(
         FrameBound::UnboundedFollowing => return Ok(partition.len()),
         FrameBound::CurrentRow => 0,
         FrameBound::Preceding(limit) | FrameBound::Following(limit) if call.frame.unit == FrameUnit::Range => {
-            return edge_by_value(&call.order_by[0], limit, (precedes, is_end), partition, run).await;
+            return edge_by_value(&call.order_by[0], limit, (precedes, is_end), near, partition, run).await;
         }
         FrameBound::Preceding(steps) | FrameBound::Following(steps) => {
             match steps.eval(partition.row(partition.current()).await?, run.eval)? {
@@ -176,11 +200,13 @@ async fn edge(
     Ok(if by_rows { there.min(partition.len()) } else { partition.start(there) })
 }
 
-/// As [`edge`], for RANGE with an offset: a binary search for the value of `limit` among the sort keys.
+/// As [`edge`], for RANGE with an offset: a search for the value of `limit` among the sort keys. It gallops away from `near`, because
+/// a binary search of all rows would read many blocks for each row of a partition that lies in a file.
 async fn edge_by_value(
     key: &SortKey,
     limit: &Expr,
     (precedes, is_end): (bool, bool),
+    near: usize,
     partition: &mut Partition,
     run: &mut Run<'_>,
 ) -> Result<usize> {
@@ -203,9 +229,10 @@ async fn edge_by_value(
         Err(error) if matches!(error.state().0, "22003" | "22008") => None,
         limit => Some(limit?),
     };
-    let (mut low, mut high) = (0, partition.len());
+    let (mut low, mut high, mut reach) = (0, partition.len(), 0_usize);
     while low < high {
-        let middle = low.midpoint(high);
+        let middle = low.midpoint(high).clamp(near.saturating_sub(reach), near + reach).clamp(low, high - 1);
+        reach = (2 * reach).clamp(1, partition.len());
         let value = key.expr.eval(partition.row(middle).await?, run.eval)?;
         let side = match &limit {
             Some(limit) => order(&value, limit),

@@ -1,7 +1,7 @@
 //! A scan that runs for each outer row, and has no index that leads to its rows, reads them once and hashes them. SQLite calls this an
-//! automatic index. System views are read in the same way.
+//! automatic index. System views are read in the same way, and so is a table whose index has been searched very often.
 //!
-//! The hash only names candidates: the whole filter is applied to them, in the order of the scan. Rows that do not fit into `work_mem`,
+//! The whole filter is applied to the rows that have the keys, in the order of the scan. Rows that do not fit into `work_mem`,
 //! or whose keys cannot be computed, are scanned each time as before. So the answer never depends on the way.
 
 use std::sync::Arc;
@@ -14,6 +14,7 @@ use super::{
     basic::row_count,
     memory::Reservation,
     mismatch,
+    narrowing::Source,
     operator::{Batch, Held, Operator},
     piped::Route,
     rows::{self, Key},
@@ -22,13 +23,10 @@ use super::{
 use crate::{
     error::Result,
     expr::Expr,
-    plan::{HashKeys, Plan, Scan},
+    plan::{Access, HashKeys, Plan, Scan},
     types::{Row, Value, row_bytes},
     vector::{Chunk, JoinTable, Keyed},
 };
-
-/// Scans after which hashing is worth its cost.
-const SCANS_BEFORE_HASHING: u32 = 8;
 
 /// The scans of a statement that can be hashed. Each is known by its keys, which its copies share.
 #[derive(Default)]
@@ -46,7 +44,7 @@ impl Hashes {
         match self.state(keys) {
             State::Scanned { times } => {
                 *times = times.saturating_add(1);
-                *times > SCANS_BEFORE_HASHING
+                *times > keys.after_runs
             }
             State::Hashed(_) => true,
             State::Unfit => false,
@@ -84,16 +82,20 @@ impl Layout {
 }
 
 /// Returns a plan for all the rows that a scan looks at, and their layout.
-fn unfiltered(plan: &Plan) -> Result<(Plan, Layout)> {
+fn unfiltered(plan: &Plan, keys: &HashKeys) -> Result<(Plan, Layout)> {
     match plan {
         Plan::Scan(scan) => {
             let mut columns = scan.filter.as_ref().map(Expr::columns).unwrap_or_default();
             columns.extend(scan.columns.iter().filter(|slot| !scan.unread.contains(slot)));
+            columns.extend(keys.own.iter().flat_map(Expr::columns));
             columns.sort_unstable();
             columns.dedup();
             let layout = Layout { columns: columns.clone(), width: scan.layouts[scan.index].width() };
-            let all =
+            let mut all =
                 Scan { columns, filter: None, limit: None, hash_keys: None, unread: Vec::new(), ..Scan::clone(scan) };
+            if let Some(index) = keys.whole_index {
+                (all.index, all.access) = (index, Access::Range { prefix: Vec::new(), lower: None, upper: None });
+            }
             Ok((Plan::Scan(Box::new(all)), layout))
         }
         Plan::System { relation, types, .. } => {
@@ -107,7 +109,7 @@ fn unfiltered(plan: &Plan) -> Result<(Plan, Layout)> {
 impl Table {
     /// Reads the rows of a scan. Returns `None` if they are too many, or the key of one cannot be computed.
     async fn load(plan: &Plan, keys: &HashKeys, run: &mut Run<'_>) -> Result<Option<Table>> {
-        let (all, layout) = unfiltered(plan)?;
+        let (all, layout) = unfiltered(plan, keys)?;
         let (mut input, mut held, mut memory) = (run.build_unmeasured(&all), Keyed::default(), run.reservation());
         while let Some(rows) = input.chunk(&all, run).await? {
             let mut own = Vec::with_capacity(rows.len());
@@ -159,12 +161,16 @@ pub(super) struct HashedScan {
 #[async_trait]
 impl Operator for HashedScan {
     async fn next(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Batch>> {
-        if !std::mem::replace(&mut self.is_started, true) {
-            self.found = self.look_up(plan, run).await?.map(Held::from);
-        }
-        match &mut self.found {
+        match self.found(plan, run).await? {
             Some(rows) => Ok(rows.next()),
             None => self.scan.next(plan, run).await,
+        }
+    }
+
+    async fn next_chunk(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Chunk>> {
+        match self.found(plan, run).await? {
+            Some(rows) => Ok(rows.next().map(Chunk::from)),
+            None => self.scan.next_chunk(plan, run).await,
         }
     }
 
@@ -172,6 +178,10 @@ impl Operator for HashedScan {
         // Whether the route is taken or not, no rows come from a hash table then.
         self.is_started = !run.state.hashes.is_due(&self.keys);
         if self.is_started { self.scan.route(plan, run).await } else { Ok(None) }
+    }
+
+    fn source(&mut self, plan: &Plan, slot: usize) -> Option<Source<'_>> {
+        self.scan.source(plan, slot)
     }
 }
 
@@ -182,6 +192,14 @@ impl HashedScan {
             Some(keys) => Box::new(HashedScan { keys: Arc::clone(keys), scan, is_started: false, found: None }),
             None => scan,
         }
+    }
+
+    /// Returns the rows of this run that are left, if they come from a hash table.
+    async fn found(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<&mut Held>> {
+        if !std::mem::replace(&mut self.is_started, true) {
+            self.found = self.look_up(plan, run).await?.map(Held::from);
+        }
+        Ok(self.found.as_mut())
     }
 
     async fn look_up(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Batch>> {

@@ -13,13 +13,13 @@ use crate::{
 };
 
 /// Blocks in memory: where the frame begins, where it ends, the current row, and one that is looked at from there.
-const BLOCKS_MAX: usize = 4;
+const BLOCKS: usize = 4;
 
 pub(crate) struct IndexedRows(Rows);
 
 enum Rows {
     Memory(Arc<Shared<Row>>),
-    Disk { tape: Arc<Tape<Row>>, blocks: Vec<Loaded>, memory: Reservation },
+    Disk { tape: Arc<Tape<Row>>, blocks: Vec<Loaded>, blocks_max: usize, memory: Reservation },
 }
 
 /// A block in memory, and the number of its first row.
@@ -35,10 +35,18 @@ impl IndexedRows {
         let rows = match &*rows {
             Shared::Memory { .. } => Rows::Memory(rows),
             Shared::Disk(tape, memory) => {
-                Rows::Disk { tape: Arc::clone(tape), blocks: Vec::new(), memory: memory.another() }
+                Rows::Disk { tape: Arc::clone(tape), blocks: Vec::new(), blocks_max: BLOCKS, memory: memory.another() }
             }
         };
         Ok(IndexedRows(rows))
+    }
+
+    /// Keeps a block in memory for each of so many further places at which rows are read in turn.
+    pub fn with_places(mut self, places: usize) -> IndexedRows {
+        if let Rows::Disk { blocks_max, .. } = &mut self.0 {
+            *blocks_max += places;
+        }
+        self
     }
 
     /// The row at a position, counted from 0.
@@ -49,13 +57,13 @@ impl IndexedRows {
                 Shared::Memory { items, .. } => items.get(position).ok_or_else(missing),
                 Shared::Disk(..) => Err(missing()),
             },
-            Rows::Disk { tape, blocks, memory } => {
+            Rows::Disk { tape, blocks, blocks_max, memory } => {
                 let number = position as u64;
                 let has = |block: &Loaded| block.first <= number && number < block.first + block.rows.len() as u64;
                 let found = match blocks.iter().position(has) {
                     Some(found) => found,
                     None => {
-                        if blocks.len() >= BLOCKS_MAX {
+                        if blocks.len() >= *blocks_max {
                             memory.free_bytes(blocks.remove(0).bytes);
                         }
                         let (first, rows) = tape.around(number).await?;

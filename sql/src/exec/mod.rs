@@ -6,7 +6,7 @@
 //!
 //! Reading order: `operator` (the trait, rows on their way, from plan to operators), `pace`, `memory`, `spill`, `parted` and `spool` (what is too
 //! much for memory), `scan`, `piped`, `hashed` and `lookup` (rows from the cluster), `rows` (what is known of a table's keys and values), `recheck` (locked
-//! rows that are newer), `earlier` (rows before a change behind WITH), `basic`, `project_set`, `join` and `parts`, `merge_join`, `apply`, `aggregate` and `arguments`, `sorting`, `sorter` and
+//! rows that are newer), `earlier` (rows before a change behind WITH), `basic`, `project_set`, `join` and `parts`, `merge_join`, `apply`, `aggregate` and `arguments`, `sorting`, `key_sort`, `sorter` and
 //! `sort`, `seen` and `set`, `cte`, `recursive`, `window`, `partition` and `frame`, then `change`; `explain` and `measure` tell about the others.
 
 mod aggregate;
@@ -22,6 +22,7 @@ mod frame;
 mod hashed;
 mod indexed;
 mod join;
+mod key_sort;
 mod lock;
 mod lookup;
 mod measure;

@@ -32,9 +32,10 @@ impl Builder {
         self.rows.push(row).await
     }
 
-    pub async fn finish(mut self) -> Result<Partition> {
+    /// `places` is the number of places, away from the current row, at which calls read.
+    pub async fn finish(mut self, places: usize) -> Result<Partition> {
         self.starts.push(self.len);
-        let rows = IndexedRows::of(self.rows).await?;
+        let rows = IndexedRows::of(self.rows).await?.with_places(places);
         Ok(Partition { rows, starts: self.starts, next: 0, group: 0, _memory: self.memory })
     }
 }

@@ -8,18 +8,18 @@ use async_trait::async_trait;
 use super::{
     BATCH_ROWS, Run,
     basic::row_count,
+    key_sort::{ROW_BYTES, sorted_positions},
     memory::Reservation,
     mismatch,
     operator::{Batch, Input, Operator},
     sorter::{Merge, Runs},
-    sorting::sort_by,
 };
 use crate::{
     error::Result,
     expr::{EvalContext, Expr},
     plan::{Plan, SortKey},
     types::{Row, Value},
-    vector::{Chunk, Keyed, SortOrder, positions, positions_where},
+    vector::{Chunk, Keyed, SortOrder, positions_where},
 };
 
 pub(crate) struct Sort {
@@ -62,21 +62,13 @@ impl Pile {
     }
 
     fn account(&mut self) -> Result<()> {
-        self.memory.resize(self.held.size_bytes() + self.held.len() * size_of::<u32>())
+        self.memory.resize(self.held.size_bytes() + self.held.len() * ROW_BYTES)
     }
 
     /// Returns the positions of the rows that are wanted, in their order.
     async fn order(&mut self, run: &mut Run<'_>) -> Result<Vec<u32>> {
-        let (keys, orders) = (&self.held.keys, &self.orders[..]);
-        let first = keys.columns().first().zip(orders.first());
-        let abbreviations = first.and_then(|(key, order)| key.abbreviations(*order)).unwrap_or_default();
-        let mut memory = self.memory.another();
-        memory.add_bytes(size_of_val(&abbreviations[..]))?;
-        let by_keys = |a: &u32, b: &u32| {
-            let (a, b) = (*a as usize, *b as usize);
-            abbreviations.get(a).cmp(&abbreviations.get(b)).then_with(|| keys.compare(a, (keys, b), orders))
-        };
-        let mut order = sort_by(positions(0..keys.len()), memory, run, by_keys).await?;
+        let keys = &self.held.keys;
+        let mut order = sorted_positions(keys, &self.orders, self.memory.another(), run).await?;
         order.truncate(self.most);
         if let Some(last) = order.last().filter(|_| order.len() == self.most) {
             self.bound = Some(keys.gather(&[*last]));

@@ -29,6 +29,7 @@ pub(super) async fn sort_by<T: Send>(
         part.sort_by(&compare);
         runs.push(part);
     }
+    drop(items);
     while runs.len() > 1 {
         let mut merged = Vec::with_capacity(runs.len().div_ceil(2));
         let mut rest = runs.into_iter();

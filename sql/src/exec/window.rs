@@ -140,13 +140,14 @@ impl Pass {
             if self.next.is_none() {
                 return Ok(None);
             }
-            let partition = self.next_partition(&calls[self.calls[0]], run).await?;
+            let partition = self.next_partition(calls, run).await?;
             let frames = self.calls.iter().map(|&call| Frames::new(&calls[call])).collect::<Result<_>>()?;
             self.partition = Some((partition, frames));
         }
     }
 
-    async fn next_partition(&mut self, order: &WindowCall, run: &mut Run<'_>) -> Result<Partition> {
+    async fn next_partition(&mut self, calls: &[WindowCall], run: &mut Run<'_>) -> Result<Partition> {
+        let order = &calls[self.calls[0]];
         let by_window = |a: &Entry, b: &Entry| in_order(order, a, b);
         let width = order.partition_by.len();
         let mut partition = Partition::builder(run);
@@ -164,6 +165,6 @@ impl Pass {
             last = Some(keys);
             self.next = self.sorted.next(&by_window, run).await?;
         }
-        partition.finish().await
+        partition.finish(self.calls.iter().map(|call| Frames::places(&calls[*call])).sum()).await
     }
 }

@@ -151,6 +151,11 @@ pub(super) fn rows_behind(scan: &Scan, path: &Path) -> f64 {
     estimate::reached(scan, path.index, &path.access) * fetch(scan, path.index)
 }
 
+/// Returns the cost of reading all rows of the scan's table through an index, and of hashing them.
+pub(super) fn hashed(scan: &Scan, index: usize) -> f64 {
+    whole(scan) * (per_row(scan, index) + SHIP + BUILD)
+}
+
 /// Returns the cost of a hash join of inputs with so many rows, without that of the inputs.
 pub(super) fn hash_join(left: f64, right: f64, output: f64) -> f64 {
     left.min(right) * BUILD + left.max(right) * PROBE + output * PAIR

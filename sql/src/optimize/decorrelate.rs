@@ -10,6 +10,7 @@ use crate::{
         predicates::{combine, split},
     },
     plan::{ApplyKind, Join, JoinKind, Plan, visit::rewrite_outer},
+    types::Value,
 };
 
 pub(super) fn apply(plan: Plan) -> Result<Plan> {
@@ -108,6 +109,12 @@ fn pulled_up(mut plan: Plan, comparison: Option<Expr>, width: usize) -> Option<(
                 *input
             }
             Plan::Sort { input, limit: None, .. } | Plan::Distinct { input, on: None, .. } => *input,
+            // Django ends each EXISTS with `LIMIT 1`. That changes nothing, unless a condition looks at the rows that it leaves.
+            Plan::Limit { input, limit: Some(Expr::Const { value: Value::Int8(1..), .. }), offset: None, .. }
+                if conditions.is_empty() =>
+            {
+                *input
+            }
             other => {
                 plan = other;
                 break;

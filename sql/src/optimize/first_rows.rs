@@ -15,25 +15,30 @@ use crate::{
 };
 
 /// So many times the wanted rows are paid for, since those that find a partner may be fewer than expected, or come late.
-const CAUTION: f64 = 10.0;
+pub(super) const CAUTION: f64 = 10.0;
 /// Rows that are read and looked up at a time, at least.
-const FIRST_ROWS_MIN: usize = 16;
+pub(super) const FIRST_ROWS_MIN: usize = 16;
 /// What a count is taken for that is a parameter: a page of a list.
 const PARAMETER_ROWS: usize = 100;
 
 pub(super) fn apply(plan: Plan, methods: Methods) -> Result<Plan> {
     bottom_up(plan, &mut |mut plan| {
-        if let Plan::Limit { input, limit: Some(limit), offset, .. } = &mut plan
-            && let Some(wanted) = count(limit).zip(offset.as_ref().map_or(Some(0), count)).map(|(a, b)| a + b)
+        if let Some((input, wanted)) = wanted(&mut plan)
             && methods.may_look_up()
             && input.any(&|node| matches!(node, Plan::Join(_)))
             && let Some(cheaper) =
                 cheaper(input, Pipelines { first_rows: wanted.max(FIRST_ROWS_MIN), methods }, wanted)?
         {
-            **input = cheaper;
+            *input = cheaper;
         }
         Ok(plan)
     })
+}
+
+/// Returns the input of a LIMIT, and how many of its rows are expected to be asked for.
+pub(super) fn wanted(plan: &mut Plan) -> Option<(&mut Plan, usize)> {
+    let Plan::Limit { input, limit: Some(limit), offset, .. } = plan else { return None };
+    Some((input, count(limit)? + offset.as_ref().map_or(Some(0), count)?))
 }
 
 fn count(expr: &Expr) -> Option<usize> {

@@ -1,5 +1,5 @@
 //! A subquery that aggregates the rows with the outer row's keys becomes a left join with the groups of all keys (Kim, 1982; Ganski and
-//! Wong, 1987), where statistics show that this costs less than a run for each key.
+//! Wong, 1987), where statistics show that this costs less than a run for each key. So does an `EXISTS` that is no semi join, as beside an `OR`.
 //!
 //! | | |
 //! |---|---|
@@ -48,9 +48,9 @@ fn rewrite(plan: &mut Plan, reading: Reading, methods: Methods) -> Result<()> {
         }
     });
     outcome?;
-    if let Plan::Apply { input, subplan, kind: ApplyKind::Scalar { .. } } = plan
+    if let Plan::Apply { input, subplan, kind } = plan
         && reading == Reading::All
-        && let Some(grouped) = Grouped::of(subplan)
+        && let Some(grouped) = Grouped::of(subplan, kind)
         && may_be_joined(input)
         && grouped.is_cheaper(input, subplan, methods)?
     {
@@ -74,25 +74,32 @@ struct Grouped {
     groups: Plan,
     /// Over the outer row, as its columns.
     outer_keys: Vec<Expr>,
-    /// Over the aggregates and the outer row.
-    value: Expr,
+    /// Over the aggregates and the outer row. `None`: whether there is a group.
+    value: Option<Expr>,
     /// For each aggregate, whether it is a count.
     counts: Vec<bool>,
 }
 
 impl Grouped {
-    fn of(subplan: &Plan) -> Option<Grouped> {
-        let (aggregation, value) = match subplan {
-            Plan::Project { input, expressions } => (&**input, expressions.first()?.clone()),
-            other => (other, other.columns().into_iter().next()?),
+    fn of(subplan: &Plan, kind: &ApplyKind) -> Option<Grouped> {
+        let (rows, value) = match subplan {
+            Plan::Project { input, expressions } => (&**input, expressions.first().cloned()),
+            other => (other, other.columns().into_iter().next()),
         };
-        let Plan::Aggregate { input, groups, aggregates } = aggregation else { return None };
-        if !groups.is_empty() || !aggregates.iter().all(is_harmless) || !only_reads(input) || subplan.is_volatile() {
+        let (input, aggregates, value) = match (kind, rows) {
+            (ApplyKind::Scalar { .. }, Plan::Aggregate { input, groups, aggregates }) if groups.is_empty() => {
+                (&**input, &aggregates[..], Some(value?))
+            }
+            // A guard only keeps a subquery from failing or having an effect, and this one can do neither.
+            _ if matches!(kind.unguarded(), ApplyKind::Exists) => (rows, &[][..], None),
+            _ => return None,
+        };
+        if !aggregates.iter().all(is_harmless) || !only_reads(input) || subplan.is_volatile() {
             return None;
         }
         let (input, keys) = uncorrelated(Plan::clone(input))?;
         let (groups, outer_keys): (Vec<Expr>, Vec<Expr>) = keys.into_iter().unzip();
-        let groups = Plan::Aggregate { input: Box::new(input), groups, aggregates: aggregates.clone() };
+        let groups = Plan::Aggregate { input: Box::new(input), groups, aggregates: aggregates.to_vec() };
         let outer_keys: Vec<Expr> = outer_keys.into_iter().map(|key| key.transform(&mut as_column)).collect();
         let counts = aggregates.iter().map(|call| matches!(call.kind(), Ok(Kind::Count | Kind::CountRows))).collect();
         (!outer_keys.is_empty() && !groups.refers_to_outer(0)).then_some(Grouped { groups, outer_keys, value, counts })
@@ -104,11 +111,12 @@ impl Grouped {
             return Ok(false);
         }
         let planned = |plan: Plan| lookup_join::apply(prune::apply(join_keys::apply(plan)?)?, methods);
-        let (each, _) = cost::of(&planned(subplan.clone())?);
+        let (each, found) = cost::of(&planned(subplan.clone())?);
+        let each = each.of_first(1.0 / found.rows.max(1.0));
         let (all, groups) = cost::of(&planned(join_order::apply(self.groups.clone(), methods)?)?);
         // The value for a key is remembered (`exec::shortcut`).
         let runs = outer.combinations(&self.outer_keys);
-        Ok(all.total + cost::hash_join(outer.rows, groups.rows, outer.rows) < runs * each.total)
+        Ok(all.total + cost::hash_join(outer.rows, groups.rows, outer.rows) < runs * each)
     }
 
     /// Returns a plan with the columns of `input` and then the value.
@@ -116,14 +124,17 @@ impl Grouped {
         let mut expressions = input.columns();
         let first = expressions.len() + self.outer_keys.len();
         let counts = self.counts;
-        expressions.push(self.value.transform(&mut |part| match part {
+        let mut over_join = |part| match part {
             Expr::Column { slot, ty } if counts[slot] => {
                 let zero = Expr::constant(Value::Int8(0), DataType::INT8);
                 Expr::Coalesce { args: vec![Expr::Column { slot: first + slot, ty }, zero], ty }
             }
             Expr::Column { slot, ty } => Expr::Column { slot: first + slot, ty },
             other => as_column(other),
-        }));
+        };
+        let key = Expr::Column { slot: expressions.len(), ty: self.groups.types()[0] };
+        let has_group = Expr::Not(Box::new(Expr::IsNull(Box::new(key))));
+        expressions.push(self.value.map_or(has_group, |value| value.transform(&mut over_join)));
         let keys = self.outer_keys.into_iter().zip(self.groups.columns()).collect();
         let join = Join::new(JoinKind::Left, input, join_order::apply(self.groups, methods)?, None).with_keys(keys);
         Ok(Plan::Project { input: Box::new(Plan::Join(Box::new(join))), expressions })

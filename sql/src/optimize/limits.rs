@@ -149,7 +149,7 @@ fn has_effects(plan: &Plan) -> bool {
 }
 
 /// Whether the rows come in this order, or do after `arrange` has changed the scan.
-fn in_order(input: &mut Plan, keys: &[SortKey], arrange: Arrange) -> bool {
+pub(super) fn in_order(input: &mut Plan, keys: &[SortKey], arrange: Arrange) -> bool {
     match input {
         Plan::Project { input, expressions } => {
             let below: Option<Vec<SortKey>> = keys

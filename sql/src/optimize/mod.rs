@@ -27,6 +27,7 @@ mod lookup_join;
 mod merge_join;
 mod methods;
 mod order;
+mod presorted;
 mod prune;
 mod push_filters;
 mod restrictions;
@@ -72,6 +73,7 @@ pub const RULES: &[Rule] = &[
     Rule { name: "merge_join", apply: merge_join::apply },
     Rule { name: "build_side", apply: |plan, _| build_side::apply(plan) },
     Rule { name: "limits", apply: limits::apply },
+    Rule { name: "presorted", apply: presorted::apply },
     Rule { name: "extremes", apply: extremes::apply },
     Rule { name: "locks", apply: |plan, _| locks::apply(plan) },
     Rule { name: "calls", apply: |plan, _| calls::apply(plan) },

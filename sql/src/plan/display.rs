@@ -120,7 +120,10 @@ impl Output {
                 self.node(depth, role, "Values");
                 self.subject(&format!(" ({} rows)", rows.len()), &[]);
             }
-            Plan::Scan(scan) => self.scan(scan, depth, role),
+            Plan::Scan(scan) => {
+                self.scan(scan, depth, role);
+                self.told(plan.into());
+            }
             Plan::System { relation, .. } => {
                 self.node(depth, role, "System View");
                 self.table(&format!(" {}.", relation.schema), relation, None);

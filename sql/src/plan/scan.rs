@@ -50,12 +50,16 @@ pub struct Scan {
     pub statistics: Option<Arc<TableStatistics>>,
 }
 
-/// Equalities of a scan's filter between its rows and those of enclosing queries, as two lists of sides. They stay in the filter.
+/// Equalities between the rows of a scan and those of enclosing queries, as two lists of sides.
 #[derive(Debug)]
 pub struct HashKeys {
     /// Over all columns of the table.
     pub own: Vec<Expr>,
     pub outer: Vec<Expr>,
+    /// Where they are those of the scan's access: the index that is read whole in its place. Else they are in the filter, and stay there.
+    pub whole_index: Option<usize>,
+    /// The runs of the scan after which hashing is worth its cost.
+    pub after_runs: u32,
 }
 
 #[derive(Clone, Debug)]

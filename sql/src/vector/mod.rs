@@ -18,17 +18,18 @@ use std::{borrow::Cow, cmp::Ordering, ops::Range, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
+pub(crate) use self::{
+    abbreviation::{Abbreviation, Abbreviator},
+    evaluate::{Evaluator, Remainder, at_once, select},
+    groups::{GroupTable, filtered},
+    join::{JoinTable, Probing},
+    keys::KeySet,
+};
 pub use self::{
     chunk::{Chunk, Keyed},
     groups::Partials,
     join::{Pairing, Yields},
     unit::Unit,
-};
-pub(crate) use self::{
-    evaluate::{Evaluator, Remainder, at_once, select},
-    groups::{GroupTable, filtered},
-    join::{JoinTable, Probing},
-    keys::KeySet,
 };
 use crate::types::Value;
 

@@ -92,11 +92,13 @@ impl Dice {
 struct Trial {
     world: World,
     dice: Dice,
+    /// The command that shows a plan.
+    explain: &'static str,
 }
 
 impl Trial {
     fn new(seed: u64) -> Trial {
-        let mut trial = Trial { world: World::new(), dice: Dice(Rng::new(seed)) };
+        let mut trial = Trial { world: World::new(), dice: Dice(Rng::new(seed)), explain: "explain" };
         for (name, rows) in TABLES {
             trial.run(&format!(
                 "create table {name} (id int primary key, k int, j bigint, d smallint, n numeric, t varchar(9), pad text);
@@ -130,7 +132,7 @@ impl Trial {
             self.run(&format!("begin; {changes}; savepoint start; {PLAIN}"));
             let expected = self.run(&text.replace("/* + 0 */", "+ 0"));
             self.run(&format!("rollback to start; set local work_mem = '64kB'; {settings}"));
-            let (plan, found) = (self.run(&format!("explain {text}")), self.run(&text));
+            let (plan, found) = (self.run(&format!("{} {text}", self.explain)), self.run(&text));
             self.run("rollback");
             let [expected, found] = [&expected, &found].map(|answer| {
                 let mut lines: Vec<&str> = answer.lines().collect();
@@ -291,4 +293,44 @@ fn grouped_subqueries_answer_as_those_that_run_for_each_row() {
         }
     });
     assert_some(&plans, 10, |plan| !plan.contains("Apply"));
+}
+
+#[test]
+fn exists_as_a_join_answers_as_for_each_row() {
+    let plans = Trial::new(7).compare(80, &[""], |dice| {
+        let (x, y, link) = (dice.pick(&["a", "b", "b"]), dice.pick(&["a", "b"]), dice.link());
+        let test = format!("{} exists (select 1 from {y} y where {link})", dice.pick(&["", "not"]));
+        match dice.below(3) {
+            0 => format!("select id, {test} from {x} x"),
+            1 => format!("select id from {x} x where k = 1 or {test} or exists (select from a where a.d = x.j)"),
+            _ => format!("select id, case when k > 4 then {test} end from {x} x"),
+        }
+    });
+    assert_some(&plans, 10, |plan| plan.contains("Join (left)"));
+}
+
+#[test]
+fn a_hashed_table_answers_as_its_index_does() {
+    let mut trial = Trial { explain: "explain analyze", ..Trial::new(8) };
+    let plans = trial.compare(24, &["set local work_mem = '4MB'"], |dice| {
+        let (y, link, direction) = (dice.pick(&["a", "b"]), dice.link(), dice.pick(&["", "desc"]));
+        let rows = match dice.below(3) {
+            0 => format!("select y.j from {y} y where y.k = x.d order by y.j /* + 0 */ {direction} limit 2"),
+            _ => format!("select y.n from {y} y where {link} order by y.id {direction} limit 2"),
+        };
+        format!("select x.id, found.* from c x, lateral ({rows}) found order by x.id, found::text")
+    });
+    assert_some(&plans, 8, |plan| plan.contains("Hashed") && plan.contains(" using "));
+}
+
+#[test]
+fn a_page_from_presorted_rows_is_that_of_a_whole_sort() {
+    let plans = Trial::new(9).compare(100, &[""], |dice| {
+        let (first, second) = (dice.pick(&["j", "d", "k", "n"]), dice.pick(&["id", "t", "j", "id % 7"]));
+        let [one, two] = [(); 2].map(|()| dice.pick(&["", "desc", "nulls first"]));
+        let filter = dice.pick(&["true", "true", "d < 30", "(j, id) > (5, 400)"]);
+        let page = format!("limit {} offset {}", dice.below(12), dice.below(12));
+        format!("select id, t from c where {filter} order by {first} {one}, {second} {two}, id {page}")
+    });
+    assert_some(&plans, 10, |plan| plan.matches("Count:").count() == 2);
 }

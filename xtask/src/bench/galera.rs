@@ -35,9 +35,10 @@ impl Cluster {
             let (sql, group, transfer) = (sql_ports[node], group_ports[node], transfer_ports[node]);
             // The first node founds the cluster.
             let peers: Vec<String> = group_ports[..node].iter().map(|port| format!("127.0.0.1:{port}")).collect();
+            let pool = super::cache_mebibytes()?;
             let settings = format!(
                 "[mariadbd]\n{SETTINGS}datadir = {}\nsocket = mariadb.sock\nport = {sql}\nwsrep_provider = {}\n\
-                 wsrep_sst_receive_address = 127.0.0.1:{sql}\n\
+                 wsrep_sst_receive_address = 127.0.0.1:{sql}\ninnodb_buffer_pool_size = {pool}M\n\
                  wsrep_node_name = node{node}\nwsrep_node_address = 127.0.0.1:{group}\nwsrep_cluster_address = gcomm://{}\n\
                  wsrep_provider_options = \"gmcast.listen_addr=tcp://127.0.0.1:{group};ist.recv_addr=127.0.0.1:{transfer}\"\n",
                 data.display(),
@@ -74,7 +75,7 @@ impl Cluster {
 
 /// A node that joins is filled by `mysqldump`, through its port for SQL; the default, rsync, would listen on all addresses.
 const SETTINGS: &str = "bind_address = 127.0.0.1\ninnodb_flush_log_at_trx_commit = 1\ninnodb_doublewrite = ON\n\
-    innodb_buffer_pool_size = 256M\ninnodb_autoinc_lock_mode = 2\nbinlog_format = ROW\nmax_connections = 200\n\
+    innodb_autoinc_lock_mode = 2\nbinlog_format = ROW\nmax_connections = 200\n\
     wsrep_on = ON\nwsrep_slave_threads = 4\nwsrep_sst_method = mysqldump\nwsrep_sst_auth = root:\n";
 
 impl System for Cluster {

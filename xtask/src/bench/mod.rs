@@ -86,6 +86,13 @@ impl Common {
     }
 }
 
+/// Returns the size of the other systems' buffer pools: that of Locus's default block cache, outside of a container.
+fn cache_mebibytes() -> Result<u64> {
+    let memory = std::fs::read_to_string("/proc/meminfo")?;
+    let total_kibibytes: u64 = memory.split_whitespace().nth(1).unwrap_or_default().parse()?;
+    Ok((total_kibibytes / 1024 / 16).max(256))
+}
+
 /// A system under test: how to reach it and what it has used so far.
 pub trait System {
     fn name(&self) -> &'static str;

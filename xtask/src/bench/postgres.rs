@@ -46,11 +46,15 @@ impl Cluster {
             "UTF8",
             &data,
         ]))?;
-        let settings = "fsync = on\nsynchronous_commit = on\nshared_buffers = 256MB\nmax_connections = 200\n\
+        let settings = "fsync = on\nsynchronous_commit = on\nmax_connections = 200\n\
                         wal_level = replica\nmax_wal_senders = 10\nlisten_addresses = '127.0.0.1'\n";
         fs::write(
             primary.directory.join("postgresql.auto.conf"),
-            format!("{settings}port = {}\nunix_socket_directories = '{data}'\n", primary.port),
+            format!(
+                "{settings}shared_buffers = {}MB\nport = {}\nunix_socket_directories = '{data}'\n",
+                super::cache_mebibytes()?,
+                primary.port
+            ),
         )?;
         let mut cluster = Cluster { servers: vec![primary] };
         cluster.servers[0].start()?;

@@ -57,6 +57,12 @@ impl Distribution {
         self.statistics().null_share
     }
 
+    /// The share of the most common value, which may be NULL.
+    pub fn most_common_share(&self) -> f64 {
+        let common = self.statistics().common.iter().map(|(_, share)| *share);
+        common.fold(self.equal(None).max(self.null_share()), f64::max)
+    }
+
     /// The share of rows that are neither NULL nor among the most common values.
     fn uncommon_share(&self) -> f64 {
         (1.0 - self.null_share() - self.common_share(|_| true)).max(0.0)

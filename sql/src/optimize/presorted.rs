@@ -1,0 +1,64 @@
+//! `ORDER BY a, b LIMIT n` where an index has the order of `a` alone: only the first `n` rows by `a`, and those that tie with the last, are
+//! read and sorted. PostgreSQL does this by its incremental sort. Statistics must show that few rows tie.
+
+use super::{
+    Methods, bottom_up, cost,
+    first_rows::{self, CAUTION, FIRST_ROWS_MIN},
+    limits,
+};
+use crate::{
+    error::Result,
+    plan::{Plan, SortKey},
+};
+
+/// No longer beginning of the keys is tried.
+const KEYS_MAX: usize = 4;
+/// A greater share of the rows is not worth the risk of a wrong estimate.
+const SHARE_MAX: f64 = 0.25;
+
+pub(super) fn apply(plan: Plan, methods: Methods) -> Result<Plan> {
+    bottom_up(plan, &mut |mut plan| {
+        if let Some((input, wanted)) = first_rows::wanted(&mut plan).filter(|_| methods.index_scan) {
+            shorten(input, wanted);
+        }
+        Ok(plan)
+    })
+}
+
+/// Limits the input of the top-N sort that `plan` ends with.
+fn shorten(plan: &mut Plan, wanted: usize) {
+    match plan {
+        Plan::Project { input, .. } | Plan::Apply { input, .. } => shorten(input, wanted),
+        Plan::Sort { input, keys, limit: limit @ Some(_) } if !input.is_volatile() => {
+            let mut leading = (1..keys.len().min(KEYS_MAX + 1)).rev().map(|count| &keys[..count]);
+            if let Some((ordered, ties)) = leading.find_map(|keys| Some((cheaper(input, keys, wanted)?, keys.to_vec())))
+            {
+                **input = Plan::Limit { input: Box::new(ordered), limit: limit.clone(), offset: None, ties };
+            }
+        }
+        _ => {}
+    }
+}
+
+/// Returns `plan` in the order of `keys`, if its first rows and their ties then cost less than all rows do now.
+fn cheaper(plan: &Plan, keys: &[SortKey], wanted: usize) -> Option<Plan> {
+    let mut ordered = plan.clone();
+    begin_with(&mut ordered, (wanted + 1).max(FIRST_ROWS_MIN))?;
+    if !limits::in_order(&mut ordered, keys, limits::order_by_index) {
+        return None;
+    }
+    let (usual, estimate) = cost::of(plan);
+    let tied = keys.iter().map(|key| Some(estimate.column(&key.expr)?.most_common_share())).product::<Option<f64>>()?;
+    let share = CAUTION * wanted as f64 / estimate.rows.max(1.0) + tied;
+    (share < SHARE_MAX && cost::of(&ordered).0.of_first(share) < usual.total).then_some(ordered)
+}
+
+/// Sets the rows of the first page of the scan that drives `plan`. Returns `None` if there is none.
+fn begin_with(plan: &mut Plan, rows: usize) -> Option<()> {
+    match plan {
+        Plan::Scan(scan) => scan.first_rows = Some(rows),
+        Plan::Project { input, .. } => begin_with(input, rows)?,
+        _ => return None,
+    }
+    Some(())
+}
