@@ -298,6 +298,7 @@ impl ExprBinder<'_> {
             if let Some(filter) = &call.filter {
                 let expr = this.expr(filter)?;
                 bound.filter = Some(this.binder.boolean(expr, "FILTER")?);
+                super::guard::guard_arguments(&mut bound);
             }
             Ok(bound)
         })

@@ -5,7 +5,11 @@
 use std::collections::BTreeMap;
 
 use super::{build::marked, collect::Marker};
-use crate::{expr::Expr, plan::SequenceCall, types::DataType};
+use crate::{
+    expr::Expr,
+    plan::{AggregateCall, SequenceCall},
+    types::DataType,
+};
 
 /// Conditions of one guard. With fewer than all of them something is computed in vain, and nothing is missed.
 const CONDITIONS_MAX: usize = 64;
@@ -130,6 +134,15 @@ fn has_marker(expr: &Expr, test: fn(Marker) -> bool) -> bool {
 pub(super) fn guard_call(call: &mut SequenceCall, guard: Expr) {
     if let Some(first) = call.args.first_mut() {
         *first = guarded(first.clone(), Some(guard));
+    }
+}
+
+/// Keeps the subqueries and calls in the arguments of an aggregate from the rows that its FILTER leaves out, if that may be evaluated twice.
+pub(super) fn guard_arguments(call: &mut AggregateCall) {
+    let filter = call.filter.as_ref().filter(|filter| !filter.is_volatile() && !has_marker(filter, is_computed_below));
+    let arguments = call.args.iter_mut().chain(call.order_by.iter_mut().map(|key| &mut key.expr));
+    for argument in arguments.filter(|argument| has_marker(argument, is_computed_below)) {
+        *argument = guarded(argument.clone(), filter.cloned());
     }
 }
 

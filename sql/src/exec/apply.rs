@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use txn::View;
 
 use super::{
     Run, mismatch,
@@ -11,6 +12,7 @@ use super::{
     shortcut::{Members, Memo},
 };
 use crate::{
+    encode::table_span,
     error::{Result, SqlError, SqlState},
     expr::aggregate,
     plan::{ApplyKind, Plan},
@@ -64,13 +66,50 @@ impl Subrows {
         match self {
             Subrows::Constant(rows) => Ok(rows.take()),
             Subrows::Running(operator, row) => {
-                run.eval.outer.insert(0, Arc::clone(row));
+                let scope = Scope::enter(subplan, Arc::clone(row), run);
                 let batch = operator.batch(subplan, run).await;
-                run.eval.outer.remove(0);
+                scope.leave(run);
                 Ok(batch?.map(Arc::new))
             }
         }
     }
+}
+
+/// What a subplan sees while it runs: its outer row, and the tables as they were when its statement began.
+enum Scope {
+    Plain,
+    /// With the view that the transaction had before.
+    Viewing(Option<View>),
+}
+
+impl Scope {
+    fn enter(subplan: &Plan, row: Arc<[Value]>, run: &mut Run<'_>) -> Scope {
+        run.eval.outer.insert(0, row);
+        view_for(subplan, run).map_or(Scope::Plain, |view| Scope::Viewing(run.txn.read_through(Some(view))))
+    }
+
+    fn leave(self, run: &mut Run<'_>) {
+        run.eval.outer.remove(0);
+        if let Scope::Viewing(before) = self {
+            run.txn.read_through(before);
+        }
+    }
+}
+
+/// Returns the statement's view, if its functions or triggers have written to a table of the subplan and the view can hide that.
+fn view_for(subplan: &Plan, run: &Run<'_>) -> Option<View> {
+    let routines = run.routines.as_deref()?;
+    let view = routines.view()?;
+    let read = |node: &Plan| match node {
+        Plan::Scan(scan) => Some((scan.relation.id, scan.mark.is_some())),
+        Plan::LookupJoin(join) => Some((join.relation.id, join.mark.is_some())),
+        _ => None,
+    };
+    let is_changed = |node: &Plan| read(node).is_some_and(|(table, _)| routines.may_have_changed(table));
+    // Rows to be changed or locked are read as they are now. The corrections of `earlier` count on seeing all writes too.
+    let is_unfit =
+        |node: &Plan| read(node).is_some_and(|(table, is_marked)| is_marked || !view.watch(table_span(table)));
+    (run.state.earlier.is_empty() && subplan.any(&is_changed) && !subplan.any(&is_unfit)).then(|| view.clone())
 }
 
 /// Runs a plan that makes one row of its outer row. Without a plan the row stays as it is.
@@ -145,13 +184,13 @@ impl Apply {
         if correlated {
             return Ok(Subrows::Running(operator, row));
         }
-        run.eval.outer.insert(0, row);
+        let scope = Scope::enter(subplan, row, run);
         let rows = match kind {
             // One of them is enough.
             ApplyKind::Exists => operator.batch(subplan, run).await,
             _ => operator.all(subplan, run).await.map(Some),
         };
-        run.eval.outer.remove(0);
+        scope.leave(run);
         let rows = rows?.unwrap_or_else(|| Batch { rows: Vec::new(), memory: run.reservation() });
         Ok(Subrows::constant(self.constant.insert(Arc::new(rows))))
     }

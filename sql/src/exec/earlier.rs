@@ -104,6 +104,10 @@ impl Earlier {
         Some(Journal { written: Vec::new(), before: Vec::new(), memory })
     }
 
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     pub fn has_changed(&self, table: TableId) -> bool {
         self.0.get(&table).is_some_and(|changed| !changed.written.is_empty() || !changed.before.is_empty())
     }

@@ -26,6 +26,9 @@ pub trait Routines: Send {
     /// Whether a call may have written to the table since the client's statement began.
     fn may_have_changed(&self, table: TableId) -> bool;
 
+    /// The transaction's writes as they were when the running statement began.
+    fn view(&self) -> Option<&txn::View>;
+
     /// Whether a VOLATILE function may have read the table since then.
     fn may_have_read(&self, table: TableId) -> bool;
 

@@ -468,6 +468,10 @@ impl Routines for Host<'_> {
         self.session.programs.changed.contains(&table.0)
     }
 
+    fn view(&self) -> Option<&View> {
+        self.session.programs.view.as_ref()
+    }
+
     fn may_read(&self, table: TableId) -> bool {
         self.foresight.is_some_and(|foresight| foresight.may_read(table))
     }
