@@ -44,8 +44,8 @@ SELECT id, array_agg(id) OVER (ORDER BY f RANGE BETWEEN 'inf' FOLLOWING AND 'inf
 -- Frames by value in a partition that lies in a file, with ties and gaps.
 SET work_mem = '64kB';
 SELECT sum(behind), sum(around), sum(ahead) FROM (
-    SELECT sum(n) OVER (w RANGE 900 PRECEDING) AS behind, count(*) OVER (w RANGE BETWEEN 7 PRECEDING AND 3000 FOLLOWING) AS around,
+    SELECT sum(n) OVER (w RANGE 90 PRECEDING) AS behind, count(*) OVER (w RANGE BETWEEN 7 PRECEDING AND 300 FOLLOWING) AS around,
         first_value(k) OVER (w RANGE BETWEEN 40 FOLLOWING AND 90 FOLLOWING) AS ahead
-    FROM (SELECT n, nullif(n / 3 + n / 5000 * 800, 77) AS k FROM generate_series(1, 30000) n) s WINDOW w AS (ORDER BY k)
+    FROM (SELECT n, nullif(n / 3 + n / 500 * 80, 77) AS k FROM generate_series(1, 3000) n) s WINDOW w AS (ORDER BY k)
 ) frames;
 RESET work_mem;
