@@ -30,6 +30,8 @@ pub(super) fn bind(
             ast::AssignmentTarget::Tuple(names) => assignments.several(names, value)?,
         }
     }
+    // PostgreSQL evaluates them in the order of the columns.
+    assignments.bound.sort_by_key(|(place, _)| place.position);
     Ok(assignments.bound.into_iter().map(|(place, value)| (place.position, value)).collect())
 }
 

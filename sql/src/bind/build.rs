@@ -76,6 +76,15 @@ pub(super) fn check_copies(operand: &Expr, times: usize) -> Result<()> {
     if parts.saturating_mul(times) > COPIED_PARTS_MAX { Err(SqlError::too_deep()) } else { Ok(()) }
 }
 
+/// Returns the expression that `build` makes of so many `copies` of an operand. A volatile one is still evaluated once.
+pub(super) fn with_operand(operand: Expr, copies: usize, build: impl FnOnce(Expr) -> Result<Expr>) -> Result<Expr> {
+    if !operand.is_declared_volatile() {
+        return check_copies(&operand, copies).and_then(|()| build(operand));
+    }
+    let body = Box::new(build(Expr::Operand { ty: operand.ty() })?);
+    Ok(Expr::Let { operand: Box::new(operand), body })
+}
+
 /// `(a, b) < (c, d)` is `a < c OR (a = c AND b < d)`.
 fn row_order(name: &str, left: &[Expr], right: &[Expr]) -> Result<Expr> {
     let strict = &name[..1];

@@ -6,7 +6,7 @@ use sqlparser::ast::{self, Spanned};
 
 use super::{
     Binder,
-    build::{check_copies, marked, settle, unify},
+    build::{marked, settle, unify, with_operand},
     citext,
     collect::Marker,
     expr::{Clause, ExprBinder},
@@ -109,11 +109,12 @@ impl ExprBinder<'_> {
             }
             "nullif" if args.len() == 2 => {
                 let (left, right) = (self.expr(args[0])?, self.expr(args[1])?);
-                check_copies(&left, 2)?;
-                let test = function::operator("=", Some(left.clone()), right)?;
-                let left = settle(left)?;
-                let ty = left.ty();
-                Expr::Case { branches: vec![(test, Expr::null(ty))], otherwise: Some(Box::new(left)), ty }
+                with_operand(left, 2, |left| {
+                    let test = function::operator("=", Some(left.clone()), right)?;
+                    let left = settle(left)?;
+                    let ty = left.ty();
+                    Ok(Expr::Case { branches: vec![(test, Expr::null(ty))], otherwise: Some(Box::new(left)), ty })
+                })?
             }
             "greatest" | "least" => {
                 let (args, _) = self.exprs_of(args).and_then(|args| unify(&name.to_uppercase(), args))?;
@@ -273,13 +274,16 @@ impl ExprBinder<'_> {
                 let message = "count(*) must be used to call a parameterless aggregate function";
                 return Err(SqlError::new(SqlState::WRONG_OBJECT_TYPE, message));
             }
+            let written = args.clone();
             let mut bound =
                 aggregate::resolve(name, schema.filter(|schema| !this.binder.catalog.holds_extension(schema)), args)?;
             if let Some(list) = list {
                 bound.distinct = list.duplicate_treatment == Some(ast::DuplicateTreatment::Distinct);
                 for clause in &list.clauses {
                     match clause {
-                        ast::FunctionArgumentClause::OrderBy(keys) => bound.order_by = this.sort_keys(keys)?,
+                        ast::FunctionArgumentClause::OrderBy(keys) => {
+                            bound.order_by = this.aggregate_order(keys, &list.args, &written)?
+                        }
                         _ => return Err(SqlError::unsupported("this clause of an aggregate")),
                     }
                 }
@@ -298,10 +302,24 @@ impl ExprBinder<'_> {
             if let Some(filter) = &call.filter {
                 let expr = this.expr(filter)?;
                 bound.filter = Some(this.binder.boolean(expr, "FILTER")?);
-                super::guard::guard_arguments(&mut bound);
             }
             Ok(bound)
         })
+    }
+
+    /// Binds the ORDER BY of an aggregate. A key that is written like one of the `args` is its `bound` form: `nextval` is called once.
+    fn aggregate_order(
+        &mut self,
+        keys: &[ast::OrderByExpr],
+        args: &[ast::FunctionArg],
+        bound: &[Expr],
+    ) -> Result<Vec<SortKey>> {
+        let bind = |key: &ast::OrderByExpr| {
+            let same = args.iter().position(|arg| plain_arg(arg).is_ok_and(|arg| *arg == key.expr));
+            let same = same.and_then(|at| bound.get(at)).filter(|arg| arg.ty() != DataType::UNKNOWN);
+            sort_key(same.cloned().map_or_else(|| self.known(&key.expr), Ok)?, &key.options)
+        };
+        keys.iter().map(bind).collect()
     }
 
     /// ORDER BY inside an aggregate or a window: expressions only.

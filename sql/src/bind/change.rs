@@ -191,7 +191,7 @@ impl Binder<'_> {
         if values.rows.len() == 1 {
             expressions.clause = Clause::SingleRow;
         }
-        let mut rows = Vec::with_capacity(values.rows.len());
+        let mut rows: Vec<Vec<Expr>> = Vec::with_capacity(values.rows.len());
         for row in &values.rows {
             rows.push(
                 given
@@ -200,8 +200,34 @@ impl Binder<'_> {
                     .collect::<Result<_>>()?,
             );
         }
+        // The calls of a single row and of its defaults are made in the order of the table's columns: `currval` finds the row's own number.
+        if let [row] = &rows[..]
+            && (!expressions.collected.is_empty() || row.iter().any(Expr::calls_volatile_routine))
+        {
+            let row =
+                self.with_defaults(given.iter().map(|(_, place)| place).zip(row.clone()), written, &mut expressions)?;
+            let types = written.table.columns().iter().map(|column| column.ty).collect();
+            return values_plan(&mut expressions, vec![row], types);
+        }
         let (types, places): (_, Vec<_>) = given.into_iter().map(|(_, place)| (place.ty, Some(place))).unzip();
         self.completed(values_plan(&mut expressions, rows, types)?, written, &places)
+    }
+
+    /// Returns a row of the whole table, with `values` in their places and the defaults of the other columns.
+    fn with_defaults<'p>(
+        &self,
+        values: impl Iterator<Item = (&'p Place, Expr)>,
+        written: &Written,
+        expressions: &mut ExprBinder<'_>,
+    ) -> Result<Vec<Expr>> {
+        let table = table_of(&written.table);
+        let mut row = vec![None; table.columns.len()];
+        for (place, value) in values {
+            let before = row[place.position].take().unwrap_or(Expr::null(table.columns[place.position].ty));
+            row[place.position] = Some(place.assign(before, value)?);
+        }
+        let columns = row.into_iter().zip(&table.columns);
+        columns.map(|(given, column)| given.map_or_else(|| self.default(table, column, expressions), Ok)).collect()
     }
 
     /// Rows of values for `places` become rows of the whole table: the other columns get their defaults.
@@ -211,18 +237,11 @@ impl Binder<'_> {
         if places.iter().map(whole).eq((0..table.columns.len()).map(Some)) {
             return Ok(plan);
         }
-        let mut given = vec![None; table.columns.len()];
-        for (slot, place) in places.iter().enumerate() {
-            let Some(place) = place else { continue };
-            let before = given[place.position].take().unwrap_or(Expr::null(table.columns[place.position].ty));
-            given[place.position] = Some(place.assign(before, Expr::Column { slot, ty: place.ty })?);
-        }
+        let given = places.iter().enumerate();
+        let given =
+            given.filter_map(|(slot, place)| place.as_ref().map(|place| (place, Expr::Column { slot, ty: place.ty })));
         let mut expressions = self.detached();
-        let row = given
-            .into_iter()
-            .zip(&table.columns)
-            .map(|(given, column)| given.map_or_else(|| self.default(table, column, &mut expressions), Ok));
-        let mut row = row.collect::<Result<Vec<Expr>>>()?;
+        let mut row = self.with_defaults(given, written, &mut expressions)?;
         // Constant rows stay constant rows.
         if let (Plan::Values { rows, .. }, true) = (&plan, expressions.collected.is_empty())
             && !rows.is_empty()
@@ -345,7 +364,11 @@ impl Binder<'_> {
             Some(selection) => Some(expressions.within(Clause::Where, |this| this.condition(selection))?),
             None => None,
         };
-        let mut exprs: Vec<&mut Expr> = assignments.iter_mut().map(|(_, value)| value).chain(&mut filter).collect();
+        if let Some(filter) = filter.as_mut().filter(|_| !expressions.collected.is_empty()) {
+            expressions.collected.early.guard_by(filter, assignments.iter_mut().map(|(_, value)| value));
+        }
+        let mut exprs: Vec<&mut Expr> =
+            filter.iter_mut().chain(assignments.iter_mut().map(|(_, value)| value)).collect();
         let row = Plan::outer_row(table.columns.iter().chain(&table.columns).map(|column| column.ty).collect());
         let subplan =
             Some(expressions.collected.attach(row, &mut exprs)?).filter(|_| !expressions.collected.is_empty());

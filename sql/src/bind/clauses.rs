@@ -1,6 +1,6 @@
 //! The clauses of a SELECT that refer to its output columns: GROUP BY, ORDER BY, DISTINCT ON, FOR UPDATE.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use sqlparser::ast::{self, Spanned};
 use txn::{LockMode, WaitPolicy};
@@ -10,6 +10,7 @@ use super::{
     build::settle,
     collect::Marker,
     expr::{Clause, ExprBinder},
+    guard::has_marker,
     output::{SelectItem, is_marker},
     scope::{Scope, qualified},
     sets::{self, GroupBy},
@@ -160,6 +161,34 @@ impl Binder<'_> {
         Ok(items.len() - 1)
     }
 
+    /// Returns the positions of the items of DISTINCT ON. Those that are not there yet are added.
+    pub(super) fn distinct_items(
+        &self,
+        expressions: &mut ExprBinder<'_>,
+        on: &[ast::Expr],
+        (order, keys): (&[ast::OrderByExpr], &[SortKey]),
+        items: &mut Vec<SelectItem>,
+        visible: usize,
+    ) -> Result<Vec<usize>> {
+        let mut slots = Vec::new();
+        for syntax in on {
+            // The same text as in ORDER BY is the same thing.
+            let sorted = order.iter().position(|key| key.expr == *syntax);
+            if let Some(Expr::Column { slot, .. }) = sorted.map(|position| &keys[position].expr) {
+                slots.push(*slot);
+                continue;
+            }
+            let key = ast::OrderByExpr {
+                expr: syntax.clone(),
+                options: ast::OrderByOptions { sort: None, nulls_first: None },
+                with_fill: None,
+            };
+            slots.push(self.sort_item(expressions, &key, items, visible, "DISTINCT ON")?);
+        }
+        check_distinct_on(&slots, keys)?;
+        Ok(slots)
+    }
+
     /// Whether DISTINCT ON chooses among the rows before set-returning functions multiply them: where ORDER BY says which row
     /// of each group comes first, and neither clause looks at such a function.
     pub(super) fn chooses_before_sets(
@@ -175,7 +204,25 @@ impl Binder<'_> {
             && !sorted.chain(on.iter().copied()).any(|slot| has_sets(&items[slot]))
     }
 
-    /// Sorts and chooses the rows for DISTINCT ON. The columns of `plan` stay where they are, and what was sorted by comes behind
+    /// Whether the rows are sorted before the items that are not sorted by are evaluated, because these make calls. As in PostgreSQL,
+    /// `nextval` then counts in the order of the rows, and nothing is called for those that LIMIT or DISTINCT ON leave out.
+    pub(super) fn sorts_before_calls(items: &[SelectItem], keys: &[SortKey], on: &[usize]) -> bool {
+        if keys.is_empty() {
+            return false;
+        }
+        let used = BTreeSet::from_iter(keys.iter().filter_map(|key| column_of(&key.expr)).chain(on.iter().copied()));
+        let sorted = || used.iter().map(|slot| &items[*slot].expr);
+        let others = || (0..items.len()).filter(|slot| !used.contains(slot)).map(|slot| &items[slot].expr);
+        // The optimizer moves other sorts below the functions that only take time.
+        let is_random = sorted().any(Expr::is_declared_volatile);
+        let calls = if is_random { Expr::calls_routine } else { Expr::calls_volatile_routine };
+        // The items of `(SELECT …).*` have one subquery, which cannot be on both sides.
+        let below = BTreeSet::from_iter(sorted().flat_map(Expr::columns).filter_map(Marker::of));
+        others().any(|expr| calls(expr) || draws(expr))
+            && !others().any(|expr| has_marker(expr, |marker| below.contains(&marker)))
+    }
+
+    /// Sorts the rows, and chooses those of DISTINCT ON if there is any. The columns of `plan` stay where they are, and what was sorted by comes behind
     /// them, where the items find it.
     pub(super) fn choose(
         expressions: &mut ExprBinder<'_>,
@@ -202,10 +249,10 @@ impl Binder<'_> {
                 *slot = place(*slot);
             }
         }
-        let on = on.iter().map(|slot| items[*slot].expr.clone()).collect();
+        let on: Vec<Expr> = on.iter().map(|slot| items[*slot].expr.clone()).collect();
         let columns = types.into_iter().enumerate().map(|(slot, ty)| Expr::Column { slot, ty });
         let plan = Plan::Project { input: Box::new(input), expressions: columns.chain(behind).collect() };
-        Ok(sorted(plan, keys, Some(on)))
+        Ok(sorted(plan, keys, Some(on).filter(|on| !on.is_empty())))
     }
 
     /// The locking clauses: the keys of the tables become extra columns. Of several clauses for one table the strongest lock
@@ -325,4 +372,29 @@ pub(super) fn sorted(mut plan: Plan, mut keys: Vec<SortKey>, on: Option<Vec<Expr
         plan = Plan::Sort { input: Box::new(plan), keys, limit: None };
     }
     if on.is_some() { Plan::Distinct { input: Box::new(plan), on, is_sorted } } else { plan }
+}
+
+/// Returns the position of the item with `nextval` or its kin that a sort key repeats. Bound again, it would be another call.
+pub(super) fn repeated_call(key: &ast::Expr, select: &ast::Select, items: &[SelectItem]) -> Option<usize> {
+    items.iter().position(|item| match item.written.map(|at| &select.projection[at]) {
+        Some(ast::SelectItem::UnnamedExpr(expr) | ast::SelectItem::ExprWithAlias { expr, .. }) => {
+            expr == key && draws(&item.expr)
+        }
+        _ => false,
+    })
+}
+
+/// Whether an expression has `nextval` or its kin in it.
+fn draws(expr: &Expr) -> bool {
+    has_marker(expr, |marker| matches!(marker, Marker::Sequence(_)))
+}
+
+fn check_distinct_on(on: &[usize], keys: &[SortKey]) -> Result<()> {
+    let leading = keys.iter().take(on.len());
+    let matches = leading.clone().all(|key| matches!(key.expr, Expr::Column { slot, .. } if on.contains(&slot)));
+    if matches {
+        return Ok(());
+    }
+    let message = "SELECT DISTINCT ON expressions must match initial ORDER BY expressions";
+    Err(SqlError::new(SqlState::INVALID_COLUMN_REFERENCE, message))
 }

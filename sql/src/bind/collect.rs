@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{NODES_MAX, guard};
+use super::{NODES_MAX, early::EarlyValues, guard};
 use crate::{
     error::{Result, SqlError, SqlState},
     expr::Expr,
@@ -25,8 +25,8 @@ pub(super) enum Marker {
     Set(usize),
     Sequence(usize),
     Subquery(usize),
-    /// A volatile condition that a guard looks at too.
-    Decision(usize),
+    /// A volatile expression that is computed before the one it stands in (`early`).
+    Early(usize),
     /// An aggregate that its query has not yet taken over (`outer`).
     Outer(usize),
 }
@@ -39,7 +39,7 @@ impl Marker {
             Marker::Set(index) => (3 << 32) + index,
             Marker::Sequence(index) => (4 << 32) + index,
             Marker::Subquery(index) => (5 << 32) + index,
-            Marker::Decision(index) => (6 << 32) + index,
+            Marker::Early(index) => (6 << 32) + index,
             Marker::Outer(index) => (7 << 32) + index,
         }
     }
@@ -52,7 +52,7 @@ impl Marker {
             3 => Marker::Set(index),
             4 => Marker::Sequence(index),
             5 => Marker::Subquery(index),
-            6 => Marker::Decision(index),
+            6 => Marker::Early(index),
             7 => Marker::Outer(index),
             _ => return None,
         })
@@ -103,7 +103,9 @@ pub(super) struct Collected {
     pub subqueries: Vec<Pending>,
     /// Of the markers that are being attached, by slot.
     guards: BTreeMap<usize, Expr>,
-    decisions: Vec<Expr>,
+    pub early: EarlyValues,
+    /// Early values among the markers being attached that share the projection of another.
+    shared: usize,
 }
 
 impl Collected {
@@ -120,30 +122,39 @@ impl Collected {
         Marker::Subquery(self.subqueries.len() - 1)
     }
 
-    /// The levels of the rows that a subquery looks at; 0 is the row at hand.
-    pub fn levels_read_by(&self, subquery: usize) -> BTreeSet<usize> {
-        let Pending { plan, kind, .. } = &self.subqueries[subquery];
-        let mut levels = BTreeSet::new();
-        plan.clone().rewrite_outer(&mut |depth, slot| {
-            levels.insert(depth - 1);
-            (depth, slot)
+    /// Adds the levels of the rows that an expression looks at, also through what was put aside for it; 0 is the row at hand.
+    pub fn note_levels(&self, expr: &Expr, levels: &mut BTreeSet<usize>) {
+        expr.walk(&mut |part| match *part {
+            Expr::Column { slot, .. } if slot < SUBPLAN_COLUMN => match Marker::of(slot) {
+                Some(Marker::Subquery(index)) => {
+                    let Pending { plan, kind, .. } = &self.subqueries[index];
+                    plan.clone().rewrite_outer(&mut |depth, slot| {
+                        levels.insert(depth - 1);
+                        (depth, slot)
+                    });
+                    kind.for_each_expr(&mut |comparison| self.note_levels(comparison, levels));
+                }
+                Some(Marker::Sequence(index)) => {
+                    self.sequences[index].args.iter().for_each(|arg| self.note_levels(arg, levels));
+                }
+                _ => levels.extend([0]),
+            },
+            Expr::Outer { depth, .. } => levels.extend([depth]),
+            _ => {}
         });
-        if let ApplyKind::Quantified { comparison, .. } = kind {
-            comparison.walk(&mut |part| match *part {
-                Expr::Column { slot, .. } if slot < SUBPLAN_COLUMN => levels.extend([0]),
-                Expr::Outer { depth, .. } => levels.extend([depth]),
-                _ => {}
-            });
-        }
-        levels
     }
 
     /// Attaches the subqueries and sequence calls that the expressions need on top of `plan`, and makes their markers real.
     pub fn attach(&mut self, mut plan: Plan, exprs: &mut [&mut Expr]) -> Result<Plan> {
         let mut slots = BTreeMap::new();
-        if !self.is_empty() {
-            exprs.iter_mut().for_each(|expr| guard::put_decisions_aside(expr, false, &mut self.decisions));
-            self.guards = guard::guards(exprs, &self.decisions);
+        self.shared = 0;
+        if !self.is_empty() || !self.early.values.is_empty() {
+            let acts = |marker| match marker {
+                Marker::Subquery(index) => self.subqueries[index].plan.any(&Plan::makes_calls),
+                other => matches!(other, Marker::Sequence(_) | Marker::Early(_)),
+            };
+            self.early.extract(exprs, &acts);
+            self.guards = guard::guards(exprs, &self.early.values);
         }
         for expr in exprs.iter() {
             plan = self.attach_one(plan, expr, &mut slots)?;
@@ -155,12 +166,12 @@ impl Collected {
     }
 
     fn attach_one(&mut self, mut plan: Plan, expr: &Expr, slots: &mut BTreeMap<usize, usize>) -> Result<Plan> {
-        for slot in expr.columns() {
+        for slot in markers_in_order(expr) {
             if slots.contains_key(&slot) {
                 continue;
             }
             // Each makes the plan one level deeper.
-            if slots.len() >= NODES_MAX {
+            if slots.len() - self.shared >= NODES_MAX {
                 return Err(SqlError::too_deep());
             }
             let mut guard = self.guards.remove(&slot);
@@ -183,18 +194,38 @@ impl Collected {
                     slots.insert(slot, plan.width());
                     plan = Plan::Sequence { input: Box::new(plan), calls: vec![call] };
                 }
-                Some(Marker::Decision(index)) => {
-                    let mut decision = self.decisions[index].clone();
-                    plan = self.attach_one(plan, &decision, slots)?;
-                    resolve(&mut decision, slots);
-                    slots.insert(slot, plan.width());
-                    let expressions = plan.columns().into_iter().chain([guard::guarded(decision, guard)]).collect();
-                    plan = Plan::Project { input: Box::new(plan), expressions };
+                Some(Marker::Early(index)) => {
+                    plan = self.attach_early(plan, index, guard, slots)?;
                 }
                 _ => {}
             }
         }
         Ok(plan)
+    }
+
+    fn attach_early(
+        &mut self,
+        plan: Plan,
+        index: usize,
+        guard: Option<Expr>,
+        slots: &mut BTreeMap<usize, usize>,
+    ) -> Result<Plan> {
+        let mut value = self.early.values[index].clone();
+        let mut plan = self.attach_one(plan, &value, slots)?;
+        resolve(&mut value, slots);
+        let (value, is_first) = (guard::guarded(value, guard), slots.is_empty());
+        slots.insert(Marker::Early(index).slot(), plan.width());
+        // A projection that was attached here has the columns of its input in their places.
+        if let Plan::Project { input, expressions } = &mut plan
+            && !is_first
+            && value.columns().last().is_none_or(|slot| *slot < input.width())
+        {
+            expressions.push(value);
+            self.shared += 1;
+            return Ok(plan);
+        }
+        let expressions = plan.columns().into_iter().chain([value]).collect();
+        Ok(Plan::Project { input: Box::new(plan), expressions })
     }
 
     fn attach_subquery(
@@ -212,6 +243,12 @@ impl Collected {
             // The operand may itself hold a subquery; it comes first.
             plan = self.attach_one(plan, comparison, slots)?;
             resolve(comparison, slots);
+            // PostgreSQL too evaluates the operand for each row of a correlated subquery.
+            if !subplan.refers_to_outer(1) {
+                self.early.take_operands(comparison, guard.as_ref());
+                plan = self.attach_one(plan, comparison, slots)?;
+                resolve(comparison, slots);
+            }
             let width = plan.width();
             renumber(comparison, &mut |slot| (slot >= SUBPLAN_COLUMN).then(|| width + slot - SUBPLAN_COLUMN));
         }
@@ -259,7 +296,7 @@ impl Collected {
                         open.extend(comparison.columns());
                     }
                 }
-                Marker::Aggregate(_) | Marker::Window(_) | Marker::Decision(_) | Marker::Outer(_) => {}
+                Marker::Aggregate(_) | Marker::Window(_) | Marker::Early(_) | Marker::Outer(_) => {}
             }
         }
         seen
@@ -307,6 +344,16 @@ impl Collected {
             pending.plan.rewrite_outer(rewrite);
         }
     }
+}
+
+/// Returns the slots of the markers in an expression, from left to right.
+fn markers_in_order(expr: &Expr) -> Vec<usize> {
+    let mut slots = Vec::new();
+    expr.walk(&mut |part| match *part {
+        Expr::Column { slot, .. } if is_beyond_rows(slot) => slots.push(slot),
+        _ => {}
+    });
+    slots
 }
 
 /// Replaces the slots that have become real.

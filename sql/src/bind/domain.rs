@@ -113,6 +113,7 @@ impl ExprBinder<'_> {
     pub(super) fn domain_of(&mut self, syntax: &Syntax, expr: &Expr) -> Option<DataType> {
         let declared = match (syntax, expr) {
             (Syntax::Nested(inner), _) => return self.domain_of(inner, expr),
+            (_, Expr::Let { body, .. }) => return self.domain_of(syntax, body),
             (Syntax::Identifier(name), _) => self.names.column(&fold(name)).ok()??.domain?,
             (Syntax::CompoundIdentifier(parts), _) => self.compound(parts).ok()?.domain?,
             (Syntax::Cast { data_type, .. }, _) => self.binder.data_type(data_type).ok()?.0,

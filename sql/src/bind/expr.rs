@@ -6,7 +6,7 @@ use sqlparser::ast::{self, BinaryOperator, Expr as Syntax, Spanned, UnaryOperato
 
 use super::{
     Binder,
-    build::{bit_string, check_copies, compare, negate, number, settle, unify, unknown_text},
+    build::{bit_string, check_copies, compare, negate, number, settle, unify, unknown_text, with_operand},
     collect::{Collected, Marker},
     from::Ctes,
     output::is_marker,
@@ -393,12 +393,22 @@ impl<'b> ExprBinder<'b> {
         conditions: &[ast::CaseWhen],
         otherwise: Option<&Syntax>,
     ) -> Result<Expr> {
-        let operand = operand.map(|operand| self.expr(operand)).transpose()?;
-        operand.iter().try_for_each(|operand| check_copies(operand, conditions.len()))?;
+        let Some(operand) = operand else { return self.branches(None, conditions, otherwise) };
+        with_operand(self.expr(operand)?, conditions.len(), |operand| {
+            self.branches(Some(&operand), conditions, otherwise)
+        })
+    }
+
+    fn branches(
+        &mut self,
+        operand: Option<&Expr>,
+        conditions: &[ast::CaseWhen],
+        otherwise: Option<&Syntax>,
+    ) -> Result<Expr> {
         let mut tests = Vec::new();
         let mut results = Vec::new();
         for when in conditions {
-            let test = match &operand {
+            let test = match operand {
                 Some(operand) => {
                     let value = self.expr(&when.condition)?;
                     function::operator("=", Some(operand.clone()), value)

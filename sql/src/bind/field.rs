@@ -152,6 +152,7 @@ impl ExprBinder<'_> {
             Expr::Column { slot, .. } => (0, *slot),
             Expr::Outer { depth, slot, .. } => (*depth, *slot),
             // The row of an outer join.
+            Expr::Let { body, .. } => return self.fields_of(body),
             Expr::Case { branches, otherwise, .. }
                 if matches!(branches[..], [(_, Expr::Const { value: Value::Null, .. })]) =>
             {

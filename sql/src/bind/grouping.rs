@@ -37,6 +37,7 @@ impl ExprBinder<'_> {
         let mut before: Vec<&mut Expr> = keys.iter_mut().collect();
         let (plan, _) = self.collected.expand(plan, &mut before)?;
         for call in &mut aggregates {
+            self.collected.early.guard_arguments(call);
             before.extend(exprs_of(call));
         }
         let plan = self.collected.attach(plan, &mut before)?;

@@ -1,56 +1,24 @@
 //! What CASE, COALESCE, AND and OR leave out must not be evaluated. Subqueries and calls such as `nextval` are computed below the
 //! expression that uses them (`collect`), so each gets a guard: the condition under which the expression comes to look at it.
-//! A volatile part of such a condition must not be evaluated twice: it is computed below too, as a *decision*.
+//! A volatile part of such a condition must not be evaluated twice: it is computed below too (`early`).
 
 use std::collections::BTreeMap;
 
-use super::{build::marked, collect::Marker};
-use crate::{
-    expr::Expr,
-    plan::{AggregateCall, SequenceCall},
-    types::DataType,
-};
+use super::collect::Marker;
+use crate::{expr::Expr, plan::SequenceCall, types::DataType};
 
 /// Conditions of one guard. With fewer than all of them something is computed in vain, and nothing is missed.
 const CONDITIONS_MAX: usize = 64;
 
-/// Replaces by markers the volatile parts that decide whether a subquery or a call behind them is looked at. `is_nested`: it is
-/// a part of a CASE or its kin.
-pub(super) fn put_decisions_aside(expr: &mut Expr, is_nested: bool, decisions: &mut Vec<Expr>) {
-    if !has_marker(expr, is_computed_below) {
-        return;
-    }
-    let is_in_turn = is_nested || has_effects(expr);
-    // The parts in the order of their evaluation, and whether they decide on what follows.
-    let parts: Vec<(&mut Expr, bool)> = match expr {
-        Expr::Case { branches, otherwise, .. } => {
-            let branches = branches.iter_mut().flat_map(|(condition, result)| [(condition, true), (result, false)]);
-            branches.chain(otherwise.iter_mut().map(|result| (&mut **result, false))).collect()
-        }
-        Expr::Coalesce { args: parts, .. } | Expr::Or(parts) => parts.iter_mut().map(|part| (part, true)).collect(),
-        Expr::And(parts) if is_in_turn => parts.iter_mut().map(|part| (part, true)).collect(),
-        _ => return expr.for_each_child_mut(&mut |child| put_decisions_aside(child, is_nested, decisions)),
-    };
-    let last = parts.iter().rposition(|(part, _)| has_marker(part, is_computed_below)).unwrap_or(0);
-    for (position, (part, decides)) in parts.into_iter().enumerate() {
-        put_decisions_aside(part, true, decisions);
-        // Aggregates, windows and sets are not there yet.
-        if decides && position < last && part.is_volatile() && !has_marker(part, |marker| !is_computed_below(marker)) {
-            let marker = marked(Marker::Decision(decisions.len()), part.ty());
-            decisions.push(std::mem::replace(part, marker));
-        }
-    }
-}
-
-/// Returns the guards of the markers in `exprs`, by slot. A marker that stands in several places has none.
-pub(super) fn guards(exprs: &[&mut Expr], decisions: &[Expr]) -> BTreeMap<usize, Expr> {
-    let mut search = Search { decisions, skips: Vec::new(), found: BTreeMap::new() };
+/// Returns the guards of the markers in `exprs`, by slot. A marker that stands under several different conditions has none.
+pub(super) fn guards(exprs: &[&mut Expr], early: &[Expr]) -> BTreeMap<usize, Expr> {
+    let mut search = Search { early, skips: Vec::new(), found: BTreeMap::new() };
     exprs.iter().for_each(|expr| search.expr(expr));
     search.found.into_iter().filter_map(|(slot, guard)| Some((slot, guard?))).collect()
 }
 
 struct Search<'d> {
-    decisions: &'d [Expr],
+    early: &'d [Expr],
     /// If one of these is true, the part at hand is left out. They are evaluated in this order.
     skips: Vec<Expr>,
     found: BTreeMap<usize, Option<Expr>>,
@@ -64,11 +32,15 @@ impl Search<'_> {
         let before = self.skips.len();
         let is = |part: &Expr, value| Expr::IsBool { expr: Box::new(part.clone()), value };
         match expr {
+            // Whoever looks at an early value again has come past its first place.
+            Expr::Column { slot, .. }
+                if self.found.contains_key(slot) && matches!(Marker::of(*slot), Some(Marker::Early(_))) => {}
             Expr::Column { slot, .. } => {
-                let guard = self.guard().filter(|_| !self.found.contains_key(slot));
+                let is_same = |guard: &Expr| self.found.get(slot).is_none_or(|known| known.as_ref() == Some(guard));
+                let guard = self.guard().filter(is_same);
                 self.found.insert(*slot, guard);
-                if let Some(Marker::Decision(index)) = Marker::of(*slot) {
-                    self.expr(&self.decisions[index]);
+                if let Some(Marker::Early(index)) = Marker::of(*slot) {
+                    self.expr(&self.early[index]);
                 }
             }
             Expr::Case { branches, otherwise, .. } => {
@@ -117,32 +89,23 @@ impl Search<'_> {
     }
 }
 
-fn is_computed_below(marker: Marker) -> bool {
-    matches!(marker, Marker::Subquery(_) | Marker::Sequence(_) | Marker::Decision(_))
+pub(super) fn is_computed_below(marker: Marker) -> bool {
+    matches!(marker, Marker::Subquery(_) | Marker::Sequence(_) | Marker::Early(_))
 }
 
 /// Whether something other than a subquery is computed below for it.
-fn has_effects(expr: &Expr) -> bool {
-    has_marker(expr, |marker| matches!(marker, Marker::Sequence(_) | Marker::Decision(_)))
+pub(super) fn has_effects(expr: &Expr) -> bool {
+    has_marker(expr, |marker| matches!(marker, Marker::Sequence(_) | Marker::Early(_)))
 }
 
-fn has_marker(expr: &Expr, test: fn(Marker) -> bool) -> bool {
-    expr.any(&mut |part| super::output::is_marker(part, test))
+pub(super) fn has_marker(expr: &Expr, test: impl Fn(Marker) -> bool) -> bool {
+    expr.any(&mut |part| super::output::is_marker(part, &test))
 }
 
 /// Makes a call depend on its guard: with NULL for an argument it is not made.
 pub(super) fn guard_call(call: &mut SequenceCall, guard: Expr) {
     if let Some(first) = call.args.first_mut() {
         *first = guarded(first.clone(), Some(guard));
-    }
-}
-
-/// Keeps the subqueries and calls in the arguments of an aggregate from the rows that its FILTER leaves out, if that may be evaluated twice.
-pub(super) fn guard_arguments(call: &mut AggregateCall) {
-    let filter = call.filter.as_ref().filter(|filter| !filter.is_volatile() && !has_marker(filter, is_computed_below));
-    let arguments = call.args.iter_mut().chain(call.order_by.iter_mut().map(|key| &mut key.expr));
-    for argument in arguments.filter(|argument| has_marker(argument, is_computed_below)) {
-        *argument = guarded(argument.clone(), filter.cloned());
     }
 }
 

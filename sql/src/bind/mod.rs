@@ -20,6 +20,7 @@ mod constants;
 mod current;
 mod derived;
 mod domain;
+mod early;
 mod expansions;
 mod expr;
 mod field;

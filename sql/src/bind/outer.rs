@@ -17,23 +17,16 @@ use crate::{
 
 /// Returns how many levels up the query is that the call belongs to; `None`: it is this one.
 pub(super) fn level(expressions: &ExprBinder<'_>, call: &mut AggregateCall) -> Result<Option<usize>> {
-    let (mut depths, mut of_subqueries) = (BTreeSet::new(), BTreeSet::new());
-    let mut note = |part: &Expr| match *part {
-        Expr::Column { slot, .. } => match Marker::of(slot) {
-            Some(Marker::Subquery(index)) => of_subqueries.extend(expressions.collected.levels_read_by(index)),
-            _ => depths.extend([0]),
-        },
-        Expr::Outer { depth, .. } => depths.extend([depth]),
-        _ => {}
-    };
-    let mut has_columns = false;
+    let (mut depths, mut has_columns) = (BTreeSet::new(), false);
     for expr in exprs_of(call) {
-        expr.walk(&mut |part| note(part));
+        expressions.collected.note_levels(expr, &mut depths);
         has_columns |= !expr.columns().is_empty();
     }
-    match depths.union(&of_subqueries).next() {
+    match depths.first() {
         None | Some(0) => Ok(None),
-        Some(_) if has_columns => Err(SqlError::unsupported("a subquery within an aggregate of an outer query")),
+        Some(_) if has_columns => {
+            Err(SqlError::unsupported("a subquery, or a call such as nextval, within an aggregate of an outer query"))
+        }
         Some(depth) => Ok(Some(*depth)),
     }
 }

@@ -4,6 +4,7 @@ use sqlparser::ast::{self, SetExpr, Spanned};
 
 use super::{
     collect::{Marker, renumber, resolve},
+    early::together,
     expr::ExprBinder,
     scope::{column_and_rest, qualified},
 };
@@ -97,19 +98,11 @@ impl ExprBinder<'_> {
         if windows.is_empty() {
             return Ok(plan);
         }
-        let mut failure = None;
-        for call in &mut windows {
-            call.for_each_expr_mut(&mut |expr| {
-                let input = std::mem::replace(&mut plan, Plan::one_row());
-                match self.collected.attach(input, &mut [expr]) {
-                    Ok(attached) => plan = attached,
-                    Err(error) => failure = Some(error),
-                }
-            });
-        }
-        if let Some(error) = failure {
-            return Err(error);
-        }
+        self.collected.early.guard_windows(&mut windows);
+        plan = together(
+            |visit| windows.iter_mut().for_each(|call| call.for_each_expr_mut(visit)),
+            |exprs| self.collected.attach(plan, exprs),
+        )?;
         let width = plan.width();
         plan = Plan::Window { input: Box::new(plan), calls: windows };
         let map = &mut |slot| match Marker::of(slot) {

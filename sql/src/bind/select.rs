@@ -8,7 +8,7 @@ use super::{
     Binder, Output, QUERY_DEPTH_MAX,
     build::{common, settle},
     call::sort_key,
-    clauses::ordinal,
+    clauses::{ordinal, repeated_call},
     columns::{coerce_column, coerce_in_place, flat_union, set_operation, values_plan},
     current,
     expr::{Clause, ExprBinder},
@@ -35,6 +35,8 @@ struct Selected {
     plan: Plan,
     columns: Vec<OutputColumn>,
     keys: Vec<SortKey>,
+    /// The plan already gives its rows in that order.
+    is_sorted: bool,
     /// DISTINCT ON, over the plan's row.
     distinct_on: Option<Vec<Expr>>,
     locks: Vec<RowLock>,
@@ -253,7 +255,8 @@ impl Binder<'_> {
             Some(ast::OrderBy { kind: ast::OrderByKind::Expressions(keys), .. }) => keys,
             Some(_) => return Err(SqlError::unsupported("ORDER BY ALL")),
         };
-        let Selected { mut plan, columns, keys, distinct_on, locks, hidden } = match &*query.body {
+        let body = if order.is_empty() { &query.body } else { without_parentheses(&query.body) };
+        let Selected { mut plan, columns, keys, is_sorted, distinct_on, locks, hidden } = match body {
             SetExpr::Select(select) => self.select(
                 select,
                 order,
@@ -266,11 +269,13 @@ impl Binder<'_> {
                 }
                 let (plan, columns) = self.set_expr(body, up, ctes)?;
                 let keys = self.output_order(order, &columns)?;
-                Selected { plan, columns, keys, distinct_on: None, locks: Vec::new(), hidden: 0 }
+                Selected { plan, columns, keys, is_sorted: false, distinct_on: None, locks: Vec::new(), hidden: 0 }
             }
         };
         let ties = super::limit::ties(query, &keys)?;
-        plan = super::clauses::sorted(plan, keys, distinct_on);
+        if !is_sorted {
+            plan = super::clauses::sorted(plan, keys, distinct_on);
+        }
         if !locks.is_empty() {
             plan = Plan::Lock { input: Box::new(plan), rows: locks, limit: None };
         }
@@ -418,29 +423,18 @@ impl Binder<'_> {
         let visible = items.len();
         let mut keys = Vec::new();
         for key in order {
-            let slot = self.sort_item(&mut expressions, key, &mut items, visible, "ORDER BY")?;
+            let slot = match repeated_call(&key.expr, select, &items) {
+                Some(slot) => slot,
+                None => self.sort_item(&mut expressions, key, &mut items, visible, "ORDER BY")?,
+            };
             keys.push(sort_key(Expr::Column { slot, ty: items[slot].expr.ty() }, &key.options)?);
         }
-        let mut distinct_on = None;
-        if let Some(ast::Distinct::On(on)) = &select.distinct {
-            let mut slots = Vec::new();
-            for syntax in on {
-                // The same text as in ORDER BY is the same thing.
-                let sorted = order.iter().position(|key| key.expr == *syntax);
-                if let Some(Expr::Column { slot, .. }) = sorted.map(|position| &keys[position].expr) {
-                    slots.push(*slot);
-                    continue;
-                }
-                let key = ast::OrderByExpr {
-                    expr: syntax.clone(),
-                    options: ast::OrderByOptions { sort: None, nulls_first: None },
-                    with_fill: None,
-                };
-                slots.push(self.sort_item(&mut expressions, &key, &mut items, visible, "DISTINCT ON")?);
+        let mut distinct_on = match &select.distinct {
+            Some(ast::Distinct::On(on)) => {
+                Some(self.distinct_items(&mut expressions, on, (order, &keys), &mut items, visible)?)
             }
-            check_distinct_on(&slots, &keys)?;
-            distinct_on = Some(slots);
-        }
+            _ => None,
+        };
         let (has_groups, has_having) = (groups.is_some(), having.is_some());
         let grouped = groups.is_some() || having.is_some() || !expressions.collected.aggregates.is_empty();
         if grouped {
@@ -467,6 +461,16 @@ impl Binder<'_> {
             grouped.then_some("aggregate functions")
         };
         let locks = self.lock_items(locks, &scope, &mut items, obstacle)?;
+        let is_sorted = !distinct && Self::sorts_before_calls(&items, &keys, distinct_on.as_deref().unwrap_or(&[]));
+        if is_sorted {
+            plan = Self::choose(
+                &mut expressions,
+                plan,
+                &mut items,
+                keys.clone(),
+                &distinct_on.take().unwrap_or_default(),
+            )?;
+        }
         let mut outputs: Vec<&mut Expr> = items.iter_mut().map(|item| &mut item.expr).collect();
         plan = expressions.collected.attach(plan, &mut outputs)?;
         if distinct {
@@ -492,7 +496,7 @@ impl Binder<'_> {
         }
         let distinct_on =
             distinct_on.map(|slots| slots.into_iter().map(|slot| Expr::Column { slot, ty: types[slot] }).collect());
-        Ok(Selected { plan, columns, keys, distinct_on, locks, hidden: hidden.len() })
+        Ok(Selected { plan, columns, keys, is_sorted, distinct_on, locks, hidden: hidden.len() })
     }
 }
 
@@ -505,14 +509,15 @@ fn without_extras(plan: Plan, visible: usize, hidden: usize) -> Plan {
     }
 }
 
-fn check_distinct_on(on: &[usize], keys: &[SortKey]) -> Result<()> {
-    let leading = keys.iter().take(on.len());
-    let matches = leading.clone().all(|key| matches!(key.expr, Expr::Column { slot, .. } if on.contains(&slot)));
-    if matches {
-        return Ok(());
+/// Returns the query within parentheses that have no clauses of their own: an ORDER BY behind them is that query's.
+fn without_parentheses(mut body: &SetExpr) -> &SetExpr {
+    while let SetExpr::Query(query) = body
+        && let ast::Query { with: None, order_by: None, limit_clause: None, fetch: None, .. } = **query
+        && query.locks.is_empty()
+    {
+        body = &query.body;
     }
-    let message = "SELECT DISTINCT ON expressions must match initial ORDER BY expressions";
-    Err(SqlError::new(SqlState::INVALID_COLUMN_REFERENCE, message))
+    body
 }
 
 fn reject_select_syntax(select: &ast::Select) -> Result<()> {

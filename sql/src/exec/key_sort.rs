@@ -71,13 +71,16 @@ impl KeySort<'_> {
 
     /// Returns `None` if the rows have to be compared.
     async fn abbreviate(&self, tie: &Tie, run: &mut impl Steps) -> Result<Option<Vec<Abbreviation>>> {
+        if tie.offset >= OFFSET_MAX {
+            return run.step().await.map(|()| None);
+        }
         let mut abbreviator = Abbreviator::new(&self.keys.columns()[tie.column], self.orders[tie.column], tie.offset);
         let mut abbreviations = Vec::with_capacity(tie.places.len());
         for batch in self.positions[tie.places.clone()].chunks(BATCH_ROWS) {
             run.step().await?;
             let end = abbreviations.len() + batch.len();
             abbreviations.extend(batch.iter().map_while(|position| abbreviator.abbreviate(*position)));
-            if abbreviations.len() < end || tie.offset >= OFFSET_MAX {
+            if abbreviations.len() < end {
                 return Ok(None);
             }
         }

@@ -134,6 +134,7 @@ impl Context<'_> {
             calls: 0,
             foreseen: Default::default(),
             draws_singly: false,
+            calls_in_turn: false,
             is_limited: false,
             earlier: earlier::Earlier::default(),
             hashes: hashed::Hashes::default(),
@@ -237,6 +238,8 @@ pub(crate) struct StatementState {
     foreseen: std::collections::BTreeSet<TableId>,
     /// See [`sequence::asks_for_last_value`].
     draws_singly: bool,
+    /// See [`routine::calls_in_turn`].
+    calls_in_turn: bool,
     /// The rows that are being made are for a LIMIT, which may not ask for more.
     is_limited: bool,
 }
@@ -275,6 +278,7 @@ impl Cursor {
             Some(running) => running,
             None => {
                 let mut state = context.begin();
+                state.calls_in_turn = context.routines.is_some() && routine::calls_in_turn(&self.statement);
                 let body = match &*self.statement {
                     Statement::Query(plan) => Body::Query(context.run(&mut state).build(plan)),
                     Statement::Change(_) => Body::Change(change::Running::default()),

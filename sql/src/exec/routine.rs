@@ -14,7 +14,7 @@ use crate::{
     catalog::{Relation, Trigger, routine::Event},
     error::{Result, SqlError},
     expr::{DomainChecks, EvalContext, Expr, RoutineCall},
-    plan::{Plan, Target},
+    plan::{Change, Plan, Statement, Target},
     types::{Row, Value},
 };
 
@@ -32,7 +32,7 @@ pub trait Routines: Send {
     /// Whether a VOLATILE function may have read the table since then.
     fn may_have_read(&self, table: TableId) -> bool;
 
-    /// Whether the text of a VOLATILE function of the statement says that it may read the table.
+    /// Whether the text of a VOLATILE function of the statement says that it may read the table, or what a trigger writes.
     fn may_read(&self, table: TableId) -> bool;
 
     /// What a function returns: one value, or those of its set.
@@ -73,6 +73,21 @@ pub struct Transition {
     pub new: Arc<Vec<Row>>,
 }
 
+/// Returns true if several nodes make calls, a VOLATILE function of a user among them. Then none may run ahead of the others by a row.
+pub(super) fn calls_in_turn(statement: &Statement) -> bool {
+    fn callers(plan: &Plan) -> usize {
+        let mut count = usize::from(plan.makes_calls());
+        plan.for_each_child(&mut |child, _| count += callers(child));
+        count
+    }
+    let plan = match statement {
+        Statement::Query(plan) => plan,
+        Statement::Change(change) => change.source(),
+        Statement::Explain { statement, .. } => return calls_in_turn(statement),
+    };
+    plan.calls_volatile_routine() && callers(plan) > 1
+}
+
 /// Makes the calls of an expression.
 pub(crate) trait Caller: Send {
     fn call<'a>(&'a mut self, call: &'a RoutineCall, args: Vec<Value>) -> BoxFuture<'a, Result<Vec<Value>>>;
@@ -101,6 +116,10 @@ pub(crate) fn evaluate<'a>(
             Expr::Domain { expr, checks } => {
                 let value = evaluate(expr, row, eval, &mut *caller).await?;
                 check_domain(checks, &value, eval, caller).await.map(|()| value)
+            }
+            Expr::Let { operand, body } => {
+                let operand = evaluate(operand, row, eval, &mut *caller).await?;
+                evaluate(body, &[row, &[operand]].concat(), eval, caller).await
             }
             Expr::And(parts) | Expr::Or(parts) => {
                 let decisive = matches!(expr, Expr::Or(_));
@@ -293,6 +312,13 @@ impl Run<'_> {
         }
     }
 
+    /// As [`Run::foresee`], for what the VOLATILE functions may write that a change calls for the rows of its source.
+    pub fn foresee_own_calls(&mut self, change: &Change) {
+        if self.routines.is_some() && change.calls_volatile_for_rows() && change.source().calls_volatile_routine() {
+            self.state.foreseen.insert(change.target().relation.id);
+        }
+    }
+
     /// Whether a VOLATILE function may read `table` for the next row: that was foreseen, or one may have done so since the statement had
     /// made so many `calls`.
     pub fn is_looked_at(&self, calls: u64, table: TableId) -> bool {
@@ -303,7 +329,7 @@ impl Run<'_> {
     /// Whether a row is handed on before the next one is computed: a function was called since the statement had made so many `calls`,
     /// or one that is to see that row may be called for the next.
     pub fn ends_batch(&self, calls: u64) -> bool {
-        self.state.calls != calls || !self.state.foreseen.is_empty()
+        self.state.calls != calls || self.state.calls_in_turn || !self.state.foreseen.is_empty()
     }
 
     /// Runs a trigger.

@@ -27,7 +27,7 @@ impl Operator for Sequence {
         let Plan::Sequence { input, calls } = plan else { return Err(mismatch()) };
         run.state.draws_singly |= asks_for_last_value(plan);
         let only_draws = calls.iter().all(|call| call.function == SequenceFunction::NextValue);
-        if run.state.draws_singly || run.state.is_limited || !only_draws {
+        if run.state.draws_singly || run.state.calls_in_turn || run.state.is_limited || !only_draws {
             // One row at a time: `WHERE pg_try_advisory_lock(id) LIMIT 1` takes one lock.
             let Some(mut row) = self.input.row(input, run).await? else { return Ok(None) };
             extend(std::slice::from_mut(&mut row), calls, run).await?;

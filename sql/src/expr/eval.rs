@@ -99,6 +99,10 @@ impl Expr {
                 self.eval_array_compare(*function, left, array, *all, row, context)?
             }
             Expr::InList { function, left, list } => self.eval_in_list(*function, left, list, row, context)?,
+            Expr::Let { operand, body } => body.eval(&[row, &[operand.eval(row, context)?]].concat(), context)?,
+            Expr::Operand { .. } => {
+                return row.last().map(Cow::Borrowed).ok_or_else(|| SqlError::internal("no operand"));
+            }
             Expr::Routine { call, .. } => return Err(SqlError::calls_routine(&call.name)),
             Expr::Array { elements, element } => {
                 let values = elements.iter().map(|expr| expr.eval(row, context)).collect::<Result<Vec<Value>>>()?;

@@ -78,7 +78,7 @@ impl Expr {
     /// that could take much time or memory for one row (`travel`).
     pub fn is_pushable(&self) -> bool {
         let mut stays = |part: &Expr| match part {
-            Expr::Outer { .. } | Expr::Parameter { .. } | Expr::Routine { .. } => true,
+            Expr::Outer { .. } | Expr::Parameter { .. } | Expr::Routine { .. } | Expr::Let { .. } => true,
             Expr::Cast { expr, to, .. } => needs_catalog(*to) || needs_catalog(expr.ty()),
             // A leader looks at its clock by the bytes that it has read, and would not count these.
             Expr::Const { value: number @ Value::Numeric(_), .. } => is_large(number),
@@ -151,6 +151,7 @@ impl Expr {
             }
             // Whatever it promises, it is evaluated in place: nobody but the executor can do that.
             Expr::Routine { .. } => Volatility::Volatile,
+            Expr::Operand { .. } => Volatility::Volatile,
             _ => Volatility::Immutable,
         }
     }

@@ -146,6 +146,16 @@ pub enum Expr {
         args: Vec<Expr>,
         ty: DataType,
     },
+    /// `CASE operand WHEN …` or `NULLIF` of a volatile operand, which is evaluated once. The body finds its value behind the columns of the row.
+    /// It never travels ([`Expr::is_pushable`]), so older nodes need not know it.
+    Let {
+        operand: Box<Expr>,
+        body: Box<Expr>,
+    },
+    /// The operand of the nearest [`Expr::Let`].
+    Operand {
+        ty: DataType,
+    },
 }
 
 /// Which function of a user is called, and how.
@@ -185,6 +195,11 @@ macro_rules! visit_parts {
     ($expr:expr, $visit:expr, $iter:ident) => {
         match $expr {
             Expr::Const { .. } | Expr::Column { .. } | Expr::Outer { .. } | Expr::Parameter { .. } => {}
+            Expr::Operand { .. } => {}
+            Expr::Let { operand, body } => {
+                $visit(operand);
+                $visit(body);
+            }
             Expr::Call { args, .. } | Expr::Coalesce { args, .. } | Expr::Routine { args, .. } => {
                 args.$iter().for_each($visit);
             }
@@ -263,9 +278,10 @@ impl Expr {
             | Expr::Call { ty, .. }
             | Expr::Case { ty, .. }
             | Expr::Coalesce { ty, .. }
+            | Expr::Operand { ty }
             | Expr::Routine { ty, .. } => *ty,
             Expr::Cast { to, .. } => *to,
-            Expr::Domain { expr, .. } => expr.ty(),
+            Expr::Domain { expr, .. } | Expr::Let { body: expr, .. } => expr.ty(),
             Expr::And(_)
             | Expr::Or(_)
             | Expr::Not(_)

@@ -48,18 +48,7 @@ impl Calls {
     }
 
     fn take_of_aggregate(&mut self, aggregate: &mut AggregateCall) {
-        for arg in &mut aggregate.args {
-            if let Some(filter) = &aggregate.filter
-                && arg.calls_routine()
-            {
-                // Of the other rows nobody wants to know.
-                let ty = arg.ty();
-                let result = std::mem::replace(arg, Expr::boolean(true));
-                *arg = Expr::Case { branches: vec![(filter.clone(), result)], otherwise: None, ty };
-            }
-            self.take(arg);
-        }
-        aggregate.filter.iter_mut().for_each(|filter| self.take(filter));
+        aggregate.filter.iter_mut().chain(&mut aggregate.args).for_each(|expr| self.take(expr));
         aggregate.order_by.iter_mut().for_each(|key| self.take(&mut key.expr));
     }
 
@@ -114,21 +103,48 @@ fn read_before(mut plan: Plan, id: &mut u32) -> Plan {
         Plan::Project { expressions, .. } => expressions.iter().any(writes),
         Plan::ProjectSet { functions, .. } => functions.iter().any(|function| writes(&function.call)),
         Plan::Join(join) => join.on.iter().any(writes),
+        Plan::Apply { subplan, .. } => subplan.calls_volatile_routine() && subplan.refers_to_outer(1),
         _ => false,
     };
     if may_write {
-        plan.for_each_child_mut(&mut |input, _| {
-            if streams(input) {
-                let definition = std::mem::replace(input, Plan::one_row());
-                let name = "rows".to_owned();
-                let scan = Plan::CteScan { id: *id, name: name.clone(), types: definition.types() };
-                *input =
-                    Plan::Cte { id: *id, name, definition: definition.into(), is_lazy: false, input: Box::new(scan) };
-                *id -= 1;
+        plan.for_each_child_mut(&mut |input, is_subplan| {
+            if !is_subplan && !read_below_calls(input, id) {
+                read_to_end(input, id);
             }
         });
     }
     plan
+}
+
+/// Has the rows read to their end below the first call that `plan` makes for each: all calls for one row are to come before those for
+/// the next. Returns false if it makes none.
+fn read_below_calls(plan: &mut Plan, id: &mut u32) -> bool {
+    let makes_calls = plan.makes_calls();
+    let (Plan::Filter { input, .. }
+    | Plan::Project { input, .. }
+    | Plan::ProjectSet { input, .. }
+    | Plan::Sequence { input, .. }
+    | Plan::Apply { input, .. }) = plan
+    else {
+        return false;
+    };
+    if read_below_calls(input, id) {
+        return true;
+    }
+    if makes_calls {
+        read_to_end(input, id);
+    }
+    makes_calls
+}
+
+fn read_to_end(plan: &mut Plan, id: &mut u32) {
+    if streams(plan) {
+        let definition = std::mem::replace(plan, Plan::one_row());
+        let name = "rows".to_owned();
+        let scan = Plan::CteScan { id: *id, name: name.clone(), types: definition.types() };
+        *plan = Plan::Cte { id: *id, name, definition: definition.into(), is_lazy: false, input: Box::new(scan) };
+        *id -= 1;
+    }
 }
 
 /// Whether a node gives rows while it still reads a table.
@@ -138,6 +154,7 @@ fn streams(plan: &Plan) -> bool {
         Plan::LookupJoin(_) => true,
         Plan::Aggregate { .. } => plan.is_sorted_aggregate(),
         Plan::Sort { .. } | Plan::Window { .. } => false,
+        Plan::Cte { is_lazy: false, input, .. } => streams(input),
         other => {
             let mut found = false;
             other.for_each_child(&mut |child, _| found |= streams(child));

@@ -1,10 +1,10 @@
 //! LIMIT reaches sorts and scans; a sort goes whose rows come in its order, or can be made to by an index.
 
-use super::{Methods, access::column, bottom_up, order};
+use super::{Methods, access::column, bottom_up, disjunctions::cannot_fail, order};
 use crate::{
     error::Result,
     expr::{Expr, function},
-    plan::{Access, ApplyKind, Plan, Scan, SortKey},
+    plan::{Access, ApplyKind, Plan, Scan, SequenceFunction, SortKey},
     types::{DataType, Value},
 };
 
@@ -112,11 +112,16 @@ fn sorted(mut input: Plan, keys: Vec<SortKey>, arrange: Arrange) -> Plan {
 }
 
 /// The keys in terms of the input of `plan`, if it makes calls with effects that the keys do not depend on. Sorting first makes
-/// `nextval` count in the order of the rows, and `pg_try_advisory_lock … ORDER BY … LIMIT 1` take one lock.
+/// `WHERE pg_try_advisory_lock … ORDER BY … LIMIT 1` take one lock.
 fn keys_before_calls(plan: &Plan, keys: &[SortKey]) -> Option<Vec<SortKey>> {
+    let may_fail = || !keys.iter().all(|key| cannot_fail(&key.expr));
     let columns = match plan {
         _ if !has_effects(plan) => return None,
         Plan::Project { expressions, .. } => expressions.clone(),
+        // A filter may keep away rows for which a key fails. That is risked only to spare it locks.
+        Plan::Filter { input, .. } if may_fail() && !input.any(&|node| matches!(node, Plan::Sequence { .. })) => {
+            return None;
+        }
         Plan::Filter { input, .. } | Plan::Sequence { input, .. } => input.columns(),
         _ => return None,
     };
@@ -141,7 +146,8 @@ fn keys_below(keys: &[SortKey], columns: &[Expr]) -> Option<Vec<SortKey>> {
 
 fn has_effects(plan: &Plan) -> bool {
     match plan {
-        Plan::Sequence { .. } => true,
+        // Numbers that are drawn below a sort belong to another order.
+        Plan::Sequence { calls, .. } => calls.iter().all(|call| call.function != SequenceFunction::NextValue),
         Plan::Project { input, expressions } => expressions.iter().any(Expr::calls_routine) || has_effects(input),
         Plan::Filter { input, .. } => has_effects(input),
         _ => false,

@@ -42,8 +42,7 @@ fn shorten(plan: &mut Plan, wanted: usize) {
 
 /// Returns `plan` in the order of `keys`, if its first rows and their ties then cost less than all rows do now.
 fn cheaper(plan: &Plan, keys: &[SortKey], wanted: usize) -> Option<Plan> {
-    let mut ordered = plan.clone();
-    begin_with(&mut ordered, (wanted + 1).max(FIRST_ROWS_MIN))?;
+    let mut ordered = with_first_page(plan, (wanted + 1).max(FIRST_ROWS_MIN))?;
     if !limits::in_order(&mut ordered, keys, limits::order_by_index) {
         return None;
     }
@@ -53,12 +52,17 @@ fn cheaper(plan: &Plan, keys: &[SortKey], wanted: usize) -> Option<Plan> {
     (share < SHARE_MAX && cost::of(&ordered).0.of_first(share) < usual.total).then_some(ordered)
 }
 
-/// Sets the rows of the first page of the scan that drives `plan`. Returns `None` if there is none.
-fn begin_with(plan: &mut Plan, rows: usize) -> Option<()> {
+/// Returns `plan` with so many `rows` in the first page of the scan that drives it; `None` if there is no such scan.
+fn with_first_page(plan: &Plan, rows: usize) -> Option<Plan> {
     match plan {
-        Plan::Scan(scan) => scan.first_rows = Some(rows),
-        Plan::Project { input, .. } => begin_with(input, rows)?,
-        _ => return None,
+        Plan::Scan(scan) => {
+            let mut scan = scan.clone();
+            scan.first_rows = Some(rows);
+            Some(Plan::Scan(scan))
+        }
+        Plan::Project { input, expressions } => {
+            Some(Plan::Project { input: Box::new(with_first_page(input, rows)?), expressions: expressions.clone() })
+        }
+        _ => None,
     }
-    Some(())
 }

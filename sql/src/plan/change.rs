@@ -284,6 +284,20 @@ impl Change {
         }
     }
 
+    /// Whether a VOLATILE function is called for each row of the source: by assignments, checks, RETURNING or the actions of MERGE.
+    pub fn calls_volatile_for_rows(&self) -> bool {
+        let calls = Expr::calls_volatile_routine;
+        let of_kind = match self {
+            Change::Update(update) => update.assignments.iter().any(|(_, value)| calls(value)),
+            Change::Merge(merge) => merge.actions.iter().any(|action| action.plan.calls_volatile_routine()),
+            Change::Insert(_) | Change::Delete(_) => false,
+        };
+        let of_returning = |returning: &Returning| {
+            returning.expressions.iter().any(calls) || returning.subplan.iter().any(Plan::calls_volatile_routine)
+        };
+        of_kind || self.target().any_expr(calls) || self.returning().is_some_and(of_returning)
+    }
+
     pub fn returning_types(&self) -> Vec<DataType> {
         let Some(Returning { expressions, subplan, checked }) = self.returning() else { return Vec::new() };
         let mut types = subplan.as_ref().map_or_else(|| expressions.iter().map(Expr::ty).collect(), Plan::types);

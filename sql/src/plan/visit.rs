@@ -310,6 +310,20 @@ impl Plan {
         self.any_expr(Expr::calls_volatile_routine)
     }
 
+    /// Whether this node calls `nextval` or its kin or a VOLATILE function of a user for each row, be it in a correlated subquery.
+    /// Such calls may depend on each other, so their order counts.
+    pub fn makes_calls(&self) -> bool {
+        let draws = |node: &Plan| matches!(node, Plan::Sequence { .. });
+        let mut found = match self {
+            Plan::Apply { subplan, .. } => {
+                (subplan.any(&draws) || subplan.calls_volatile_routine()) && subplan.refers_to_outer(1)
+            }
+            other => draws(other),
+        };
+        self.for_each_own_expr(&mut |expr| found = found || expr.calls_volatile_routine());
+        found
+    }
+
     pub(crate) fn any_expr(&self, test: fn(&Expr) -> bool) -> bool {
         let mut found = false;
         self.for_each_own_expr(&mut |expr| found = found || test(expr));

@@ -21,6 +21,8 @@ const BEFORE_TABLES: [&str; 4] = ["from", "into", "table", "update"];
 pub(super) struct Foresight {
     volatile: Reach,
     stable: Reach,
+    /// A VOLATILE function and a trigger of the statement may have a table in common.
+    meets_triggers: bool,
 }
 
 /// What some functions name, also through other functions and views, and through what a change of a table sets off.
@@ -38,15 +40,19 @@ impl Foresight {
         // Triggers have their own way to see the rows before.
         let volatile = routines().filter(|routine| routine.volatility == Volatility::Volatile && !routine.is_trigger());
         let stable = routines().filter(|routine| routine.volatility == Volatility::Stable);
+        let volatile = Reach::of(volatile.map(|routine| routine.oid).collect(), true, catalog);
+        let triggers = routines().filter(|routine| routine.is_trigger() && !volatile.tables.is_empty());
+        let triggers = Reach::of(triggers.map(|routine| routine.oid).collect(), true, catalog);
         Foresight {
-            volatile: Reach::of(volatile.map(|routine| routine.oid).collect(), true, catalog),
+            meets_triggers: triggers.is_dynamic || !triggers.tables.is_disjoint(&volatile.tables),
+            volatile,
             stable: Reach::of(stable.map(|routine| routine.oid).collect(), false, catalog),
         }
     }
 
-    /// Whether a VOLATILE function may read the table.
+    /// Whether a VOLATILE function may read the table, or what a trigger writes.
     pub fn may_read(&self, table: TableId) -> bool {
-        self.volatile.is_dynamic || self.volatile.tables.contains(&table)
+        self.volatile.is_dynamic || self.meets_triggers || self.volatile.tables.contains(&table)
     }
 
     /// Opens the view of the STABLE functions, which stays exact for their tables however much is written.

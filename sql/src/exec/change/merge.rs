@@ -27,7 +27,7 @@ struct Decision<'m> {
     row: Row,
 }
 
-pub(super) async fn merge(merge: &Merge, outcome: &mut Outcome, run: &mut Run<'_>) -> Result<()> {
+pub(super) async fn merge(change: &Change, merge: &Merge, outcome: &mut Outcome, run: &mut Run<'_>) -> Result<()> {
     let mut source = Source::spooled(&merge.source, &merge.target, None, run).await?;
     if run.state.earlier.has_replaced(merge.target.relation.id) {
         // The join has not seen those rows, and would take them for missing.
@@ -35,9 +35,7 @@ pub(super) async fn merge(merge: &Merge, outcome: &mut Outcome, run: &mut Run<'_
     }
     let mut changed = Seen::new(run.reservation());
     // Triggers fire in the order of the rows. They and VOLATILE functions see what the rows before have left; subqueries do not.
-    let calls_volatile = merge.actions.iter().any(|action| action.plan.calls_volatile_routine())
-        || merge.target.any_expr(crate::expr::Expr::calls_volatile_routine);
-    let at_once = if merge.target.triggers.is_empty() && !calls_volatile { PORTION_ROWS } else { 1 };
+    let at_once = if merge.target.triggers.is_empty() && !change.calls_volatile_for_rows() { PORTION_ROWS } else { 1 };
     let table = merge.target.relation.id;
     let reads_target = |action: &MergeAction| action.change().map_or(&action.plan, Change::source).reads(table);
     let view = if merge.actions.iter().any(reads_target) { open_view(&merge.source, run) } else { None };

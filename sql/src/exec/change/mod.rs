@@ -96,12 +96,13 @@ impl Running {
                 {
                     (outcome.pending.journal, outcome.streaming) = (Some(journal), Streaming::Never);
                 }
+                run.foresee_own_calls(change);
                 match change {
                     _ if change.target().is_view() => Box::pin(view::change(change, &mut outcome, run)).await?,
                     Change::Insert(insert) => insert::insert(change, insert, &mut outcome, run).await?,
                     Change::Update(update) => update::update(change, update, &mut outcome, run).await?,
                     Change::Delete(delete) => update::delete(change, delete, &mut outcome, run).await?,
-                    Change::Merge(merge) => Box::pin(merge::merge(merge, &mut outcome, run)).await?,
+                    Change::Merge(merge) => Box::pin(merge::merge(change, merge, &mut outcome, run)).await?,
                 }
                 if let (Change::Update(update), 0) = (change, outcome.affected) {
                     assign::check_given_values(&update.assignments, run.eval)?;

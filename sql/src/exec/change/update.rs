@@ -24,7 +24,6 @@ use crate::{
         rows,
         spool::Spool,
     },
-    expr::Expr,
     plan::{Change, Delete, Mark, Plan, Target, Update},
     types::{Row, row_bytes},
 };
@@ -35,10 +34,7 @@ type Changed = (ChangedRow, Option<Row>);
 pub(super) async fn update(change: &Change, update: &Update, outcome: &mut Outcome, run: &mut Run<'_>) -> Result<()> {
     let mode = (!update.locked).then_some(LockMode::NoKeyUpdate);
     let mut found = Found::new(change, update.mark, &update.assignments, mode, run).await?;
-    let returned = update.returning.iter().flat_map(|returning| &returning.expressions);
-    let calls_volatile =
-        update.assignments.iter().map(|(_, value)| value).chain(returned).any(Expr::calls_volatile_routine)
-            || update.target.any_expr(Expr::calls_volatile_routine);
+    let calls_volatile = change.calls_volatile_for_rows();
     if calls_volatile || !changes_unique_key(update) {
         // Such a function, and a trigger that decides, see what the rows before have left.
         let at_once = if calls_volatile || update.target.decides_rows(Event::Update) { 1 } else { PORTION_ROWS };

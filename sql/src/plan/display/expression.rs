@@ -96,6 +96,13 @@ fn write_expr(expr: &Expr, scope: Scope<'_>, output: &mut String) {
             }
             output.push_str(" END");
         }
+        Expr::Let { operand, body } => {
+            output.push_str("LET operand = ");
+            write_expr(operand, scope, output);
+            output.push_str(" IN ");
+            write_expr(body, scope, output);
+        }
+        Expr::Operand { .. } => output.push_str("operand"),
         Expr::Coalesce { args, .. } => wrapped("COALESCE", args, ", "),
         Expr::Cast { expr, to, .. } => {
             write_expr(expr, scope, output);
