@@ -49,7 +49,7 @@ fn pair() -> impl Strategy<Value = (DataType, Value, Value)> {
             let bounds =
                 Vec::from_iter(bounds.into_iter().map(|(lower, length)| crate::types::array::Bounds { lower, length }));
             items.truncate(bounds.iter().map(|bounds| bounds.length).product());
-            Value::Array(Box::new(Array::shaped(DataType::INT4, &bounds, items)))
+            Value::array(Array::shaped(DataType::INT4, &bounds, items))
         })
     };
     prop_oneof![

@@ -82,6 +82,13 @@ impl RowsLeft {
         self.taken += 1;
         Some(row)
     }
+
+    /// Passes over the next rows, at most `count`. Returns how many there were.
+    pub fn pass(&mut self, count: usize) -> usize {
+        let count = count.min(self.len());
+        self.taken += count;
+        count
+    }
 }
 
 impl Iterator for RowsLeft {

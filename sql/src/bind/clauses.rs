@@ -366,7 +366,7 @@ pub(super) fn sorted(mut plan: Plan, mut keys: Vec<SortKey>, on: Option<Vec<Expr
         for expr in on.iter().flatten() {
             let leading = keys.iter().take_while(|key| on.iter().flatten().any(|own| *own == key.expr)).count();
             if keys[..leading].iter().all(|key| key.expr != *expr) {
-                keys.insert(leading, SortKey { expr: expr.clone(), descending: false, nulls_first: false });
+                keys.insert(leading, SortKey::ascending(expr.clone()));
             }
         }
         plan = Plan::Sort { input: Box::new(plan), keys, limit: None };

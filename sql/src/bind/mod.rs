@@ -37,6 +37,7 @@ mod output;
 mod place;
 mod recursion;
 mod returning;
+mod rollup;
 mod routine;
 mod row_expression;
 mod sample;

@@ -2,7 +2,7 @@
 
 use sqlparser::ast;
 
-use super::{Binder, NODES_MAX};
+use super::{Binder, NODES_MAX, rollup::Source, shift_columns};
 use crate::{
     error::{Result, SqlError, SqlState},
     expr::{Expr, aggregate::AggregateCall, function},
@@ -118,33 +118,34 @@ impl Binder<'_> {
         aggregates: &[AggregateCall],
         asked: &[Option<Vec<usize>>],
     ) -> Plan {
-        let (id, name, types) = (self.new_cte(), "grouping sets".to_owned(), plan.types());
         let all = [(0..by.keys.len()).collect()];
         let sets: &[Vec<usize>] = if by.sets.is_empty() { &all } else { &by.sets };
         let is_computed = |(call, asked): (&AggregateCall, &Option<Vec<usize>>)| asked.is_none().then(|| call.clone());
         let computed: Vec<AggregateCall> = aggregates.iter().zip(asked).filter_map(is_computed).collect();
+        let Source { plan, keys, calls, values } = Source::new(plan, by, computed);
+        let (id, name, types) = (self.new_cte(), "grouping sets".to_owned(), plan.types());
         let one = |set: &Vec<usize>| {
             let key = |(place, key): (usize, &Expr)| match set.iter().position(|own| *own == place) {
                 Some(slot) => Expr::Column { slot, ty: key.ty() },
                 None => Expr::null(key.ty()),
             };
             let mut expressions: Vec<Expr> = by.keys.iter().enumerate().map(key).collect();
-            let mut next = set.len();
-            for (call, asked) in aggregates.iter().zip(asked) {
-                expressions.push(match asked {
+            let mut values = values.iter().cloned();
+            for asked in asked {
+                expressions.extend(match asked {
                     Some(asked) => {
                         let mask = asked.iter().fold(0, |mask, key| mask << 1 | i32::from(!set.contains(key)));
-                        Expr::constant(Value::Int4(mask), DataType::INT4)
+                        Some(Expr::constant(Value::Int4(mask), DataType::INT4))
                     }
-                    None => {
-                        next += 1;
-                        Expr::Column { slot: next - 1, ty: call.ty }
-                    }
+                    None => values.next().map(|mut value| {
+                        shift_columns(&mut value, set.len());
+                        value
+                    }),
                 });
             }
             let input = Box::new(Plan::CteScan { id, name: name.clone(), types: types.clone() });
-            let groups = set.iter().map(|place| by.keys[*place].clone()).collect();
-            let input = Box::new(Plan::Aggregate { input, groups, aggregates: computed.clone() });
+            let groups = set.iter().map(|place| keys[*place].clone()).collect();
+            let input = Box::new(Plan::Aggregate { input, groups, aggregates: calls.clone() });
             Plan::Project { input, expressions }
         };
         let union = |left, right| Plan::SetOperation {

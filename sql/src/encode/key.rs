@@ -227,7 +227,7 @@ fn take_value(input: &mut &[u8], ty: DataType) -> std::result::Result<Value, Mal
             let parts = parts.collect::<std::result::Result<Vec<Value>, Malformed>>()?;
             Value::Described(Described::from_key(ty, parts).ok_or(Malformed)?)
         }
-        ty => Value::Array(Box::new(array::take(input, ty)?)),
+        ty => Value::array(array::take(input, ty)?),
     })
 }
 

@@ -190,7 +190,7 @@ fn bytes(content: &[u8], ty: DataType) -> Option<Value> {
                 let ty = if *kind & NESTED != 0 { element.array()? } else { element };
                 values.push(decode(u64::from(*kind & 7), content, ty)?);
             }
-            Value::Array(Box::new(Array { element, lower, values }))
+            Value::array(Array { element, lower, values })
         }
     })
 }

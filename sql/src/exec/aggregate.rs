@@ -41,6 +41,8 @@ pub(crate) struct Aggregate {
     partial: Option<Partial>,
     /// Whether the rows of each group come together.
     is_sorted: bool,
+    /// Then so many groups end a round: few at first where few may be wanted.
+    batch_groups: usize,
     /// What has been read and not fed yet, the next of it last.
     unfed: Vec<Food>,
     /// Rows that are fed at a time. It follows what they add to the table, so that large states do not go far beyond a limit.
@@ -113,7 +115,9 @@ impl Aggregate {
         if !is_sorted {
             input.will_drain();
         }
+        let wants_few = plan.any(&|node| matches!(node, Plan::Scan(scan) if scan.first_rows.is_some()));
         Aggregate {
+            batch_groups: if wants_few { FIRST_STRIDE } else { BATCH_ROWS },
             input,
             partial: None,
             is_sorted,
@@ -193,7 +197,7 @@ impl Aggregate {
                 continue;
             }
             // Sorted groups must not go to disk, should others make memory scarce just now: the plan may rely on their order.
-            let is_batch = self.is_sorted && groups.table.keys().len() >= BATCH_ROWS;
+            let is_batch = self.is_sorted && groups.table.keys().len() >= self.batch_groups;
             if !groups.is_empty() && (is_batch || self.rounds.is_full(&groups.memory)) {
                 let known = groups.table.keys().find(food.keys());
                 let new = food.gather(&positions_where(known.len(), |at| known[at] == NONE));
@@ -208,6 +212,7 @@ impl Aggregate {
                 self.feed_stride(food, &mut groups, aggregates, run).await?;
             }
         }
+        self.batch_groups = (2 * self.batch_groups).min(BATCH_ROWS);
         groups.arguments.sort(&mut groups.table, aggregates, &mut groups.memory, run).await?;
         self.rounds.end(groups.memory.bytes()).await?;
         Ok(Some(groups))

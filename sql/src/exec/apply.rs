@@ -317,5 +317,5 @@ async fn array(element: DataType, mut subrows: Subrows, subplan: &Plan, run: &mu
             values.push(value);
         }
     }
-    Ok(Value::Array(Box::new(aggregate::accumulated(element, values)?)))
+    Ok(Value::array(aggregate::accumulated(element, values)?))
 }

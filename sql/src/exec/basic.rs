@@ -143,6 +143,13 @@ impl Operator for Project {
         Ok(self.input.keyed(input, &Vec::from_iter(expressions), run).await?.map(|projected| projected.keys))
     }
 
+    async fn skip(&mut self, plan: &Plan, rows: u64, run: &mut Run<'_>) -> Result<u64> {
+        let Plan::Project { input, expressions } = plan else { return Err(mismatch()) };
+        // Anything else is computed for skipped rows too, with its errors and effects.
+        let only_copies = expressions.iter().all(|expr| matches!(expr, Expr::Column { .. } | Expr::Const { .. }));
+        if only_copies { self.input.skip(input, rows, run).await } else { Ok(0) }
+    }
+
     async fn route(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Route>> {
         let Plan::Project { input, expressions } = plan else { return Err(mismatch()) };
         let route = self.input.route(input, run).await?;
@@ -200,7 +207,11 @@ impl Operator for Limit {
                     let Some(expr) = expr else { continue };
                     *count = as_count(run.value(expr, &[]).await?, clause)?;
                 }
-                (counts[0].unwrap_or(0), counts[1])
+                let (mut skip, give) = (counts[0].unwrap_or(0), counts[1]);
+                if skip > 0 && give != Some(0) {
+                    skip -= self.input.skip(input, skip, run).await?;
+                }
+                (skip, give)
             }
         };
         let mut result = None;

@@ -121,6 +121,13 @@ impl Operator for Measured {
         result
     }
 
+    async fn skip(&mut self, plan: &Plan, rows: u64, run: &mut Run<'_>) -> Result<u64> {
+        let stage = run.enter(NodeKey::from(plan));
+        let skipped = self.inner.skip(plan, rows, run).await;
+        run.leave(stage, *skipped.as_ref().unwrap_or(&0), false);
+        skipped
+    }
+
     async fn route(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Route>> {
         let stage = run.enter(NodeKey::from(plan));
         let route = self.inner.route(plan, run).await;

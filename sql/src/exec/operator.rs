@@ -30,6 +30,11 @@ pub(crate) trait Operator: Send {
         Ok(self.next(plan, run).await?.map(Chunk::from))
     }
 
+    /// Passes over the next rows, at most so many, if that is cheaper than making them. Returns how many it has passed.
+    async fn skip(&mut self, _plan: &Plan, _rows: u64, _run: &mut Run<'_>) -> Result<u64> {
+        Ok(0)
+    }
+
     /// Returns how range leaders could make its rows, before the first of them is asked for (see `piped`).
     async fn route(&mut self, _plan: &Plan, _run: &mut Run<'_>) -> Result<Option<Route>> {
         Ok(None)
@@ -160,6 +165,11 @@ impl Input {
             self.columns = Remainder::new(chunk);
         }
         run.step().await.map(|()| true)
+    }
+
+    /// See [`Operator::skip`]. No row must have been asked for yet.
+    pub async fn skip(&mut self, plan: &Plan, rows: u64, run: &mut Run<'_>) -> Result<u64> {
+        self.operator.skip(plan, rows, run).await
     }
 
     /// See [`Operator::route`].

@@ -93,10 +93,7 @@ impl Operator for RangeScan {
                 let row = recheck::scan(scan, reaches, pinned, run)?;
                 return row.map(|row| run.charged(vec![row])).transpose();
             }
-            self.state = match start(scan, self.extent(scan, run.eval)?, std::mem::take(&mut self.key_filters), run)? {
-                Some(running) => State::Running(Box::new(running)),
-                None => State::Done,
-            };
+            self.start(scan, run)?;
         }
         while let State::Running(running) = &mut self.state {
             let mut output = run.output();
@@ -129,6 +126,17 @@ impl Operator for RangeScan {
         Ok(chunks.next())
     }
 
+    async fn skip(&mut self, plan: &Plan, rows: u64, run: &mut Run<'_>) -> Result<u64> {
+        let Plan::Scan(scan) = plan else { return Err(mismatch()) };
+        if matches!(self.state, State::Unstarted) && run.pinned(scan.mark).is_none() {
+            self.start(scan, run)?;
+        }
+        match &mut self.state {
+            State::Running(running) if running.filter.is_none() => running.skip(rows, run).await,
+            _ => Ok(0),
+        }
+    }
+
     async fn route(&mut self, plan: &Plan, run: &mut Run<'_>) -> Result<Option<Route>> {
         self.own_route(plan, run)
     }
@@ -147,11 +155,18 @@ impl Operator for RangeScan {
 type Extent = (Span, Option<Expr>);
 
 impl RangeScan {
+    fn start(&mut self, scan: &Scan, run: &mut Run<'_>) -> Result<()> {
+        let running = start(scan, self.extent(scan, run.eval)?, std::mem::take(&mut self.key_filters), run)?;
+        self.state = running.map_or(State::Done, |running| State::Running(Box::new(running)));
+        Ok(())
+    }
+
     /// Returns `None` once it has begun, or unless the leaders have all that it takes: the index has the columns, they can evaluate the
     /// filter, and the transaction has written nothing there.
     fn own_route(&mut self, plan: &Plan, run: &Run<'_>) -> Result<Option<Route>> {
         let (Plan::Scan(scan), State::Unstarted) = (plan, &self.state) else { return Ok(None) };
-        let is_plain = scan.limit.is_none() && !scan.with_key && scan.is_covered() && run.pinned(scan.mark).is_none();
+        let wants_all = scan.limit.is_none() && scan.first_rows.is_none();
+        let is_plain = wants_all && !scan.with_key && scan.is_covered() && run.pinned(scan.mark).is_none();
         if !is_plain || !run.txn.has_pipelines() {
             return Ok(None);
         }
@@ -254,6 +269,18 @@ impl Running {
     /// Returns the entries that come next, as they are. Those that the caller takes do not become rows.
     pub async fn entries(&mut self, run: &mut Run<'_>) -> Result<Option<&mut RowsLeft>> {
         Ok(self.page(run).await?.then_some(&mut self.page.entries))
+    }
+
+    /// Passes over entries, each of which must stand for a row. Returns how many there were.
+    async fn skip(&mut self, rows: u64, run: &mut Run<'_>) -> Result<u64> {
+        // The last row is left to `emit`, which ends the scan.
+        let (rows, mut skipped) = (rows.min(self.left.map_or(u64::MAX, |left| left.saturating_sub(1))), 0);
+        while skipped < rows && self.page(run).await? {
+            let passed = self.page.entries.pass(usize::try_from(rows - skipped).unwrap_or(usize::MAX)) as u64;
+            self.left.iter_mut().for_each(|left| *left -= passed);
+            skipped += passed;
+        }
+        Ok(skipped)
     }
 
     /// Fetches the next page when all of the last one was looked at; false when that was all.

@@ -47,7 +47,7 @@ fn values_of_all_kinds_come_back_as_they_were() {
         Value::Uuid([7; 16]),
         Value::Oid(u32::MAX),
         Value::Char(200),
-        Value::Array(Box::new(Array::new(DataType::INT4, vec![Value::Int4(1), Value::Null]))),
+        Value::array(Array::new(DataType::INT4, vec![Value::Int4(1), Value::Null])),
         Value::Record(Record::of_type(vec![Value::text(""), Value::Null])),
     ];
     let (_, memory) = memory(0);

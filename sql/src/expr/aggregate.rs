@@ -41,6 +41,13 @@ pub struct SortKey {
     pub nulls_first: bool,
 }
 
+impl SortKey {
+    /// The order of a plain `ORDER BY`: NULLs come last.
+    pub fn ascending(expr: Expr) -> SortKey {
+        SortKey { expr, descending: false, nulls_first: false }
+    }
+}
+
 /// What an aggregate does. Its position travels with partial states.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Kind {
@@ -396,7 +403,7 @@ impl State {
             Data::Json(state) => state.finish()?,
             Data::List(values) if kind == Kind::RangeAgg => gathered(&values),
             Data::List(values) if values.is_empty() => Value::Null,
-            Data::List(values) => Value::Array(Box::new(accumulated(self.element, values)?)),
+            Data::List(values) => Value::array(accumulated(self.element, values)?),
         })
     }
 }
@@ -484,7 +491,7 @@ pub(crate) fn accumulated(ty: DataType, values: Vec<Value>) -> Result<Array> {
             Value::Array(part) if part.values.is_empty() && parts.is_empty() => {
                 return Err(SqlError::new(SqlState("2202E"), "cannot accumulate empty arrays"));
             }
-            Value::Array(part) => parts.push(*part),
+            Value::Array(part) => parts.push(part.into_inner()),
             _ => return Err(SqlError::new(SqlState("22004"), "cannot accumulate null arrays")),
         }
     }

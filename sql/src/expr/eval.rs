@@ -108,7 +108,7 @@ impl Expr {
                 let values = elements.iter().map(|expr| expr.eval(row, context)).collect::<Result<Vec<Value>>>()?;
                 match elements.first().is_some_and(|first| first.ty().element() == Some(*element)) {
                     true => array_of_arrays(*element, values)?,
-                    false => check_parts(Value::Array(Box::new(Array::new(*element, values))))?,
+                    false => check_parts(Value::array(Array::new(*element, values)))?,
                 }
             }
             Expr::Row { fields, row_type } => {
@@ -278,14 +278,14 @@ fn array_of_arrays(element: DataType, values: Vec<Value>) -> Result<Value> {
     let mut parts = Vec::with_capacity(values.len());
     for value in values {
         match value {
-            Value::Array(part) => parts.push(*part),
+            Value::Array(part) => parts.push(part.into_inner()),
             _ => parts.push(Array::new(element, Vec::new())),
         }
     }
     if parts.iter().all(|part| part.values.is_empty()) {
-        return Ok(Value::Array(Box::new(Array::new(element, Vec::new()))));
+        return Ok(Value::array(Array::new(element, Vec::new())));
     }
-    Array::nested(element, parts).map(|array| Value::Array(Box::new(array))).ok_or_else(|| {
+    Array::nested(element, parts).map(|array| Value::array(array)).ok_or_else(|| {
         let message = "multidimensional arrays must have array expressions with matching dimensions";
         SqlError::new(SqlState("2202E"), message)
     })

@@ -7,7 +7,7 @@ use crate::{
     expr::{
         Expr,
         aggregate::Kind,
-        cast::can_cast,
+        cast::{can_cast, coerce},
         function,
         implied::implied,
         predicates::{combine, comparison, in_common_zone, is_fixed, is_fixed_for_scan, split},
@@ -148,6 +148,7 @@ pub(super) fn candidates(scan: &Scan, conditions: &[Expr]) -> Vec<Candidate> {
     let mut facts: Vec<Option<(usize, Fact)>> = conditions.iter().map(|condition| fact(condition, scan)).collect();
     // These stand behind the facts of the conditions, and so use none of them up.
     facts.extend(conditions.iter().filter_map(|condition| prefix_bounds(condition, scan)).flatten().map(Some));
+    facts.extend(conditions.iter().flat_map(|condition| time_bounds(condition, scan)).map(Some));
     facts.extend(conditions.iter().flat_map(|condition| common_facts(condition, scan)).map(Some));
     let usable = (0..scan.layouts.len()).filter(|index| has_all_rows(scan, *index, conditions));
     let whole = usable.filter(|index| scan.table().indexes[*index].is_whole());
@@ -324,12 +325,7 @@ fn fact(condition: &Expr, scan: &Scan) -> Option<(usize, Fact)> {
             Some((*slot, Fact::Equal(Expr::boolean(true))))
         }
         _ => {
-            let (name, left, right) = comparison(condition)?;
-            let (slot, ty, value, name) = match (column(left), column(right)) {
-                (Some((slot, ty)), _) if is_fixed_for_scan(right) => (slot, ty, right, name),
-                (_, Some((slot, ty))) if is_fixed_for_scan(left) => (slot, ty, left, flipped(name)),
-                _ => return None,
-            };
+            let ((slot, ty), name, value) = bound_of(condition, column)?;
             let value = match (in_common_zone(value.clone(), ty), ty) {
                 (date, DataType::TIMESTAMP) if date.ty() == DataType::DATE => {
                     Expr::Cast { expr: Box::new(date), to: ty, typmod: -1, explicit: false }
@@ -350,6 +346,35 @@ fn fact(condition: &Expr, scan: &Scan) -> Option<(usize, Fact)> {
             ))
         }
     }
+}
+
+/// Reads a comparison as `column operator value`, where the value does not depend on the row.
+pub(super) fn bound_of<C>(condition: &Expr, column: impl Fn(&Expr) -> Option<C>) -> Option<(C, &'static str, &Expr)> {
+    let (name, left, right) = comparison(condition)?;
+    match (column(left), column(right)) {
+        (Some(column), _) if is_fixed_for_scan(right) => Some((column, name, right)),
+        (_, Some(column)) if is_fixed_for_scan(left) => Some((column, flipped(name), left)),
+        _ => None,
+    }
+}
+
+/// Reads the comparison of a column with a finer kind of time, as in `day > now()`, as bounds of the column's own type. They may let
+/// a few more rows through: within the day, or within the hour by which clocks are changed.
+fn time_bounds(condition: &Expr, scan: &Scan) -> Vec<(usize, Fact)> {
+    let Some(((slot, ty), name, value)) = bound_of(condition, |expr| indexed(expr, scan)) else { return Vec::new() };
+    let bound = |to_local| {
+        let local = match (ty, value.ty()) {
+            (DataType::DATE | DataType::TIMESTAMP, DataType::TIMESTAMPTZ) => {
+                function::call(to_local, None, vec![value.clone()]).ok()?
+            }
+            (DataType::DATE, DataType::TIMESTAMP) => value.clone(),
+            _ => return None,
+        };
+        Some(Bound { value: coerce(local, ty, -1, CastContext::Assignment).ok()?.fold(), inclusive: true })
+    };
+    let lower = matches!(name, "=" | ">" | ">=").then(|| bound("earliest_local_time")).flatten().map(Fact::Lower);
+    let upper = matches!(name, "=" | "<" | "<=").then(|| bound("latest_local_time")).flatten().map(Fact::Upper);
+    lower.into_iter().chain(upper).map(|fact| (slot, fact)).collect()
 }
 
 /// Returns what all alternatives of an OR say about a column: that it is among some values, as in `(a, b) IN ((1, 2), (3, 4))`, or does

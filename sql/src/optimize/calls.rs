@@ -42,9 +42,13 @@ impl Calls {
     /// Replaces an expression by another column, if it has a call.
     pub(super) fn take(&mut self, expr: &mut Expr) {
         if expr.calls_routine() {
-            let column = Expr::Column { slot: self.width + self.exprs.len(), ty: expr.ty() };
-            self.exprs.push(std::mem::replace(expr, column));
+            self.take_always(expr);
         }
+    }
+
+    pub(super) fn take_always(&mut self, expr: &mut Expr) {
+        let column = Expr::Column { slot: self.width + self.exprs.len(), ty: expr.ty() };
+        self.exprs.push(std::mem::replace(expr, column));
     }
 
     fn take_of_aggregate(&mut self, aggregate: &mut AggregateCall) {
@@ -52,28 +56,24 @@ impl Calls {
         aggregate.order_by.iter_mut().for_each(|key| self.take(&mut key.expr));
     }
 
-    fn take_of_window(&mut self, call: &mut WindowCall) {
+    /// Leaves the keys of the window alone.
+    pub(super) fn take_of_window(&mut self, call: &mut WindowCall) {
         if let WindowFunction::Aggregate(aggregate) = &mut call.function {
             self.take_of_aggregate(aggregate);
         }
-        call.args.iter_mut().chain(&mut call.partition_by).for_each(|arg| self.take(arg));
-        call.order_by.iter_mut().for_each(|key| self.take(&mut key.expr));
+        call.args.iter_mut().for_each(|arg| self.take(arg));
     }
 }
 
 fn lifted(mut plan: Plan) -> Plan {
     let input = match &plan {
-        Plan::Sort { input, .. }
-        | Plan::Aggregate { input, .. }
-        | Plan::Distinct { input, .. }
-        | Plan::Window { input, .. } => input,
+        Plan::Sort { input, .. } | Plan::Aggregate { input, .. } | Plan::Distinct { input, .. } => input,
         _ => return plan,
     };
     let mut calls = Calls::behind(input.width());
     match &mut plan {
         Plan::Sort { keys, .. } => keys.iter_mut().for_each(|key| calls.take(&mut key.expr)),
         Plan::Distinct { on, .. } => on.iter_mut().flatten().for_each(|expr| calls.take(expr)),
-        Plan::Window { calls: windows, .. } => windows.iter_mut().for_each(|call| calls.take_of_window(call)),
         Plan::Aggregate { groups, aggregates, .. } => {
             groups.iter_mut().for_each(|expr| calls.take(expr));
             for aggregate in aggregates {
@@ -153,7 +153,7 @@ fn streams(plan: &Plan) -> bool {
         Plan::Scan(scan) => !scan.is_point(),
         Plan::LookupJoin(_) => true,
         Plan::Aggregate { .. } => plan.is_sorted_aggregate(),
-        Plan::Sort { .. } | Plan::Window { .. } => false,
+        Plan::Sort { .. } => false,
         Plan::Cte { is_lazy: false, input, .. } => streams(input),
         other => {
             let mut found = false;

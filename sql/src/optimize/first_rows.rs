@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     error::Result,
-    expr::Expr,
+    expr::{Expr, function},
     plan::{Join, JoinKind, Plan, Scan, SortKey},
     types::Value,
 };
@@ -46,6 +46,9 @@ fn count(expr: &Expr) -> Option<usize> {
         Expr::Const { value: Value::Int8(count), .. } => u32::try_from(*count).ok().map(|count| count as usize),
         Expr::Parameter { .. } => Some(PARAMETER_ROWS),
         Expr::Cast { expr, .. } => count(expr),
+        // The sums and guards that `limits` and `numbered_rows` make of parameters.
+        Expr::Case { branches, .. } => count(&branches.first()?.1),
+        Expr::Call { function, args, .. } if function::get(*function).name == "+" => args.iter().map(count).sum(),
         _ => None,
     }
 }

@@ -1,10 +1,10 @@
-//! LIMIT reaches sorts and scans; a sort goes whose rows come in its order, or can be made to by an index.
+//! LIMIT reaches sorts and scans, also through windows that do not look far ahead; a sort goes whose rows come in its order, or can be made to by an index.
 
 use super::{Methods, access::column, bottom_up, disjunctions::cannot_fail, order};
 use crate::{
     error::Result,
     expr::{Expr, function},
-    plan::{Access, ApplyKind, Plan, Scan, SequenceFunction, SortKey},
+    plan::{Access, ApplyKind, Lookahead, Plan, Scan, SequenceFunction, SortKey, WindowCall},
     types::{DataType, Value},
 };
 
@@ -59,6 +59,9 @@ fn reach(plan: &mut Plan, most: &Expr, arrange: Arrange) {
             reach(input, most, arrange)
         }
         Plan::Sort { limit, .. } => *limit = Some(most.clone()),
+        Plan::Window { input, calls } => {
+            reach_through_window(input, calls, most, arrange);
+        }
         Plan::Lock { input, limit, .. } => {
             *limit = Some(most.clone());
             // A lock may drop rows, so its sort keeps them all. But subqueries need run only for those that it asks for.
@@ -73,6 +76,25 @@ fn reach(plan: &mut Plan, most: &Expr, arrange: Arrange) {
         }
         _ => {}
     }
+}
+
+/// Limits the input of a window to the rows on which its first `most` values depend.
+fn reach_through_window(input: &mut Plan, calls: &[WindowCall], most: &Expr, arrange: Arrange) -> Option<()> {
+    let ahead: Vec<Lookahead> = calls.iter().map(WindowCall::lookahead).collect::<Option<_>>()?;
+    let most = match ahead.iter().map(|ahead| ahead.rows).max()? {
+        0 => most.clone(),
+        rows => sum(most, &Expr::constant(Value::Int8(rows.into()), DataType::INT8)).ok()?,
+    };
+    if most.is_volatile() {
+        return None;
+    }
+    let ties = if ahead.iter().any(|ahead| ahead.peers) { calls[0].sort_keys() } else { Vec::new() };
+    let mut rows = Box::new(std::mem::replace(input, Plan::one_row()));
+    if ties.is_empty() {
+        reach(&mut rows, &most, arrange);
+    }
+    *input = Plan::Limit { input: rows, limit: Some(most.fold()), offset: None, ties };
+    Some(())
 }
 
 /// Puts a sort below the correlated subqueries of a select list, if there are any that its keys do not depend on.
@@ -129,7 +151,7 @@ fn keys_before_calls(plan: &Plan, keys: &[SortKey]) -> Option<Vec<SortKey>> {
 }
 
 /// Returns the keys in terms of what `columns` are computed from, unless they need another column or a volatile one.
-fn keys_below(keys: &[SortKey], columns: &[Expr]) -> Option<Vec<SortKey>> {
+pub(super) fn keys_below(keys: &[SortKey], columns: &[Expr]) -> Option<Vec<SortKey>> {
     let below = |key: &SortKey| {
         key.expr.columns().iter().all(|slot| columns.get(*slot).is_some_and(|column| !column.is_volatile())).then(
             || {

@@ -12,6 +12,7 @@ mod decorrelate;
 mod disjunctions;
 pub(crate) mod estimate;
 mod extremes;
+mod first_groups;
 mod first_rows;
 mod fold;
 mod grouped_subqueries;
@@ -26,6 +27,7 @@ mod locks;
 mod lookup_join;
 mod merge_join;
 mod methods;
+mod numbered_rows;
 mod order;
 mod presorted;
 mod prune;
@@ -35,6 +37,7 @@ mod searched_joins;
 mod single_values;
 mod unique;
 mod unread;
+mod windows;
 
 pub use self::methods::Methods;
 use self::{access::Reading, estimate::Estimate};
@@ -67,11 +70,14 @@ pub const RULES: &[Rule] = &[
     Rule { name: "join_keys", apply: |plan, _| join_keys::apply(plan) },
     Rule { name: "called_keys", apply: |plan, _| called_keys::apply(plan) },
     Rule { name: "prune", apply: |plan, _| prune::apply(plan) },
+    Rule { name: "windows", apply: |plan, _| windows::apply(plan) },
+    Rule { name: "numbered_rows", apply: |plan, _| numbered_rows::apply(plan) },
     Rule { name: "searched_joins", apply: searched_joins::apply },
     Rule { name: "first_rows", apply: first_rows::apply },
     Rule { name: "lookup_join", apply: lookup_join::apply },
     Rule { name: "merge_join", apply: merge_join::apply },
     Rule { name: "build_side", apply: |plan, _| build_side::apply(plan) },
+    Rule { name: "first_groups", apply: first_groups::apply },
     Rule { name: "limits", apply: limits::apply },
     Rule { name: "presorted", apply: presorted::apply },
     Rule { name: "extremes", apply: extremes::apply },

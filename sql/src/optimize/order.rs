@@ -20,6 +20,7 @@ pub(super) fn of(plan: &Plan) -> Vec<Ordered> {
     match plan {
         Plan::Scan(scan) => of_index(scan, scan.index),
         Plan::Filter { input, predicate } if !predicate.is_volatile() => of(input),
+        Plan::Window { input, .. } | Plan::Distinct { input, is_sorted: true, .. } => of(input),
         Plan::LookupJoin(join) => of(&join.input),
         Plan::Join(join) if join.is_merge() => of_merge(join),
         Plan::Project { input, expressions } => {

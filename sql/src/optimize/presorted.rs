@@ -1,5 +1,6 @@
 //! `ORDER BY a, b LIMIT n` where an index has the order of `a` alone: only the first `n` rows by `a`, and those that tie with the last, are
 //! read and sorted. PostgreSQL does this by its incremental sort. Statistics must show that few rows tie.
+//! A LIMIT that is written `WITH TIES`, or that stands below a window, takes an index on the same terms.
 
 use super::{
     Methods, bottom_up, cost,
@@ -18,8 +19,17 @@ const SHARE_MAX: f64 = 0.25;
 
 pub(super) fn apply(plan: Plan, methods: Methods) -> Result<Plan> {
     bottom_up(plan, &mut |mut plan| {
-        if let Some((input, wanted)) = first_rows::wanted(&mut plan).filter(|_| methods.index_scan) {
-            shorten(input, wanted);
+        let ties = if let Plan::Limit { ties, .. } = &plan { ties.clone() } else { Vec::new() };
+        match first_rows::wanted(&mut plan).filter(|_| methods.index_scan) {
+            Some((input, wanted)) if ties.is_empty() => shorten(input, wanted),
+            Some((input, wanted)) => {
+                let unsorted = match &*input {
+                    Plan::Sort { input, keys, limit: None } if *keys == ties => input,
+                    ordered => ordered,
+                };
+                *input = cheaper(unsorted, &ties, wanted).unwrap_or_else(|| std::mem::replace(input, Plan::one_row()));
+            }
+            None => {}
         }
         Ok(plan)
     })
@@ -29,7 +39,7 @@ pub(super) fn apply(plan: Plan, methods: Methods) -> Result<Plan> {
 fn shorten(plan: &mut Plan, wanted: usize) {
     match plan {
         Plan::Project { input, .. } | Plan::Apply { input, .. } => shorten(input, wanted),
-        Plan::Sort { input, keys, limit: limit @ Some(_) } if !input.is_volatile() => {
+        Plan::Sort { input, keys, limit: limit @ Some(_) } => {
             let mut leading = (1..keys.len().min(KEYS_MAX + 1)).rev().map(|count| &keys[..count]);
             if let Some((ordered, ties)) = leading.find_map(|keys| Some((cheaper(input, keys, wanted)?, keys.to_vec())))
             {
@@ -41,8 +51,8 @@ fn shorten(plan: &mut Plan, wanted: usize) {
 }
 
 /// Returns `plan` in the order of `keys`, if its first rows and their ties then cost less than all rows do now.
-fn cheaper(plan: &Plan, keys: &[SortKey], wanted: usize) -> Option<Plan> {
-    let mut ordered = with_first_page(plan, (wanted + 1).max(FIRST_ROWS_MIN))?;
+pub(super) fn cheaper(plan: &Plan, keys: &[SortKey], wanted: usize) -> Option<Plan> {
+    let mut ordered = with_first_page(plan, (wanted + 1).max(FIRST_ROWS_MIN)).filter(|plan| !plan.is_volatile())?;
     if !limits::in_order(&mut ordered, keys, limits::order_by_index) {
         return None;
     }

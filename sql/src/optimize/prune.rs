@@ -10,7 +10,7 @@ use super::{rewrite_children, unique::has_one_partner_at_most};
 use crate::{
     error::Result,
     expr::Expr,
-    plan::{ApplyKind, Join, JoinKind, Plan},
+    plan::{ApplyKind, Join, JoinKind, Plan, WindowCall},
 };
 
 /// Old slot to new slot, of the columns that are still there.
@@ -79,6 +79,7 @@ fn narrow(plan: Plan, wanted: &BTreeSet<usize>) -> Result<(Plan, Slots)> {
             rows.iter_mut().for_each(|row| row.slot = slots[&row.slot]);
             Ok((Plan::Lock { input: Box::new(input), rows, limit }, slots))
         }
+        Plan::Window { input, calls } => narrow_window(*input, calls, wanted),
         Plan::Join(join) => narrow_join(*join, wanted),
         Plan::Apply { input, subplan, kind } => narrow_apply(*input, *subplan, kind, wanted),
         Plan::Aggregate { input, mut groups, mut aggregates } => {
@@ -138,6 +139,17 @@ fn narrow_project(input: Plan, expressions: Vec<Expr>, wanted: &BTreeSet<usize>)
         }
     }
     Ok((Plan::Project { input: Box::new(input), expressions: kept }, slots))
+}
+
+fn narrow_window(input: Plan, mut calls: Vec<WindowCall>, wanted: &BTreeSet<usize>) -> Result<(Plan, Slots)> {
+    let width = input.width();
+    let mut read: BTreeSet<usize> = wanted.range(..width).copied().collect();
+    calls.iter().for_each(|call| call.for_each_expr(&mut |expr| read.extend(expr.columns())));
+    let (input, mut slots) = narrow(input, &read)?;
+    calls.iter_mut().for_each(|call| call.for_each_expr_mut(&mut |expr| remap(expr, &slots)));
+    let new_width = input.width();
+    slots.extend((0..calls.len()).map(|call| (width + call, new_width + call)));
+    Ok((Plan::Window { input: Box::new(input), calls }, slots))
 }
 
 fn narrow_join(mut join: Join, wanted: &BTreeSet<usize>) -> Result<(Plan, Slots)> {

@@ -10,8 +10,9 @@ mod sequence;
 pub mod size;
 pub(crate) mod verify;
 pub(crate) mod visit;
+mod window;
 
-use std::{mem, sync::Arc};
+use std::sync::Arc;
 
 use txn::{LockMode, WaitPolicy};
 
@@ -19,7 +20,6 @@ use self::scan::table_types;
 use crate::{
     catalog::{Relation, TableStatistics},
     expr::Expr,
-    parse::Exclusion,
     types::{DataType, Value},
 };
 
@@ -31,6 +31,7 @@ pub use change::{
 pub use scan::{Access, Bound, HashKeys, Layouts, Mark, Path, Probe, Scan, guarded, layouts, table_of};
 pub use sequence::{SequenceCall, SequenceFunction};
 pub use visit::Writing;
+pub use window::{Frame, FrameBound, FrameUnit, Lookahead, WindowCall, WindowFunction};
 
 /// An output column of a statement.
 #[derive(Clone, Debug)]
@@ -168,6 +169,7 @@ pub enum Plan {
         functions: Vec<SetFunction>,
         ordinality: bool,
     },
+    /// Appends one column a call. After `optimize::windows` all calls name one window, and the input is in its order.
     Window {
         input: Box<Plan>,
         calls: Vec<WindowCall>,
@@ -331,86 +333,6 @@ pub struct SetFunction {
     pub types: Vec<DataType>,
     /// It returns records, whose fields are the columns.
     pub is_record: bool,
-}
-
-#[derive(Clone, Debug)]
-pub struct WindowCall {
-    pub function: WindowFunction,
-    pub args: Vec<Expr>,
-    pub filter: Option<Expr>,
-    pub partition_by: Vec<Expr>,
-    pub order_by: Vec<SortKey>,
-    pub frame: Frame,
-    pub ty: DataType,
-}
-
-#[derive(Clone, Debug)]
-pub enum WindowFunction {
-    RowNumber,
-    Rank,
-    DenseRank,
-    PercentRank,
-    CumeDist,
-    Ntile,
-    Lag,
-    Lead,
-    FirstValue,
-    LastValue,
-    NthValue,
-    /// The call's own arguments and filter; those of `WindowCall` are empty.
-    Aggregate(Box<AggregateCall>),
-}
-
-impl WindowFunction {
-    /// All but the aggregates.
-    const NAMED: [(&'static str, WindowFunction); 11] = [
-        ("row_number", WindowFunction::RowNumber),
-        ("rank", WindowFunction::Rank),
-        ("dense_rank", WindowFunction::DenseRank),
-        ("percent_rank", WindowFunction::PercentRank),
-        ("cume_dist", WindowFunction::CumeDist),
-        ("ntile", WindowFunction::Ntile),
-        ("lag", WindowFunction::Lag),
-        ("lead", WindowFunction::Lead),
-        ("first_value", WindowFunction::FirstValue),
-        ("last_value", WindowFunction::LastValue),
-        ("nth_value", WindowFunction::NthValue),
-    ];
-
-    pub fn by_name(name: &str) -> Option<WindowFunction> {
-        Self::NAMED.iter().find(|(known, _)| *known == name).map(|(_, function)| function.clone())
-    }
-
-    pub fn name(&self) -> &'static str {
-        let own = mem::discriminant(self);
-        let known = Self::NAMED.iter().find(|(_, function)| mem::discriminant(function) == own);
-        known.map_or("aggregate", |(name, _)| name)
-    }
-}
-
-#[derive(Clone, Debug)]
-pub struct Frame {
-    pub unit: FrameUnit,
-    pub start: FrameBound,
-    pub end: FrameBound,
-    pub exclusion: Exclusion,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum FrameUnit {
-    Rows,
-    Range,
-    Groups,
-}
-
-/// The expressions count rows or groups. For RANGE they compute, from the current row, the sort key at the bound.
-#[derive(Clone, Debug)]
-pub enum FrameBound {
-    UnboundedPreceding,
-    Preceding(Expr),
-    CurrentRow,
-    Following(Expr),
-    UnboundedFollowing,
 }
 
 /// A statement's parameters, as bound.

@@ -37,7 +37,7 @@ pub struct Scan {
     pub reverse: bool,
     /// At most so many rows are needed.
     pub limit: Option<Expr>,
-    /// Below lookups for a small LIMIT: the rows of the first page. Those that follow grow.
+    /// Below a small LIMIT that does not reach it: the rows of the first page. Those that follow grow.
     pub first_rows: Option<usize>,
     /// Point access only: rows are locked and read at their newest in one go.
     pub lock: Option<(LockMode, WaitPolicy)>,
@@ -158,7 +158,7 @@ impl Scan {
     }
 
     /// Whether its rows come in the ascending order of these output columns, NULLs last.
-    pub(super) fn is_ordered_by(&self, columns: &[Expr]) -> bool {
+    pub fn is_ordered_by(&self, columns: &[Expr]) -> bool {
         let Access::Range { prefix, .. } = &self.access else { return false };
         let parts = &self.layouts[self.index].columns()[prefix.len()..];
         let leads = |(column, part): (&Expr, &KeyColumn)| {

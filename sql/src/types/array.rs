@@ -6,7 +6,10 @@ use super::{DataType, StoredType, Value};
 use crate::error::{Result, SqlError, SqlState};
 
 mod assign;
+mod shared;
 pub(super) mod text;
+
+pub use shared::SharedArray;
 
 /// As in PostgreSQL.
 pub const DIMENSIONS_MAX: usize = 6;
@@ -83,7 +86,7 @@ impl Array {
     pub fn nested(element: DataType, parts: Vec<Array>) -> Option<Array> {
         let shape = parts.first()?.bounds();
         let alike = !shape.is_empty() && parts.iter().all(|part| part.bounds() == shape);
-        let values = parts.into_iter().map(|part| Value::Array(Box::new(part))).collect();
+        let values = parts.into_iter().map(|part| Value::array(part)).collect();
         (alike && shape.len() < DIMENSIONS_MAX).then_some(Array::new(element, values))
     }
 
@@ -95,7 +98,7 @@ impl Array {
         for Bounds { lower, length } in inner.iter().rev().copied() {
             let mut rest = items.into_iter();
             let part = || Some(rest.by_ref().take(length).collect::<Vec<_>>()).filter(|values| !values.is_empty());
-            let parts = std::iter::from_fn(part).map(|values| Value::Array(Box::new(Array { element, lower, values })));
+            let parts = std::iter::from_fn(part).map(|values| Value::array(Array { element, lower, values }));
             items = parts.collect();
         }
         Array { element, lower: outer.lower, values: items }
@@ -141,6 +144,11 @@ impl Array {
         usize::try_from(subscript - i64::from(self.lower)).ok().filter(|position| *position < self.values.len())
     }
 
+    /// Returns the number of elements in all dimensions.
+    pub fn cardinality(&self) -> usize {
+        self.levels().map(|level| level.values.len()).reduce(|outer, inner| outer * inner).unwrap_or(0)
+    }
+
     /// The elements of all dimensions, in order.
     pub fn items(&self) -> Box<dyn Iterator<Item = &Value> + '_> {
         if !self.is_nested() {
@@ -159,7 +167,7 @@ impl Array {
         change: &mut dyn FnMut(&Value) -> std::result::Result<Value, E>,
     ) -> std::result::Result<Array, E> {
         let values = self.values.iter().map(|value| match value {
-            Value::Array(inner) => inner.map(element, change).map(|inner| Value::Array(Box::new(inner))),
+            Value::Array(inner) => inner.map(element, change).map(|inner| Value::array(inner)),
             item => change(item),
         });
         Ok(Array { element, lower: self.lower, values: values.collect::<std::result::Result<_, E>>()? })

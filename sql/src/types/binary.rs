@@ -219,8 +219,8 @@ fn decode(input: &mut &[u8], ty: DataType) -> Result<Value> {
                 array if ty.is_vector() && (array.is_nested() || array.items().any(Value::is_null)) => {
                     return Err(malformed());
                 }
-                array if ty.is_vector() => Value::Array(Box::new(Array::vector(element, array.values))),
-                array => Value::Array(Box::new(array)),
+                array if ty.is_vector() => Value::array(Array::vector(element, array.values)),
+                array => Value::array(array),
             },
             (None, None) => return Err(SqlError::unsupported(format!("binary input of type {ty}"))),
         },
@@ -318,7 +318,7 @@ pub fn settle(value: &Value, ty: DataType, options: &FormatOptions) -> Result<Va
         Value::Bytea(bytes) if ty.is_composite() => decode_record(bytes, ty, options),
         Value::Array(array) if ty.user_kind().is_some() => {
             let settled = array.map(array.element, &mut |item| settle(item, array.element, options))?;
-            Ok(Value::Array(Box::new(settled)))
+            Ok(Value::array(settled))
         }
         other => Ok(other.clone()),
     }

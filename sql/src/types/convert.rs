@@ -212,7 +212,7 @@ impl IntoValue for Vec<u8> {
 
 impl IntoValue for Array {
     fn into_value(self) -> Value {
-        Value::Array(Box::new(self))
+        Value::array(self)
     }
 }
 

@@ -188,6 +188,16 @@ pub fn from_local(micros: i64, zone: &jiff::tz::TimeZone) -> Result<i64> {
     Some(timezone::local_to_utc(zone, micros)).filter(|utc| timestamp_in_range(*utc)).ok_or_else(timestamp_out_of_range)
 }
 
+/// Returns the local times of an instant by each offset that the zone has around it. Local times before all of them stand for earlier
+/// instants, and those after all of them for later ones, also where clocks are changed.
+pub fn local_times_around(micros: i64, zone: &jiff::tz::TimeZone) -> impl Iterator<Item = i64> {
+    // An offset is less than a day, and `local_to_utc` looks one more day to each side.
+    (-2..=2).map(move |days| match is_infinite(micros) {
+        true => micros,
+        false => micros + i64::from(timezone::offset_at(zone, micros + days * MICROS_PER_DAY)) * MICROS_PER_SECOND,
+    })
+}
+
 /// Seconds east of Greenwich of a zone at a local time.
 fn offset_at_local(micros: i64, zone: &jiff::tz::TimeZone) -> i32 {
     ((micros - timezone::local_to_utc(zone, micros)) / MICROS_PER_SECOND) as i32

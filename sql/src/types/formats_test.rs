@@ -40,7 +40,7 @@ fn value() -> impl Strategy<Value = (DataType, Value)> {
         any::<u32>().prop_map(|v| (DataType::OID, Value::Oid(v))),
         documents().prop_map(|v| (DataType::JSONB, v)),
         prop::sample::select(SAMPLED).prop_flat_map(|ty| samples(ty).prop_map(move |v| (ty, v))),
-        items.prop_map(|values| { (DataType::TEXT_ARRAY, Value::Array(Box::new(Array::new(DataType::TEXT, values)))) }),
+        items.prop_map(|values| { (DataType::TEXT_ARRAY, Value::array(Array::new(DataType::TEXT, values))) }),
     ]
 }
 

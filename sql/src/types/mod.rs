@@ -36,7 +36,7 @@ pub mod timezone;
 pub mod typmod;
 pub mod user;
 
-pub use array::Array;
+pub use array::{Array, SharedArray};
 pub use binary::{decode_binary, encode_binary};
 pub use context::{CatalogFunctions, ClientInfo, ListenerInfo, SessionView};
 pub use described::Described;
@@ -255,7 +255,7 @@ pub enum Value {
     Oid(u32),
     /// The one-byte `"char"`.
     Char(u8),
-    Array(Box<Array>),
+    Array(SharedArray),
     /// Of a composite type, or made by ROW.
     Record(Record),
     Enum(EnumValue),
@@ -276,6 +276,10 @@ pub struct Interval {
 impl Value {
     pub fn text(text: impl Into<Arc<str>>) -> Value {
         Value::Text(text.into())
+    }
+
+    pub fn array(array: Array) -> Value {
+        Value::Array(array.into())
     }
 
     pub fn is_null(&self) -> bool {

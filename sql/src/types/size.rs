@@ -17,7 +17,7 @@ impl Value {
             Value::Text(text) => text.len() + 16,
             Value::Bytea(bytes) => bytes.len() + 32,
             Value::Numeric(Numeric::Large(_)) => 48,
-            Value::Array(array) => array.values.iter().map(Value::size_bytes).sum::<usize>() + 48,
+            Value::Array(array) => array.element_bytes() + 64,
             Value::Record(record) => record.values.iter().map(Value::size_bytes).sum::<usize>() + 32,
             Value::Enum(value) => value.rank.bytes().len() + 16,
             Value::Jsonb(jsonb) => jsonb.as_bytes().len() + 32,

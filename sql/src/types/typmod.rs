@@ -35,7 +35,7 @@ pub fn apply_typmod(value: Value, ty: DataType, typmod: i32, explicit: bool) -> 
             let element = ty.element().unwrap_or(array.element);
             let changed =
                 array.map(array.element, &mut |item| apply_typmod(item.clone(), element, typmod, explicit))?;
-            Ok(Value::Array(Box::new(changed)))
+            Ok(Value::array(changed))
         }
         (_, value) => Ok(value),
     }

@@ -273,7 +273,7 @@ fn letter(value: char) -> Value {
 }
 
 fn array(element: DataType, values: Vec<Value>) -> Value {
-    Value::Array(Box::new(Array::new(element, values)))
+    Value::array(Array::new(element, values))
 }
 
 fn yes_no(value: bool) -> Value {

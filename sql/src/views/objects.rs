@@ -40,11 +40,11 @@ fn index_columns(index: &Index) -> Vec<u16> {
 }
 
 pub(super) fn int2vector(values: impl Iterator<Item = i64>) -> Value {
-    Value::Array(Box::new(Array::vector(DataType::INT2, values.map(int2).collect())))
+    Value::array(Array::vector(DataType::INT2, values.map(int2).collect()))
 }
 
 pub(super) fn oidvector(values: impl Iterator<Item = u32>) -> Value {
-    Value::Array(Box::new(Array::vector(DataType::OID, values.map(oid).collect())))
+    Value::array(Array::vector(DataType::OID, values.map(oid).collect()))
 }
 
 /// The default collation for types that have one.

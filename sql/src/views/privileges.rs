@@ -226,5 +226,5 @@ pub(crate) fn default_acl(snapshot: &Snapshot, args: &[Value]) -> Value {
         (None, b't') => vec![format!("{owner_name}=C/{owner_name}")],
         (None, _) => vec![format!("{owner_name}=U/{owner_name}")],
     };
-    Value::Array(Box::new(Array::new(DataType::TEXT, items.into_iter().map(Value::text).collect())))
+    Value::array(Array::new(DataType::TEXT, items.into_iter().map(Value::text).collect()))
 }

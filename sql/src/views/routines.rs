@@ -57,7 +57,7 @@ impl SystemViews {
                 ("pronargs", int2(types.len() as i64)),
                 ("pronargdefaults", int2(defaults.len() as i64)),
                 ("prorettype", oid(routine.returns.0)),
-                ("proargtypes", Value::Array(Box::new(Array::vector(DataType::OID, types)))),
+                ("proargtypes", Value::array(Array::vector(DataType::OID, types))),
                 (
                     "proallargtypes",
                     list(has_outputs, DataType::OID, parameters.iter().map(|one| oid(one.ty.0)).collect()),
@@ -112,7 +112,7 @@ impl SystemViews {
                 ("tgoldtable", trigger.options.old_table.as_deref().map_or(Value::Null, text)),
                 ("tgnewtable", trigger.options.new_table.as_deref().map_or(Value::Null, text)),
                 ("tgnargs", int2(trigger.arguments.len() as i64)),
-                ("tgattr", Value::Array(Box::new(Array::vector(DataType::INT2, columns)))),
+                ("tgattr", Value::array(Array::vector(DataType::INT2, columns))),
                 ("tgargs", Value::Bytea(arguments.into())),
                 ("tgqual", condition),
             ]);

@@ -334,3 +334,76 @@ fn a_page_from_presorted_rows_is_that_of_a_whole_sort() {
     });
     assert_some(&plans, 10, |plan| plan.matches("Count:").count() == 2);
 }
+
+#[test]
+fn the_first_rows_of_a_window_are_those_of_all() {
+    let plans = Trial::new(10).compare(150, &[""], |dice| {
+        // Where rows tie, only calls that treat them alike.
+        let orders =
+            [("id", "", true), ("id", "desc", true), ("j", ", id", true), ("d", "desc", false), ("k", "", false)];
+        let ((key, rest, is_total), is_parted) = (dice.pick(&orders), dice.below(4) == 0);
+        let (part, before) = if is_parted { ("partition by k", "k, ") } else { ("", "") };
+        let alike = [
+            ("rank()", ""),
+            ("sum(id)", ""),
+            ("cume_dist()", ""),
+            ("count(*)", "groups between 1 preceding and 1 following"),
+        ];
+        let by_position = [
+            ("row_number()", ""),
+            ("lag(t)", ""),
+            ("lag(t, -2)", ""),
+            ("lead(t, 3)", ""),
+            ("ntile(4)", ""),
+            ("sum(j)", "rows between 1 preceding and 2 following"),
+            ("last_value(t)", "rows 3 preceding exclude current row"),
+        ];
+        let calls = [(); 2].map(|()| {
+            let (call, frame) = if is_total && dice.below(4) > 0 { dice.pick(&by_position) } else { dice.pick(&alike) };
+            format!("{call} over ({part} order by {key} {rest} {frame})")
+        });
+        let (shown, page) = (if is_total { "id" } else { key }, (dice.below(12), dice.below(12)));
+        let order = format!("order by {before} {key} /* + 0 */ {rest} limit {} offset {}", page.0, page.1);
+        format!("select {shown}, {} from c {order}", calls.join(", "))
+    });
+    assert_some(&plans, 40, |plan| plan.matches("Count:").count() == 2);
+    assert_some(&plans, 3, |plan| plan.contains("With Ties") && !plan.contains("Sort"));
+}
+
+#[test]
+fn a_condition_on_the_row_number_loses_no_row() {
+    let plans = Trial::new(11).compare(40, &[""], |dice| {
+        let (operator, last) = (dice.pick(&["<", "<=", "=", ">"]), dice.pick(&["-1", "0", "1", "17", "9000", "2.5"]));
+        let (part, order) = (dice.pick(&["", "", "", "partition by k"]), dice.pick(&["id desc", "d, id", "t, id"]));
+        let numbered = format!("select id, row_number() over ({part} order by {order}) as at from b");
+        format!("select * from ({numbered}) b where at /* + 0 */ {operator} {last} and id % 5 > 0")
+    });
+    assert_some(&plans, 10, |plan| plan.contains("Limit"));
+}
+
+#[test]
+fn the_first_groups_are_complete() {
+    let plans = Trial::new(12).compare(60, &[""], |dice| {
+        let (keys, page) = (dice.pick(&["d", "k, j", "k, j", "id"]), dice.pick(&["1", "2", "1 offset 1", "40"]));
+        let (direction, filter) = (dice.pick(&["", "", "desc"]), dice.pick(&["true", "true", "id % 3 > 0"]));
+        let rest = format!("order by {keys} {direction} limit {page}");
+        match dice.below(2) {
+            0 => format!("select distinct {keys} from c where {filter} {rest}"),
+            _ => format!("select {keys}, count(*), sum(id) from c where {filter} group by {keys} {rest}"),
+        }
+    });
+    assert_some(&plans, 4, |plan| plan.contains("Distinct") && !plan.contains("Sort"));
+    assert_some(&plans, 4, |plan| plan.contains("Group Aggregate") && plan.contains(" using "));
+}
+
+#[test]
+fn an_offset_passes_over_the_same_rows_unread() {
+    let plans = Trial::new(13).compare(60, &[""], |dice| {
+        let (key, filter) = (dice.pick(&["j", "d", "id"]), dice.pick(&["true", "true", "j <> 2", "k < 8"]));
+        let page =
+            format!("limit {} offset {}", dice.pick(&["0", "1", "5", "all"]), dice.pick(&[1, 24, 199, 899, 2000]));
+        let shown = if key == "id" { "id, t" } else { key };
+        format!("select {shown} from c where {filter} order by {key} /* + 0 */ {page}")
+    });
+    assert_some(&plans, 10, |plan| !plan.contains("Sort"));
+}

@@ -1,6 +1,7 @@
 //! `cargo xtask bench`: Locus and another system side by side, in one run. Rounds alternate, so that what the
 //! machine does besides hits both; the ratio is what counts.
 
+mod answers;
 pub mod builtins;
 pub mod damage;
 pub mod failover;
@@ -16,6 +17,7 @@ mod rows;
 pub mod scale;
 mod schemas;
 mod servers;
+mod shop;
 mod short;
 mod spans;
 mod sysbench;
@@ -53,6 +55,8 @@ enum Benchmark {
     Kv(short::Arguments),
     /// The 22 queries of TPC-H, beside one PostgreSQL; the answers must be the same
     Tpch(tpch::Arguments),
+    /// Pages, reports and subqueries as applications write them, beside one PostgreSQL; the answers must be the same
+    Shop(answers::Arguments),
     /// The transactions of TPC-C without waits, beside PostgreSQL; the consistency conditions must hold
     Tpcc(tpcc::Arguments),
     /// sysbench's oltp_read_write, beside three nodes of MariaDB Galera
@@ -115,6 +119,7 @@ pub fn run(Arguments { benchmark, common }: &Arguments) -> Result<()> {
         Benchmark::Select(arguments) => short::run(short::Workload::Select, arguments, common, &directory),
         Benchmark::Kv(arguments) => short::run(short::Workload::Kv, arguments, common, &directory),
         Benchmark::Tpch(arguments) => tpch::run(arguments, common, &directory),
+        Benchmark::Shop(arguments) => shop::run(arguments, common, &directory),
         Benchmark::Tpcc(arguments) => tpcc::run(arguments, common, &directory),
         Benchmark::Sysbench(arguments) => sysbench::run(arguments, common, &directory),
         Benchmark::Put(arguments) => put::run(arguments, common, &directory),

@@ -54,7 +54,7 @@ fn convert(
             let element = to.element().unwrap_or(array.element);
             let convert_item =
                 |item: &Value| cast_value(Cow::Borrowed(item), array.element, element, typmod, explicit, context);
-            Value::Array(Box::new(array.map(element, &mut |item| convert_item(item))?))
+            Value::array(array.map(element, &mut |item| convert_item(item))?)
         }
         (Value::Record(record), DataType::RECORD) => {
             Value::Record(Record { values: record.values.clone(), row_type: record.fields(from, context.format()) })

@@ -67,7 +67,7 @@ fn slice(array: &Array, bounds: &[Value]) -> Array {
                 if part.values.is_empty() {
                     return part;
                 }
-                values.push(Value::Array(Box::new(part)));
+                values.push(Value::array(part));
             }
             // More subscripts than dimensions.
             _ if !inner.is_empty() => return Array::new(array.element, Vec::new()),
@@ -101,7 +101,7 @@ fn access(registry: &mut Registry) {
     registry.add(
         "array_slice(anyarray, variadic int4) anyarray",
         Body::Many(|_, args| match args.split_first() {
-            Some((Value::Array(array), bounds)) => Ok(Value::Array(Box::new(slice(array, bounds)))),
+            Some((Value::Array(array), bounds)) => Ok(Value::array(slice(array, bounds))),
             _ => Ok(Value::Null),
         }),
     );
@@ -146,7 +146,7 @@ fn measures(registry: &mut Registry) {
         let text: String = array.bounds().iter().map(Bounds::to_string).collect();
         (!text.is_empty()).then_some(text)
     });
-    define!(registry, "cardinality(anyarray) int4", |_, array: &Array| array.items().count() as i32);
+    define!(registry, "cardinality(anyarray) int4", |_, array: &Array| array.cardinality() as i32);
 }
 
 /// An array of the call's result type, which begins where `like` does if that has items.
@@ -257,7 +257,7 @@ fn building(registry: &mut Registry) {
                 Value::Array(array) => {
                     let mut change = |value: &Value| Ok(if value == from { to.clone() } else { value.clone() });
                     let changed: Result<Array> = array.map(array.element, &mut change);
-                    Ok(Value::Array(Box::new(changed?)))
+                    Ok(Value::array(changed?))
                 }
                 _ => Ok(Value::Null),
             }),

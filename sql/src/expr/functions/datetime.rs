@@ -440,6 +440,15 @@ fn stated_zone(name: &str) -> Result<TimeZone> {
 
 /// `AT TIME ZONE`.
 fn zones(registry: &mut Registry) {
+    // The planner's bounds for an index of local times (`optimize::access`).
+    define!(registry, "earliest_local_time(timestamptz) timestamp", |call, at: TimestampTz| {
+        Timestamp(datetime::local_times_around(at.0, zone(call)).fold(i64::MAX, i64::min))
+    })
+    .stable();
+    define!(registry, "latest_local_time(timestamptz) timestamp", |call, at: TimestampTz| {
+        Timestamp(datetime::local_times_around(at.0, zone(call)).fold(i64::MIN, i64::max))
+    })
+    .stable();
     define!(registry, "timezone(text, timestamptz) timestamp", |_, name: &str, at: TimestampTz| {
         named_zone(name).map(|zone| Timestamp(datetime::to_zone(at.0, &zone)))
     });

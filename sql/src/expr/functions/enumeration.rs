@@ -40,5 +40,5 @@ fn end(call: &Call<'_>, choose: fn(&[Value]) -> Option<&Value>) -> Result<Value>
 fn range(call: &Call<'_>, from: &Value, to: &Value) -> Result<Value> {
     let mut values = values(call)?;
     values.retain(|value| (from.is_null() || value >= from) && (to.is_null() || value <= to));
-    Ok(Value::Array(Box::new(Array::new(call.arg_type(0), values))))
+    Ok(Value::array(Array::new(call.arg_type(0), values)))
 }

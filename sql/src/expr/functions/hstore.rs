@@ -174,7 +174,7 @@ fn zipped(keys: &Array, values: Option<&Array>) -> Result<Hstore> {
 }
 
 fn alternating(pairs: &Array) -> Result<Hstore> {
-    if !pairs.items().count().is_multiple_of(2) {
+    if !pairs.cardinality().is_multiple_of(2) {
         return Err(SqlError::new(SqlState("2202E"), "array must have even number of elements"));
     }
     paired(texts(pairs).step_by(2), texts(pairs).skip(1).step_by(2))

@@ -402,7 +402,7 @@ fn instr(call: &Call<'_>, values: &[Value]) -> Result<Value> {
 
 fn groups(found: &Match<'_>) -> Value {
     let values = found.texts().map(|text| text.map_or(Value::Null, Value::text)).collect();
-    Value::Array(Box::new(text_array(values)))
+    Value::array(text_array(values))
 }
 
 fn first_match(call: &Call<'_>, values: &[Value]) -> Result<Value> {
@@ -428,7 +428,7 @@ fn splitting(registry: &mut Registry) {
     for types in ["", ", text"] {
         registry.add(
             super::leak(format!("regexp_split_to_array(text, text{types}) text[]")),
-            Body::Many(|call, values| split(call, values).map(|parts| Value::Array(Box::new(text_array(parts))))),
+            Body::Many(|call, values| split(call, values).map(|parts| Value::array(text_array(parts)))),
         );
         registry.add(super::leak(format!("regexp_split_to_table(text, text{types}) setof text")), Body::Set(split));
     }

@@ -246,10 +246,10 @@ fn rank(args: &[Value], rank: Rank) -> Result<Value> {
     };
     if let Some(given) = given {
         let values: Vec<f32> = given.items().filter_map(|value| value.as_float()).map(|value| value as f32).collect();
-        if given.items().count() < weights.len() {
+        if given.cardinality() < weights.len() {
             return Err(SqlError::new(SqlState("2202E"), "array of weight is too short"));
         }
-        if values.len() < given.items().count() {
+        if values.len() < given.cardinality() {
             return Err(SqlError::new(SqlState("22004"), "array of weight must not contain nulls"));
         }
         for (weight, value) in weights.iter_mut().zip(values) {

@@ -545,7 +545,7 @@ fn single(ran: Ran) -> Result<Typed> {
 /// Does `a[i] := value`, and returns the size of what was there.
 fn put_item(array: &mut Value, element: DataType, index: i32, value: Value) -> Result<usize> {
     if array.is_null() {
-        *array = Value::Array(Box::new(Array::new(element, Vec::new())));
+        *array = Value::array(Array::new(element, Vec::new()));
     }
     let Value::Array(array) = array else { return Err(SqlError::internal("a variable of an array type holds none")) };
     Ok(array.set(&[index], value)?.size_bytes())

@@ -168,7 +168,8 @@ impl Frame<'_> {
                         format!("slice dimension ({slice}) is out of the valid range 0..{dimensions}"),
                     )
                 })?;
-                let parts = |value| if let Value::Array(array) = value { array.values } else { Vec::new() };
+                let parts =
+                    |value| if let Value::Array(array) = value { array.into_inner().values } else { Vec::new() };
                 (
                     (0..outer)
                         .fold(vec![Value::Array(array)], |slices, _| slices.into_iter().flat_map(parts).collect()),

@@ -76,7 +76,7 @@ async fn run_trigger(session: &mut Session, routine: &Arc<Routine>, firing: Firi
         Value::Int4(trigger.arguments.len() as i32),
         match arguments.is_empty() {
             true => Value::Null,
-            false => Value::Array(Box::new(Array { element: DataType::TEXT, lower: 0, values: arguments })),
+            false => Value::array(Array { element: DataType::TEXT, lower: 0, values: arguments }),
         },
     ];
     for (slot, value) in frame.slots[2..].iter_mut().zip(told) {

@@ -37,7 +37,7 @@ impl Array {
             };
             part.push(Bounds::between(from, to)?);
         }
-        if source.items().count() < room(&part) {
+        if source.cardinality() < room(&part) {
             return Err(bad_subscript("source array too small"));
         }
         self.make_room(&part)?;

@@ -83,12 +83,12 @@ pub(in crate::types) fn parse(text: &str, element: DataType, typmod: i32, option
         return Err(malformed("Junk after closing right brace."));
     }
     if bounds.is_empty() {
-        return Ok(Value::Array(Box::new(array)));
+        return Ok(Value::array(array));
     }
     if !bounds.iter().map(|bounds| bounds.length).eq(array.dimensions()) {
         return Err(malformed("Specified array dimensions do not match array contents."));
     }
-    Ok(Value::Array(Box::new(Array::shaped(element, &bounds, array.items().cloned().collect()))))
+    Ok(Value::array(Array::shaped(element, &bounds, array.items().cloned().collect())))
 }
 
 /// Reads `[0:1][3]=`, if it is there, and returns what follows.
@@ -208,5 +208,5 @@ pub(in crate::types) fn parse_vector(text: &str, ty: DataType, options: &FormatO
     let element = ty.element().unwrap_or(DataType::OID);
     let values: Result<Vec<Value>> =
         text.split_ascii_whitespace().map(|word| decode_text(word, element, -1, options)).collect();
-    Ok(Value::Array(Box::new(Array::vector(element, values?))))
+    Ok(Value::array(Array::vector(element, values?)))
 }

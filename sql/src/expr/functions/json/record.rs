@@ -166,7 +166,7 @@ fn typed(found: Document<'_>, ty: DataType, typmod: i32, options: &FormatOptions
     match (ty.element(), found.kind()) {
         (Some(element), Kind::Array) => {
             let array = array(found, element, typmod, options, &mut Place { field: place.field, index: Vec::new() })?;
-            Ok(Value::Array(Box::new(array)))
+            Ok(Value::array(array))
         }
         (Some(_), Kind::String) | (None, _) => {
             let value = decode_text(&text, ty, -1, options)?;

@@ -236,7 +236,7 @@ impl Describe for Multirange {
 
     fn key(&self) -> Vec<Value> {
         let values = self.ranges().map(IntoValue::into_value).collect();
-        vec![Value::Array(Box::new(Array::new(self.range_type(), values)))]
+        vec![Value::array(Array::new(self.range_type(), values))]
     }
 
     fn from_key(ty: DataType, parts: Vec<Value>) -> Option<Multirange> {
