@@ -318,7 +318,7 @@ impl Binder<'_> {
             let expr = Expr::Column { slot, ty: DataType::BYTEA };
             let column =
                 OutputColumn { name: String::new(), ty: DataType::BYTEA, typmod: -1, origin: None, domain: None };
-            rows.push(RowLock { slot: items.len(), mark, layouts: layouts(relation)?, mode, wait });
+            rows.push(RowLock { key: items.len(), mark, layouts: layouts(relation)?, mode, wait });
             items.push(SelectItem { expr, column, written: None });
         }
         Ok(rows)

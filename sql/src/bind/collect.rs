@@ -9,7 +9,7 @@ use super::{NODES_MAX, early::EarlyValues, guard};
 use crate::{
     error::{Result, SqlError, SqlState},
     expr::Expr,
-    plan::{AggregateCall, ApplyKind, Plan, SequenceCall, SetFunction, WindowCall, visit::rewrite_outer},
+    plan::{AggregateCall, ApplyKind, Plan, SequenceCall, SetFunction, Tree, WindowCall, visit::rewrite_outer},
 };
 
 /// Real slots lie below.

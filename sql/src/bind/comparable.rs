@@ -3,7 +3,7 @@
 use crate::{
     error::{Result, SqlError, SqlState},
     expr::{Expr, aggregate::SortKey, function::resolve_operator},
-    plan::{Plan, Statement},
+    plan::{Plan, Statement, Tree},
     types::DataType,
 };
 

@@ -74,7 +74,7 @@ use crate::{
     error::{Result, SqlError, SqlState},
     expr::Expr,
     parse::{self, depth::LEVELS_MAX},
-    plan::{self, ExplainOptions, Mark, OutputColumn, Plan, Statement},
+    plan::{self, ExplainOptions, Mark, OutputColumn, Plan, Statement, Tree},
     types::{DataType, convert::CastContext, user::Attribute},
 };
 
@@ -388,15 +388,20 @@ impl<'a> Binder<'a> {
             ast::Statement::Delete(delete) => self.delete(delete, None),
             ast::Statement::Merge(merge) => merge::bind(self, merge, &None),
             ast::Statement::Call(call) => routine::call_statement(self, call),
-            ast::Statement::Explain { statement, analyze, options, .. } => {
-                self.explain(statement, *analyze, options.as_deref().unwrap_or(&[]))
+            ast::Statement::Explain { statement, analyze, verbose, options, .. } => {
+                self.explain(statement, (*analyze, *verbose), options.as_deref().unwrap_or(&[]))
             }
             _ => Err(SqlError::unsupported("this statement")),
         }
     }
 
-    fn explain(&self, statement: &ast::Statement, analyze: bool, options: &[ast::UtilityOption]) -> Result<Output> {
-        let (mut analyze, mut timing, mut summary, mut costs, mut is_json) = (analyze, None, None, true, false);
+    fn explain(
+        &self,
+        statement: &ast::Statement,
+        (mut analyze, mut verbose): (bool, bool),
+        options: &[ast::UtilityOption],
+    ) -> Result<Output> {
+        let (mut timing, mut summary, mut costs, mut is_json) = (None, None, true, false);
         for option in options {
             let value = option.arg.as_ref().map_or(String::new(), |arg| arg.to_string().to_lowercase());
             let value = value.trim_matches(['\'', '"']);
@@ -406,8 +411,9 @@ impl<'a> Binder<'a> {
                 "timing" => timing = Some(on),
                 "summary" => summary = Some(on),
                 "costs" => costs = on,
+                "verbose" => verbose = on,
                 // Accepted: what they would add is not measured.
-                "verbose" | "buffers" | "settings" | "wal" => {}
+                "buffers" | "settings" | "wal" => {}
                 "format" if matches!(value, "text" | "json") => is_json = value == "json",
                 "format" => return Err(SqlError::unsupported("this EXPLAIN format")),
                 other => {
@@ -427,6 +433,7 @@ impl<'a> Binder<'a> {
             timing: timing.unwrap_or(true),
             summary: summary.unwrap_or(analyze),
             costs,
+            verbose,
             is_json,
         };
         let inner = self.statement(statement)?;

@@ -13,9 +13,9 @@ use super::{
     written::Written,
 };
 use crate::{
-    error::{Result, SqlError},
+    error::Result,
     expr::Expr,
-    plan::{Change, Delete, Insert, OutputColumn, Plan, Returning, Statement, Update},
+    plan::{Change, Delete, Insert, OutputColumn, Plan, Returning, Statement, Tree, Update},
 };
 
 impl Binder<'_> {
@@ -57,18 +57,16 @@ impl Binder<'_> {
     }
 
     /// A statement must not see what it writes. So what its subplans read of its own table is read before the first row is written.
-    pub(super) fn with_early_reads(&self, change: Change) -> Result<Box<Change>> {
+    pub(super) fn with_early_reads(&self, mut change: Change) -> Result<Box<Change>> {
         let (table, mut definitions) = (change.target().relation.id, Vec::new());
-        let mut plan = Plan::Change(Box::new(change));
-        plan.for_each_child_mut(&mut |child, is_subplan| {
+        change.for_each_plan_mut(&mut |child, is_subplan| {
             if is_subplan {
                 self.read_early(child, table, &mut definitions);
             }
         });
-        let Plan::Change(mut change) = plan else { return Err(SqlError::internal("a change got lost")) };
         let source = change.source_mut();
         *source = defined(std::mem::replace(source, Plan::one_row()), definitions);
-        Ok(change)
+        Ok(Box::new(change))
     }
 
     /// Turns the largest parts of `plan` that read `table`, and depend on nothing around them, into common table expressions.

@@ -22,7 +22,7 @@ use crate::{
     expr::Expr,
     names::fold,
     parse::{VALUES_ALIAS, depth::LEVELS_MAX, traversal::traversals},
-    plan::{OutputColumn, Plan, RowLock, SetOp, SortKey, Statement},
+    plan::{OutputColumn, Plan, RowLock, SetOp, SortKey, Statement, Tree},
     types::{DataType, convert::CastContext},
 };
 

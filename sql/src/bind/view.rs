@@ -19,7 +19,7 @@ use crate::{
     error::{Result, SqlError, SqlState},
     expr::Expr,
     parse,
-    plan::{Plan, Statement},
+    plan::{Plan, Statement, Tree},
     types::convert::CastContext,
     types::{DataType, Value},
 };

@@ -34,6 +34,8 @@ const ROWS_PER_GROUP_MIN: u64 = 8;
 const JUDGED_ROWS: u64 = 4 * BATCH_ROWS as u64;
 /// See [`Aggregate::stride`], which grows by this factor at most.
 const FIRST_STRIDE: usize = 16;
+/// Groups of the first batch, where they come in order and few may be wanted.
+const FIRST_GROUPS: usize = 16;
 
 pub(crate) struct Aggregate {
     input: Box<Input>,
@@ -115,9 +117,10 @@ impl Aggregate {
         if !is_sorted {
             input.will_drain();
         }
-        let wants_few = plan.any(&|node| matches!(node, Plan::Scan(scan) if scan.first_rows.is_some()));
+        let is_paged = |input: &Plan| matches!(input, Plan::Scan(scan) if scan.first_rows.is_some());
+        let wants_few = matches!(plan, Plan::Aggregate { input, .. } if is_paged(input));
         Aggregate {
-            batch_groups: if wants_few { FIRST_STRIDE } else { BATCH_ROWS },
+            batch_groups: if wants_few { FIRST_GROUPS } else { BATCH_ROWS },
             input,
             partial: None,
             is_sorted,

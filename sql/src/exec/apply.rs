@@ -15,7 +15,7 @@ use crate::{
     encode::table_span,
     error::{Result, SqlError, SqlState},
     expr::aggregate,
-    plan::{ApplyKind, Plan},
+    plan::{ApplyKind, Plan, Tree},
     types::{DataType, Row, Value},
 };
 

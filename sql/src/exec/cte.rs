@@ -15,7 +15,7 @@ use super::{
 };
 use crate::{
     error::Result,
-    plan::Plan,
+    plan::{Plan, Tree},
     types::{Row, Value, row_bytes},
 };
 

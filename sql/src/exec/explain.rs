@@ -3,7 +3,7 @@
 use super::{Run, basic::some, change, measure::Measuring};
 use crate::{
     error::Result,
-    optimize::estimate,
+    optimize,
     plan::{ExplainOptions, Statement, display, figures::NodeKey},
     types::{Row, Value, json::parse_json},
 };
@@ -24,14 +24,9 @@ impl Running {
             return Ok(None);
         }
         self.done = true;
-        // Programs that read JSON count on the number; people are not shown mere guesses.
-        let estimate: Option<display::Estimate> = match options.is_json {
-            true => Some(|plan| Some(estimate::rows(plan))),
-            false => options.costs.then_some(estimate::informed_rows),
-        };
         let report = match options.analyze {
-            true => analyze(statement, options, estimate, run).await?,
-            false => display::report(statement, None, estimate),
+            true => analyze(statement, options, run).await?,
+            false => display::report(statement, None, Some((optimize::expected, options))),
         };
         let named = |text| run.eval.format().with_type_names(text);
         if options.is_json {
@@ -42,12 +37,7 @@ impl Running {
 }
 
 /// Runs the statement and tells what it took. Its changes are made, as in PostgreSQL.
-async fn analyze(
-    statement: &Statement,
-    options: ExplainOptions,
-    estimate: Option<display::Estimate>,
-    run: &mut Run<'_>,
-) -> Result<display::Report> {
+async fn analyze(statement: &Statement, options: ExplainOptions, run: &mut Run<'_>) -> Result<display::Report> {
     let before = run.txn.stats();
     let started = run.eval.runtime.as_ref().map(|runtime| runtime.now());
     run.state.measuring = Some(Measuring::new(run.eval.runtime.clone(), options.timing));
@@ -57,7 +47,7 @@ async fn analyze(
     let figures = run.state.measuring.take().map(Measuring::finish).unwrap_or_default();
     let rows = outcome?;
     let after = run.txn.stats();
-    let mut report = display::report(statement, Some(figures), estimate);
+    let mut report = display::report(statement, Some(figures), Some((optimize::expected, options)));
     report.counts.extend([
         ("Rows", rows),
         ("Rows Scanned", run.state.scanned),

@@ -95,7 +95,7 @@ async fn lock(
     }
     let mut output = Vec::with_capacity(batch.len());
     for row in batch {
-        let keys: Keys = locks.iter().map(|lock| key_at(&row, lock.slot)).collect();
+        let keys: Keys = locks.iter().map(|lock| key_at(&row, lock.key)).collect();
         let mut states = keys.iter().flatten().filter_map(|key| locked.get(key));
         if states.clone().any(|state| !state.granted || state.value.is_none()) {
             continue;
@@ -124,8 +124,8 @@ fn kinds(locks: &[RowLock]) -> Vec<(LockMode, WaitPolicy, Vec<usize>)> {
     let mut kinds: Vec<(LockMode, WaitPolicy, Vec<usize>)> = Vec::new();
     for lock in locks {
         match kinds.iter_mut().find(|(mode, wait, _)| *mode == lock.mode && *wait == lock.wait) {
-            Some((_, _, slots)) => slots.push(lock.slot),
-            None => kinds.push((lock.mode, lock.wait, vec![lock.slot])),
+            Some((_, _, slots)) => slots.push(lock.key),
+            None => kinds.push((lock.mode, lock.wait, vec![lock.key])),
         }
     }
     kinds

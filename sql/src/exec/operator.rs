@@ -14,7 +14,7 @@ use super::{
 use crate::{
     error::Result,
     expr::{EvalContext, Expr},
-    plan::{Access, Plan, SetOp},
+    plan::{Access, Plan, SetOp, Tree},
     types::{Row, Value, row_bytes},
     vector::{Chunk, Evaluator, Keyed, Remainder},
 };

@@ -14,7 +14,7 @@ use crate::{
     catalog::{Relation, Trigger, routine::Event},
     error::{Result, SqlError},
     expr::{DomainChecks, EvalContext, Expr, RoutineCall},
-    plan::{Change, Plan, Statement, Target},
+    plan::{Change, Plan, Statement, Target, Tree},
     types::{Row, Value},
 };
 

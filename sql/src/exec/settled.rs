@@ -6,7 +6,11 @@ use super::{
     Run,
     operator::{Batch, Input, Operator},
 };
-use crate::{error::Result, expr::Expr, plan::Plan};
+use crate::{
+    error::Result,
+    expr::Expr,
+    plan::{Plan, Tree},
+};
 
 /// The scan with constants for keys, since the first call.
 #[derive(Default)]

@@ -42,6 +42,7 @@ impl Expr {
             Expr::Column { slot, .. } => {
                 return row.get(*slot).map(Cow::Borrowed).ok_or_else(|| SqlError::internal("column slot out of row"));
             }
+            Expr::Variable(_) => return Err(SqlError::internal("a column without a place in the row")),
             Expr::Outer { depth, slot, .. } => {
                 let outer = depth.checked_sub(1).and_then(|level| context.outer.get(level));
                 return outer

@@ -71,7 +71,7 @@ impl Expr {
 
     /// Whether it looks at no row (it may look at parameters).
     pub fn is_row_independent(&self) -> bool {
-        !self.any(&mut |part| matches!(part, Expr::Column { .. } | Expr::Outer { .. }))
+        !self.any(&mut |part| matches!(part, Expr::Column { .. } | Expr::Outer { .. } | Expr::Variable(_)))
     }
 
     /// Whether a range leader can evaluate it: after [`Expr::freeze`], nothing volatile, nothing that needs the gateway, and nothing
@@ -79,6 +79,7 @@ impl Expr {
     pub fn is_pushable(&self) -> bool {
         let mut stays = |part: &Expr| match part {
             Expr::Outer { .. } | Expr::Parameter { .. } | Expr::Routine { .. } | Expr::Let { .. } => true,
+            Expr::Variable(_) => true,
             Expr::Cast { expr, to, .. } => needs_catalog(*to) || needs_catalog(expr.ty()),
             // A leader looks at its clock by the bytes that it has read, and would not count these.
             Expr::Const { value: number @ Value::Numeric(_), .. } => is_large(number),
@@ -111,7 +112,7 @@ impl Expr {
         match self {
             Expr::And(parts) => connect(parts, true),
             Expr::Or(parts) => connect(parts, false),
-            Expr::Const { .. } | Expr::Column { .. } => self,
+            Expr::Const { .. } | Expr::Column { .. } | Expr::Variable(_) => self,
             Expr::Parameter { .. } | Expr::Outer { .. } if allowed < Volatility::Stable => self,
             // It looks at the session, even if it may stand in an index.
             Expr::Call { function, .. } if allowed < Volatility::Stable && function::get(function).local => self,

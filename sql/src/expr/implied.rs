@@ -39,7 +39,7 @@ fn implies(condition: &Expr, wanted: &Expr) -> bool {
         },
         _ => return false,
     };
-    matches!(&present[..], [slot] if is_column(wanted) && rejects_null(condition, &|other| other == *slot))
+    matches!(&present[..], [slot] if is_column(wanted) && rejects_null(condition, &|other| other.columns() == [*slot]))
 }
 
 /// `column IS NOT NULL`.

@@ -45,6 +45,7 @@ mod seed;
 pub mod slots;
 mod spread;
 mod travel;
+mod variable;
 
 pub use context::EvalContext;
 pub(crate) use context::FOLLOWER_LAG_MICROS;
@@ -52,6 +53,8 @@ pub use domain::DomainChecks;
 pub use draws::Draws;
 pub use searched::Searched;
 pub use seed::Seeded;
+pub(crate) use variable::{Ids, Variables};
+pub use variable::{Variable, VariableId};
 
 use std::sync::Arc;
 
@@ -156,6 +159,8 @@ pub enum Expr {
     Operand {
         ty: DataType,
     },
+    /// A column by its id, in the place of `Column` and `Outer` while a plan is logical. It is never evaluated and never travels.
+    Variable(Variable),
 }
 
 /// Which function of a user is called, and how.
@@ -195,7 +200,7 @@ macro_rules! visit_parts {
     ($expr:expr, $visit:expr, $iter:ident) => {
         match $expr {
             Expr::Const { .. } | Expr::Column { .. } | Expr::Outer { .. } | Expr::Parameter { .. } => {}
-            Expr::Operand { .. } => {}
+            Expr::Operand { .. } | Expr::Variable(_) => {}
             Expr::Let { operand, body } => {
                 $visit(operand);
                 $visit(body);
@@ -279,6 +284,7 @@ impl Expr {
             | Expr::Case { ty, .. }
             | Expr::Coalesce { ty, .. }
             | Expr::Operand { ty }
+            | Expr::Variable(Variable { ty, .. })
             | Expr::Routine { ty, .. } => *ty,
             Expr::Cast { to, .. } => *to,
             Expr::Domain { expr, .. } | Expr::Let { body: expr, .. } => expr.ty(),
@@ -307,6 +313,12 @@ impl Expr {
     pub fn walk(&self, visit: &mut dyn FnMut(&Expr)) {
         visit(self);
         self.for_each_child(&mut |child| child.walk(visit));
+    }
+
+    /// Visits this expression and all below it, parents last: what `visit` puts in is not visited again.
+    pub fn walk_mut(&mut self, visit: &mut dyn FnMut(&mut Expr)) {
+        self.for_each_child_mut(&mut |child| child.walk_mut(visit));
+        visit(self);
     }
 
     /// Whether any part satisfies the test.

@@ -25,30 +25,30 @@ pub(crate) fn combine(parts: Vec<Expr>) -> Option<Expr> {
     (!parts.is_empty()).then(|| conjunction(parts.into_iter()))
 }
 
-/// Whether the expression is NULL or false whenever the columns in question are all NULL: then a filter on it drops the rows
-/// that an outer join has padded.
-pub(crate) fn rejects_null(expr: &Expr, slots: &dyn Fn(usize) -> bool) -> bool {
+/// Whether the expression is NULL or false whenever the columns that pass the test are all NULL: then a filter on it drops the
+/// rows that an outer join has padded.
+pub(crate) fn rejects_null(expr: &Expr, is_padded: &dyn Fn(&Expr) -> bool) -> bool {
     match expr {
-        Expr::Not(inner) => is_null_on_null(inner, slots),
-        Expr::And(parts) => parts.iter().any(|part| rejects_null(part, slots)),
-        Expr::Or(parts) => parts.iter().all(|part| rejects_null(part, slots)),
-        Expr::IsBool { expr, .. } => is_null_on_null(expr, slots),
+        Expr::Not(inner) => is_null_on_null(inner, is_padded),
+        Expr::And(parts) => parts.iter().any(|part| rejects_null(part, is_padded)),
+        Expr::Or(parts) => parts.iter().all(|part| rejects_null(part, is_padded)),
+        Expr::IsBool { expr, .. } => is_null_on_null(expr, is_padded),
         // With an empty array the answer is not NULL: false for ANY, true for ALL.
-        Expr::ArrayCompare { left, all: false, .. } => is_null_on_null(left, slots),
-        other => is_null_on_null(other, slots),
+        Expr::ArrayCompare { left, all: false, .. } => is_null_on_null(left, is_padded),
+        other => is_null_on_null(other, is_padded),
     }
 }
 
-fn is_null_on_null(expr: &Expr, slots: &dyn Fn(usize) -> bool) -> bool {
+fn is_null_on_null(expr: &Expr, is_padded: &dyn Fn(&Expr) -> bool) -> bool {
     match expr {
-        Expr::Column { slot, .. } => slots(*slot),
+        Expr::Column { .. } | Expr::Variable(_) => is_padded(expr),
         Expr::Call { function, args, .. } => {
-            function::get(*function).strict && args.iter().any(|arg| is_null_on_null(arg, slots))
+            function::get(*function).strict && args.iter().any(|arg| is_null_on_null(arg, is_padded))
         }
-        Expr::Cast { expr, .. } => is_null_on_null(expr, slots),
-        Expr::Not(inner) => is_null_on_null(inner, slots),
-        Expr::InList { left, .. } => is_null_on_null(left, slots),
-        Expr::And(parts) | Expr::Or(parts) => parts.iter().all(|part| is_null_on_null(part, slots)),
+        Expr::Cast { expr, .. } => is_null_on_null(expr, is_padded),
+        Expr::Not(inner) => is_null_on_null(inner, is_padded),
+        Expr::InList { left, .. } => is_null_on_null(left, is_padded),
+        Expr::And(parts) | Expr::Or(parts) => parts.iter().all(|part| is_null_on_null(part, is_padded)),
         _ => false,
     }
 }
@@ -74,7 +74,7 @@ pub(crate) fn is_fixed(expr: &Expr) -> bool {
 
 /// As [`is_fixed`]; it may call functions of users that are not VOLATILE, which a scan does when it begins.
 pub(crate) fn is_fixed_for_scan(expr: &Expr) -> bool {
-    !expr.is_declared_volatile() && !expr.any(&mut |part| matches!(part, Expr::Column { .. }))
+    !expr.is_declared_volatile() && !expr.any(&mut |part| matches!(part, Expr::Column { .. } | Expr::Variable(_)))
 }
 
 /// All must hold; nested conjunctions are flattened, none is true.
@@ -95,16 +95,7 @@ pub(crate) fn conjunction(parts: impl Iterator<Item = Expr>) -> Expr {
 
 /// `a = b` with `a` over the first `width` columns and `b` over the others (or the other way round), each in its own side's slots.
 pub(crate) fn equality_sides(condition: &Expr, width: usize) -> Option<(Expr, Expr)> {
-    by_side(&hashable_sides(condition)?, width)
-}
-
-/// As [`equality_sides`], of an equality with functions of users that are not VOLATILE.
-pub(crate) fn called_equality_sides(condition: &Expr, width: usize) -> Option<(Expr, Expr)> {
-    let is_called = condition.calls_routine() && !condition.is_declared_volatile();
-    by_side(&comparable_sides(condition).filter(|_| is_called)?, width)
-}
-
-fn by_side((a, b): &(Expr, Expr), width: usize) -> Option<(Expr, Expr)> {
+    let (a, b) = &hashable_sides(condition)?;
     let (on_a, on_b) = (a.columns(), b.columns());
     let left = |slots: &[usize]| !slots.is_empty() && slots.iter().all(|slot| *slot < width);
     let right = |slots: &[usize]| !slots.is_empty() && slots.iter().all(|slot| *slot >= width);
@@ -126,6 +117,11 @@ fn by_side((a, b): &(Expr, Expr), width: usize) -> Option<(Expr, Expr)> {
 /// Returns the sides of an equality that is not volatile, such that they have equal values where it holds.
 pub(crate) fn hashable_sides(condition: &Expr) -> Option<(Expr, Expr)> {
     comparable_sides(condition).filter(|_| !condition.is_volatile())
+}
+
+/// As [`hashable_sides`], of an equality with functions of users that are not VOLATILE.
+pub(crate) fn called_sides(condition: &Expr) -> Option<(Expr, Expr)> {
+    comparable_sides(condition).filter(|_| condition.calls_routine() && !condition.is_declared_volatile())
 }
 
 fn comparable_sides(condition: &Expr) -> Option<(Expr, Expr)> {

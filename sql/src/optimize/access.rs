@@ -2,7 +2,7 @@
 
 use std::ops::ControlFlow;
 
-use super::{Methods, combine, cost, estimate, push_filters::renumbered};
+use super::{Methods, combine, cost, estimate};
 use crate::{
     expr::{
         Expr,
@@ -57,8 +57,14 @@ pub(super) fn choose_below_calls(plan: &mut Plan, methods: Methods) {
         && predicate.calls_routine()
     {
         let is_of_table = |condition: &Expr| condition.columns().iter().all(|slot| *slot < scan.columns.len());
-        let above = split(predicate.clone()).into_iter().filter(is_of_table);
-        let above = above.map(|condition| renumbered(condition, &|slot| scan.columns[slot])).collect();
+        let mut above: Vec<Expr> = split(predicate.clone()).into_iter().filter(is_of_table).collect();
+        for condition in &mut above {
+            condition.walk_mut(&mut |part| {
+                if let Expr::Column { slot, .. } = part {
+                    *slot = scan.columns[*slot];
+                }
+            });
+        }
         choose(scan, above, Reading::First, methods);
     }
 }
@@ -420,13 +426,29 @@ fn prefix_bounds(condition: &Expr, scan: &Scan) -> Option<[(usize, Fact); 2]> {
 
 /// A column, perhaps relabelled as another type of the same order.
 pub(crate) fn column(expr: &Expr) -> Option<(usize, DataType)> {
+    if let Expr::Column { slot, ty } = uncast(expr) { Some((*slot, *ty)) } else { None }
+}
+
+/// Returns what stands within the casts that only relabel it as another type of the same order.
+pub(super) fn uncast(expr: &Expr) -> &Expr {
     match expr {
-        Expr::Column { slot, ty } => Some((*slot, *ty)),
-        Expr::Cast { expr, to, typmod: -1, .. } => {
-            column(expr).filter(|(_, ty)| comparable(*ty, *to) && keeps_values(expr.ty(), *to))
+        Expr::Cast { expr: inner, to, typmod: -1, .. } if keeps_values(inner.ty(), *to) => {
+            Some(uncast(inner)).filter(|within| comparable(within.ty(), *to)).unwrap_or(expr)
         }
-        _ => None,
+        other => other,
     }
+}
+
+/// Whether a condition only compares columns and given values. Then it may be asked ahead of those that it was written behind.
+pub(super) fn cannot_fail(condition: &Expr) -> bool {
+    !condition.any(&mut |part| match part {
+        Expr::Const { .. } | Expr::Outer { .. } | Expr::Parameter { .. } => false,
+        Expr::And(_) | Expr::Or(_) | Expr::Not(_) | Expr::IsNull(_) | Expr::IsBool { .. } | Expr::InList { .. } => {
+            false
+        }
+        Expr::Call { function, .. } => !matches!(function::get(*function).name, "=" | "<>" | "<" | "<=" | ">" | ">="),
+        other => !matches!(uncast(other), Expr::Column { .. } | Expr::Variable(_)),
+    })
 }
 
 /// Returns the slot of `inner`, if that is a column in whose keys the values of `outer` can be looked up.

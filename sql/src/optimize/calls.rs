@@ -1,99 +1,40 @@
 //! Functions of users are called where rows are projected, filtered and joined: what sorts, groups and the like finds their values
 //! in columns. And no table is read on while such a function may be writing to it: its rows are all there before the first call.
 
-use super::bottom_up;
 use crate::{
     error::Result,
     expr::Expr,
-    plan::{AggregateCall, Plan, WindowCall, WindowFunction},
+    plan::{Plan, Tree},
 };
 
 pub(super) fn apply(plan: Plan) -> Result<Plan> {
     // The binder counts up from 1.
     let mut id = u32::MAX;
-    bottom_up(plan, &mut |plan| Ok(read_before(lifted(plan), &mut id)))
+    plan.bottom_up(&mut |plan| Ok(read_before(lifted(plan), &mut id)))
 }
 
-/// Calls that become columns behind those of a node's input.
-pub(super) struct Calls {
-    width: usize,
-    exprs: Vec<Expr>,
-}
-
-impl Calls {
-    /// None yet, behind so many columns.
-    pub(super) fn behind(width: usize) -> Calls {
-        Calls { width, exprs: Vec::new() }
-    }
-
-    pub(super) fn count(&self) -> usize {
-        self.exprs.len()
-    }
-
-    /// Makes an input compute the columns.
-    pub(super) fn add_to(&self, input: &mut Plan) {
-        if !self.exprs.is_empty() {
-            let taken = std::mem::replace(input, Plan::one_row());
-            let expressions = taken.columns().into_iter().chain(self.exprs.iter().cloned()).collect();
-            *input = Plan::Project { input: Box::new(taken), expressions };
-        }
-    }
-
-    /// Replaces an expression by another column, if it has a call.
-    pub(super) fn take(&mut self, expr: &mut Expr) {
-        if expr.calls_routine() {
-            self.take_always(expr);
-        }
-    }
-
-    pub(super) fn take_always(&mut self, expr: &mut Expr) {
-        let column = Expr::Column { slot: self.width + self.exprs.len(), ty: expr.ty() };
-        self.exprs.push(std::mem::replace(expr, column));
-    }
-
-    fn take_of_aggregate(&mut self, aggregate: &mut AggregateCall) {
-        aggregate.filter.iter_mut().chain(&mut aggregate.args).for_each(|expr| self.take(expr));
-        aggregate.order_by.iter_mut().for_each(|key| self.take(&mut key.expr));
-    }
-
-    /// Leaves the keys of the window alone.
-    pub(super) fn take_of_window(&mut self, call: &mut WindowCall) {
-        if let WindowFunction::Aggregate(aggregate) = &mut call.function {
-            self.take_of_aggregate(aggregate);
-        }
-        call.args.iter_mut().for_each(|arg| self.take(arg));
-    }
-}
-
+/// Moves the calls of a sort, an aggregation or a DISTINCT into columns behind those of its input.
 fn lifted(mut plan: Plan) -> Plan {
-    let input = match &plan {
-        Plan::Sort { input, .. } | Plan::Aggregate { input, .. } | Plan::Distinct { input, .. } => input,
-        _ => return plan,
+    let (Plan::Sort { input, .. } | Plan::Aggregate { input, .. } | Plan::Distinct { input, .. }) = &plan else {
+        return plan;
     };
-    let mut calls = Calls::behind(input.width());
-    match &mut plan {
-        Plan::Sort { keys, .. } => keys.iter_mut().for_each(|key| calls.take(&mut key.expr)),
-        Plan::Distinct { on, .. } => on.iter_mut().flatten().for_each(|expr| calls.take(expr)),
-        Plan::Aggregate { groups, aggregates, .. } => {
-            groups.iter_mut().for_each(|expr| calls.take(expr));
-            for aggregate in aggregates {
-                calls.take_of_aggregate(aggregate);
-            }
+    let columns = input.columns();
+    let mut expressions = columns.clone();
+    // The limit of a sort has no calls (`limits`).
+    plan.for_each_own_expr_mut(&mut |expr| {
+        if expr.calls_routine() {
+            let column = Expr::Column { slot: expressions.len(), ty: expr.ty() };
+            expressions.push(std::mem::replace(expr, column));
         }
-        _ => {}
-    }
-    let (width, added) = (calls.width, calls.count());
-    if added == 0 {
+    });
+    if expressions.len() == columns.len() {
         return plan;
     }
-    plan.for_each_child_mut(&mut |input, _| calls.add_to(input));
-    if let Plan::Aggregate { .. } = plan {
-        return plan;
-    }
+    plan.for_each_child_mut(&mut |input, _| {
+        *input = Plan::Project { input: Box::new(std::mem::take(input)), expressions: expressions.clone() };
+    });
     // The added columns go again.
-    let kept = plan.columns().into_iter().enumerate().filter(|(slot, _)| !(width..width + added).contains(slot));
-    let expressions = kept.map(|(_, column)| column).collect();
-    Plan::Project { input: Box::new(plan), expressions }
+    if let Plan::Aggregate { .. } = plan { plan } else { Plan::Project { input: Box::new(plan), expressions: columns } }
 }
 
 fn read_before(mut plan: Plan, id: &mut u32) -> Plan {
@@ -139,7 +80,7 @@ fn read_below_calls(plan: &mut Plan, id: &mut u32) -> bool {
 
 fn read_to_end(plan: &mut Plan, id: &mut u32) {
     if streams(plan) {
-        let definition = std::mem::replace(plan, Plan::one_row());
+        let definition = std::mem::take(plan);
         let name = "rows".to_owned();
         let scan = Plan::CteScan { id: *id, name: name.clone(), types: definition.types() };
         *plan = Plan::Cte { id: *id, name, definition: definition.into(), is_lazy: false, input: Box::new(scan) };

@@ -1,7 +1,7 @@
 //! What the steps of a plan cost. The unit is one row that a range leader looks at, about half a microsecond.
 //! The figures for fetches and requests are from TPC-H in one process, with tables that do not fit into the block cache.
 
-use crate::plan::{Access, Path, Plan, Probe, Scan};
+use crate::plan::{Access, Path, Plan, Probe, Scan, Tree};
 
 use super::estimate::{self, Estimate};
 
@@ -50,7 +50,7 @@ impl Cost {
     }
 }
 
-/// Returns the cost of a plan whose indexes are chosen, roughly: for rules that weigh two whole plans against each other.
+/// Returns the cost of a plan whose indexes are chosen, roughly: for rules that weigh two whole plans against each other, and for EXPLAIN.
 pub(super) fn of(plan: &Plan) -> (Cost, Estimate) {
     let mut inputs = Vec::new();
     plan.for_each_child(&mut |child, _| inputs.push(of(child)));
@@ -74,6 +74,7 @@ pub(super) fn of(plan: &Plan) -> (Cost, Estimate) {
             let first = rows[0].min(batch(join.first_rows));
             (startup + REQUEST + first * join.cost, total + REQUEST + rows[0] * join.cost)
         }
+        Plan::Join(join) if join.is_merge() => (startup, total + merge_join(rows[0], rows[1]) + output.rows * PAIR),
         Plan::Join(join) => {
             let held = usize::from(rows[0] >= rows[1] || !join.kind.yields_pairs());
             let pairing = match join.keys.is_empty() {
@@ -83,6 +84,10 @@ pub(super) fn of(plan: &Plan) -> (Cost, Estimate) {
             (costs[held].total + rows[held] * BUILD + costs[1 - held].startup, total + pairing)
         }
         Plan::Sort { .. } | Plan::Aggregate { .. } => (total + rows[0] * BUILD, total + rows[0] * BUILD),
+        Plan::Limit { offset: None, .. } => (startup, costs[0].of_first((output.rows / rows[0].max(1.0)).min(1.0))),
+        Plan::Apply { subplan, .. } if subplan.refers_to_outer(1) => {
+            (startup, costs[0].total + rows[0] * costs[1].total)
+        }
         _ => (startup, total),
     };
     (Cost { startup, total: total.max(startup) }, output)

@@ -18,7 +18,7 @@ use crate::{
         Expr,
         predicates::{equality_sides, split},
     },
-    plan::{Access, Join, JoinKind, LookupJoin, Path, Plan, Probe, Scan},
+    plan::{Access, Join, JoinKind, LookupJoin, Path, Plan, Probe, Scan, Tree},
     types::Value,
 };
 
@@ -48,14 +48,8 @@ pub(super) struct Estimate {
 }
 
 /// Returns the rows that a plan is expected to give.
-pub(crate) fn rows(plan: &Plan) -> f64 {
+pub(super) fn rows(plan: &Plan) -> f64 {
     of(plan).rows
-}
-
-/// As [`rows`], unless that is a mere guess.
-pub(crate) fn informed_rows(plan: &Plan) -> Option<f64> {
-    let estimate = of(plan);
-    estimate.is_informed.then_some(estimate.rows.round())
 }
 
 pub(super) fn of(plan: &Plan) -> Estimate {

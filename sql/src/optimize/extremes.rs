@@ -1,13 +1,13 @@
 //! `min` or `max` of a column that an index has in order reads one row.
 
-use super::{Methods, bottom_up, cost, limits};
+use super::{Methods, cost, limits};
 use crate::{
     error::Result,
     expr::{
         Expr, function,
         predicates::{combine, split},
     },
-    plan::{AggregateCall, Join, JoinKind, Plan, Scan, SortKey},
+    plan::{AggregateCall, Join, JoinKind, Plan, Scan, SortKey, Tree},
     types::{DataType, Value},
 };
 
@@ -15,7 +15,7 @@ use crate::{
 const CALLS_MAX: usize = 8;
 
 pub(super) fn apply(plan: Plan, methods: Methods) -> Result<Plan> {
-    bottom_up(plan, &mut |plan| Ok(Some(&plan).filter(|_| methods.index_scan).and_then(by_indexes).unwrap_or(plan)))
+    plan.bottom_up(&mut |plan| Ok(Some(&plan).filter(|_| methods.index_scan).and_then(by_indexes).unwrap_or(plan)))
 }
 
 /// Returns a plan that reads one row for each call of an aggregation, and joins the results.

@@ -2,7 +2,7 @@
 //! are few.
 
 use super::{
-    Methods, bottom_up, estimate,
+    Methods, estimate,
     first_rows::{self, CAUTION},
     limits::keys_below,
     presorted,
@@ -10,11 +10,11 @@ use super::{
 use crate::{
     error::Result,
     expr::Expr,
-    plan::{Plan, SortKey},
+    plan::{Plan, SortKey, Tree},
 };
 
 pub(super) fn apply(plan: Plan, methods: Methods) -> Result<Plan> {
-    bottom_up(plan, &mut |mut plan| {
+    plan.bottom_up(&mut |mut plan| {
         if let Some((input, wanted)) = first_rows::wanted(&mut plan).filter(|_| methods.index_scan) {
             order_groups(input, &[], wanted);
         }

@@ -4,14 +4,14 @@
 use super::{
     Methods,
     access::{self, Reading, column},
-    bottom_up, cost, estimate, limits,
+    cost, estimate, limits,
     lookup_join::{self, Estimated, Found, Lookups, estimated},
 };
 use crate::{
     error::Result,
-    expr::{Expr, function},
-    plan::{Join, JoinKind, Plan, Scan, SortKey},
-    types::Value,
+    expr::Expr,
+    plan::{Join, JoinKind, Plan, Scan, SortKey, Tree},
+    types::{DataType, Value},
 };
 
 /// So many times the wanted rows are paid for, since those that find a partner may be fewer than expected, or come late.
@@ -19,10 +19,10 @@ pub(super) const CAUTION: f64 = 10.0;
 /// Rows that are read and looked up at a time, at least.
 pub(super) const FIRST_ROWS_MIN: usize = 16;
 /// What a count is taken for that is a parameter: a page of a list.
-const PARAMETER_ROWS: usize = 100;
+const PARAMETER_ROWS: i64 = 100;
 
 pub(super) fn apply(plan: Plan, methods: Methods) -> Result<Plan> {
-    bottom_up(plan, &mut |mut plan| {
+    plan.bottom_up(&mut |mut plan| {
         if let Some((input, wanted)) = wanted(&mut plan)
             && methods.may_look_up()
             && input.any(&|node| matches!(node, Plan::Join(_)))
@@ -41,16 +41,17 @@ pub(super) fn wanted(plan: &mut Plan) -> Option<(&mut Plan, usize)> {
     Some((input, count(limit)? + offset.as_ref().map_or(Some(0), count)?))
 }
 
+/// Evaluates a count, with each parameter taken for [`PARAMETER_ROWS`].
 fn count(expr: &Expr) -> Option<usize> {
-    match expr {
-        Expr::Const { value: Value::Int8(count), .. } => u32::try_from(*count).ok().map(|count| count as usize),
-        Expr::Parameter { .. } => Some(PARAMETER_ROWS),
-        Expr::Cast { expr, .. } => count(expr),
-        // The sums and guards that `limits` and `numbered_rows` make of parameters.
-        Expr::Case { branches, .. } => count(&branches.first()?.1),
-        Expr::Call { function, args, .. } if function::get(*function).name == "+" => args.iter().map(count).sum(),
-        _ => None,
-    }
+    let mut expr = expr.clone();
+    expr.walk_mut(&mut |part| {
+        if let Expr::Parameter { ty: to, .. } = *part {
+            let rows = Box::new(Expr::constant(Value::Int8(PARAMETER_ROWS), DataType::INT8));
+            *part = Expr::Cast { expr: rows, to, typmod: -1, explicit: true };
+        }
+    });
+    let Expr::Const { value: Value::Int8(count), .. } = expr.fold() else { return None };
+    u32::try_from(count).ok().map(|count| count as usize)
 }
 
 /// Returns a plan that gives the first `wanted` rows for less than the one that the other rules would make.
@@ -91,7 +92,7 @@ impl Pipelines {
                 above(self.of(input, own), &|input| Plan::Sort { input, keys: own.clone(), limit: None })
             }
             Plan::Project { input, expressions } => {
-                let Some(keys) = mapped(keys, |slot| Some(expressions[slot].clone())) else { return Vec::new() };
+                let Some(keys) = limits::keys_below(keys, expressions) else { return Vec::new() };
                 above(self.of(input, &keys), &|input| Plan::Project { input, expressions: expressions.clone() })
             }
             // The rows of an anti join are the exceptions, of which there may be none at all.
@@ -118,7 +119,11 @@ impl Pipelines {
             return Vec::new();
         }
         let (columns, start) = (outer.columns(), if is_turned { inner.width() } else { 0 });
-        let Some(keys) = mapped(keys, |slot| columns.get(slot.checked_sub(start)?).cloned()) else { return Vec::new() };
+        let of_outer = |key: &SortKey| {
+            let expr = columns.get(column(&key.expr)?.0.checked_sub(start)?)?.clone();
+            Some(SortKey { expr, ..*key })
+        };
+        let Some(keys) = keys.iter().map(of_outer).collect::<Option<Vec<_>>>() else { return Vec::new() };
         let looked_up = |(outer, estimate): Estimated| {
             let (left, right) = if is_turned { (inner.clone(), outer) } else { (outer, inner.clone()) };
             let join = Join::new(join.kind, left, right, join.on.clone()).with_keys(join.keys.clone());
@@ -133,9 +138,4 @@ impl Pipelines {
         };
         self.of(outer, &keys).into_iter().filter_map(looked_up).collect()
     }
-}
-
-/// Returns the keys in terms of an input, if they are columns and `source` knows where each comes from.
-fn mapped(keys: &[SortKey], source: impl Fn(usize) -> Option<Expr>) -> Option<Vec<SortKey>> {
-    keys.iter().map(|key| Some(SortKey { expr: source(column(&key.expr)?.0)?, ..*key })).collect()
 }

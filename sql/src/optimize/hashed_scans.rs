@@ -2,21 +2,21 @@
 
 use std::sync::Arc;
 
-use super::{bottom_up, cost};
+use super::cost;
 use crate::{
     error::Result,
     expr::{
         Expr, function,
         predicates::{hashable_sides, is_fixed, split},
     },
-    plan::{Access, HashKeys, Plan, Scan},
+    plan::{Access, HashKeys, Plan, Scan, Tree},
 };
 
 /// [`HashKeys::after_runs`] of a scan that passes the same rows each time.
 const SCANS_BEFORE_HASHING: u32 = 8;
 
 pub(super) fn apply(plan: Plan) -> Result<Plan> {
-    bottom_up(plan, &mut |mut plan| {
+    plan.bottom_up(&mut |mut plan| {
         match &mut plan {
             Plan::Scan(scan) if scan.mark.is_some() || scan.lock.is_some() || scan.with_key => {}
             Plan::Scan(scan) if reads_the_same(scan) => scan.hash_keys = scan.filter.as_ref().and_then(keys),

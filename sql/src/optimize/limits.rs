@@ -1,10 +1,15 @@
-//! LIMIT reaches sorts and scans, also through windows that do not look far ahead; a sort goes whose rows come in its order, or can be made to by an index.
+//! LIMIT reaches sorts and scans, also through windows that do not look far ahead. A sort goes whose rows come in its order, or can be made
+//! to by an index.
 
-use super::{Methods, access::column, bottom_up, disjunctions::cannot_fail, order};
+use super::{
+    GROWTH_MAX, Methods,
+    access::{cannot_fail, column},
+    order,
+};
 use crate::{
     error::Result,
     expr::{Expr, function},
-    plan::{Access, ApplyKind, Lookahead, Plan, Scan, SequenceFunction, SortKey, WindowCall},
+    plan::{Access, ApplyKind, Lookahead, Plan, Scan, SequenceFunction, SortKey, Tree, WindowCall},
     types::{DataType, Value},
 };
 
@@ -14,7 +19,7 @@ type Arrange = fn(&mut Scan, &[SortKey]) -> bool;
 pub(super) fn apply(plan: Plan, methods: Methods) -> Result<Plan> {
     let for_first: Arrange = if methods.index_scan { order_by_index } else { scan_in_order };
     let for_all: Arrange = if methods.seq_scan { scan_in_order } else { for_first };
-    bottom_up(plan, &mut |plan| match plan {
+    plan.bottom_up(&mut |plan| match plan {
         Plan::Sort { input, keys, limit: None } => Ok(sorted(*input, keys, for_all)),
         Plan::Limit { mut input, limit, offset, ties } if ties.is_empty() => {
             if let Some(most) = needed(limit.as_ref(), offset.as_ref()).filter(|most| !most.calls_routine()) {
@@ -51,7 +56,7 @@ fn reach(plan: &mut Plan, most: &Expr, arrange: Arrange) {
     if let Plan::Sort { input, keys, .. } = plan
         && (in_order(input, keys, arrange) || sort_before_subqueries(input, keys))
     {
-        *plan = std::mem::replace(input, Plan::one_row());
+        *plan = std::mem::take(input);
     }
     match plan {
         Plan::Apply { kind: ApplyKind::Join { .. }, .. } => {}
@@ -68,7 +73,7 @@ fn reach(plan: &mut Plan, most: &Expr, arrange: Arrange) {
             if let Plan::Sort { input: unsorted, keys, limit: None } = &mut **input
                 && sort_before_subqueries(unsorted, keys)
             {
-                **input = std::mem::replace(unsorted, Plan::one_row());
+                **input = std::mem::take(unsorted);
             }
         }
         Plan::Scan(scan) if matches!(scan.access, Access::Range { .. }) && scan.limit.is_none() => {
@@ -89,7 +94,7 @@ fn reach_through_window(input: &mut Plan, calls: &[WindowCall], most: &Expr, arr
         return None;
     }
     let ties = if ahead.iter().any(|ahead| ahead.peers) { calls[0].sort_keys() } else { Vec::new() };
-    let mut rows = Box::new(std::mem::replace(input, Plan::one_row()));
+    let mut rows = Box::new(std::mem::take(input));
     if ties.is_empty() {
         reach(&mut rows, &most, arrange);
     }
@@ -110,7 +115,7 @@ fn sort_before_subqueries(plan: &mut Plan, keys: &[SortKey]) -> bool {
         return true;
     }
     if is_correlated {
-        **input = Plan::Sort { input: Box::new(std::mem::replace(input, Plan::one_row())), keys, limit: None };
+        **input = Plan::Sort { input: Box::new(std::mem::take(input)), keys, limit: None };
     }
     is_correlated
 }
@@ -126,7 +131,7 @@ fn sorted(mut input: Plan, keys: Vec<SortKey>, arrange: Arrange) -> Plan {
             | Plan::Filter { input: below, .. }
             | Plan::Sequence { input: below, .. },
         ) => {
-            **below = sorted(std::mem::replace(below, Plan::one_row()), keys, arrange);
+            **below = sorted(std::mem::take(below), keys, arrange);
             input
         }
         _ => Plan::Sort { input: Box::new(input), keys, limit: None },
@@ -150,18 +155,18 @@ fn keys_before_calls(plan: &Plan, keys: &[SortKey]) -> Option<Vec<SortKey>> {
     keys_below(keys, &columns)
 }
 
-/// Returns the keys in terms of what `columns` are computed from, unless they need another column or a volatile one.
+/// Returns the keys in terms of what `columns` are computed from, unless they need another column or a volatile one, or grow too much.
 pub(super) fn keys_below(keys: &[SortKey], columns: &[Expr]) -> Option<Vec<SortKey>> {
     let below = |key: &SortKey| {
-        key.expr.columns().iter().all(|slot| columns.get(*slot).is_some_and(|column| !column.is_volatile())).then(
-            || {
-                let expr = key.expr.clone().transform(&mut |part| match part {
-                    Expr::Column { slot, .. } => columns[slot].clone(),
-                    other => other,
-                });
-                SortKey { expr, ..*key }
-            },
-        )
+        let is_known = |slot: usize| columns.get(slot).is_some_and(|column| !column.is_volatile());
+        let (mut key, mut size) = (key.expr.columns().into_iter().all(is_known).then(|| key.clone())?, 0);
+        key.expr.walk_mut(&mut |part| {
+            if let Expr::Column { slot, .. } = *part {
+                *part = columns[slot].clone();
+                part.walk(&mut |_| size += 1);
+            }
+        });
+        (size <= GROWTH_MAX).then_some(key)
     };
     keys.iter().map(below).collect()
 }
@@ -180,14 +185,7 @@ fn has_effects(plan: &Plan) -> bool {
 pub(super) fn in_order(input: &mut Plan, keys: &[SortKey], arrange: Arrange) -> bool {
     match input {
         Plan::Project { input, expressions } => {
-            let below: Option<Vec<SortKey>> = keys
-                .iter()
-                .map(|key| match &key.expr {
-                    Expr::Column { slot, .. } => Some(SortKey { expr: expressions[*slot].clone(), ..key.clone() }),
-                    _ => None,
-                })
-                .collect();
-            below.is_some_and(|below| in_order(input, &below, arrange))
+            keys_below(keys, expressions).is_some_and(|below| in_order(input, &below, arrange))
         }
         Plan::Scan(scan) => arrange(scan, keys),
         // Another index for the outer side is a matter of cost (`first_rows`).

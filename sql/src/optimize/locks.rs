@@ -2,14 +2,14 @@
 
 use txn::{LockMode, WaitPolicy};
 
-use super::{bottom_up, change_of};
+use super::change_of;
 use crate::{
     error::Result,
-    plan::{Access, Change, Plan},
+    plan::{Access, Change, Plan, Tree},
 };
 
 pub(super) fn apply(plan: Plan) -> Result<Plan> {
-    bottom_up(plan, &mut |mut plan| {
+    plan.bottom_up(&mut |mut plan| {
         if let Some(change) = change_of(&mut plan) {
             match change {
                 _ if change.target().is_view() => {}

@@ -6,14 +6,13 @@ use super::{
     access::{self, Reading, keyed_column},
     cost,
     estimate::{self, Estimate},
-    rewrite_children,
 };
 use crate::{
     bind::shift_columns,
     error::Result,
     expr::Expr,
     interrupt,
-    plan::{Join, JoinKind, LookupJoin, Plan, Scan},
+    plan::{Join, JoinKind, LookupJoin, Plan, Scan, Tree},
 };
 
 /// A plan, and what is expected of it.
@@ -34,7 +33,7 @@ fn rewrite(mut plan: Plan, reading: Reading, is_joined: bool, methods: Methods) 
         _ => [None, None],
     };
     let (below, joins, mut inputs) = (reading.below(&plan), is_joined || matches!(plan, Plan::Join(_)), Vec::new());
-    rewrite_children(&mut plan, &mut |child| {
+    plan.rewrite_children(&mut |child| {
         let (child, estimate) = rewrite(child, below, joins, methods)?;
         inputs.push(estimate);
         Ok(child)

@@ -98,7 +98,7 @@ fn merge_sorted(join: &mut Join) {
     let (lefts, rights): (Vec<Expr>, Vec<Expr>) = join.keys.iter().cloned().unzip();
     for (side, keys) in [(&mut join.left, lefts), (&mut join.right, rights)] {
         let keys = keys.into_iter().map(|expr| SortKey { expr, descending: false, nulls_first: false }).collect();
-        *side = Plan::Sort { input: Box::new(std::mem::replace(side, Plan::one_row())), keys, limit: None };
+        *side = Plan::Sort { input: Box::new(std::mem::take(side)), keys, limit: None };
     }
     join.merged = vec![false; join.keys.len()];
 }

@@ -1,28 +1,20 @@
-//! Rewrites plans: rules in order, each a file. Plans are reused with other parameters, so no rule looks at a parameter's
-//! value.
+//! From the binder's tree to the plan that runs, in two stages. `rewrite` has the rules for logical plans, whose columns have ids. Those here
+//! choose the physical plan: indexes, methods of joins, and what is read of which order. They go by its cost (`cost`, `estimate`) and its
+//! properties (`order`).
+//!
+//! Rules are applied in order, and each is a file. Plans are reused with other parameters, so no rule looks at a parameter's value.
 
 pub(crate) mod access;
 mod build_side;
-mod called_keys;
 mod calls;
 mod combine;
 mod cost;
-mod ctes;
-mod decorrelate;
-mod disjunctions;
-pub(crate) mod estimate;
+mod estimate;
 mod extremes;
 mod first_groups;
 mod first_rows;
-mod fold;
-mod grouped_subqueries;
 mod hashed_scans;
-mod init_plans;
-mod join_keys;
-mod join_order;
-mod lateral;
 mod limits;
-mod locking_ctes;
 mod locks;
 mod lookup_join;
 mod merge_join;
@@ -30,47 +22,35 @@ mod methods;
 mod numbered_rows;
 mod order;
 mod presorted;
-mod prune;
-mod push_filters;
-mod restrictions;
+mod rewrite;
 mod searched_joins;
-mod single_values;
-mod unique;
 mod unread;
-mod windows;
 
 pub use self::methods::Methods;
 use self::{access::Reading, estimate::Estimate};
 use crate::{
     error::Result,
+    expr::Variables,
     interrupt,
-    plan::{Change, Join, Plan, Statement, verify::verify},
+    plan::{
+        Change, Join, Plan, Statement, Tree,
+        display::Expected,
+        logical::{Query, naming::named, placing::placed},
+        verify::verify,
+    },
 };
 
-/// A rule: its name as golden files show it, and what it does to a whole plan.
-pub struct Rule {
-    pub name: &'static str,
+/// Nodes that a condition or a sort key may gain by passing one projection. Without a limit each `x + x AS x` would double it.
+const GROWTH_MAX: usize = 500;
+
+/// A rule for physical plans.
+struct Rule {
+    name: &'static str,
     apply: fn(Plan, Methods) -> Result<Plan>,
 }
 
 /// In order.
-pub const RULES: &[Rule] = &[
-    Rule { name: "fold", apply: |plan, _| fold::apply(plan) },
-    Rule { name: "disjunctions", apply: |plan, _| disjunctions::apply(plan) },
-    Rule { name: "ctes", apply: |plan, _| ctes::apply(plan) },
-    Rule { name: "locking_ctes", apply: |plan, _| locking_ctes::apply(plan) },
-    Rule { name: "decorrelate", apply: |plan, _| decorrelate::apply(plan) },
-    Rule { name: "push_filters", apply: |plan, _| push_filters::apply(plan) },
-    Rule { name: "init_plans", apply: |plan, _| init_plans::apply(plan) },
-    Rule { name: "single_values", apply: |plan, _| single_values::apply(plan) },
-    Rule { name: "lateral", apply: |plan, _| lateral::apply(plan) },
-    Rule { name: "restrictions", apply: |plan, _| restrictions::apply(plan) },
-    Rule { name: "join_order", apply: join_order::apply },
-    Rule { name: "grouped_subqueries", apply: grouped_subqueries::apply },
-    Rule { name: "join_keys", apply: |plan, _| join_keys::apply(plan) },
-    Rule { name: "called_keys", apply: |plan, _| called_keys::apply(plan) },
-    Rule { name: "prune", apply: |plan, _| prune::apply(plan) },
-    Rule { name: "windows", apply: |plan, _| windows::apply(plan) },
+const RULES: &[Rule] = &[
     Rule { name: "numbered_rows", apply: |plan, _| numbered_rows::apply(plan) },
     Rule { name: "searched_joins", apply: searched_joins::apply },
     Rule { name: "first_rows", apply: first_rows::apply },
@@ -106,8 +86,10 @@ pub fn optimize_with(statement: Statement, methods: Methods) -> Result<Statement
     }
 }
 
-fn optimize_plan(mut plan: Plan, methods: Methods) -> Result<Plan> {
-    verify(&plan)?;
+fn optimize_plan(bound: Plan, methods: Methods) -> Result<Plan> {
+    let context = rewrite::Context { methods, variables: Variables::default() };
+    let Query { plan, columns } = named(bound, &context.variables)?;
+    let mut plan = placed(Query { plan: rewrite::apply(plan, &context)?, columns })?;
     for rule in RULES {
         plan = (rule.apply)(plan, methods)?;
         if cfg!(debug_assertions) {
@@ -118,11 +100,10 @@ fn optimize_plan(mut plan: Plan, methods: Methods) -> Result<Plan> {
     Ok(plan)
 }
 
-/// Rewrites all nodes from the leaves up.
-fn bottom_up(mut plan: Plan, rewrite: &mut dyn FnMut(Plan) -> Result<Plan>) -> Result<Plan> {
-    interrupt::check()?;
-    rewrite_children(&mut plan, &mut |child| bottom_up(child, rewrite))?;
-    rewrite(plan)
+/// Returns what is expected of a physical plan.
+pub(crate) fn expected(plan: &Plan) -> Expected {
+    let (cost, Estimate { rows, is_informed, .. }) = cost::of(plan);
+    Expected { rows, is_informed, startup_cost: cost.startup, total_cost: cost.total, order: order::keys(plan) }
 }
 
 /// Visits all joins from the leaves up, each with the estimates of its sides and with how it is read.
@@ -141,20 +122,6 @@ fn for_each_join(mut plan: Plan, visit: &mut dyn FnMut(&mut Join, [&Estimate; 2]
     }
     walk(&mut plan, Reading::All, false, visit)?;
     Ok(plan)
-}
-
-/// Replaces each input of a node by what `rewrite` makes of it.
-fn rewrite_children(plan: &mut Plan, rewrite: &mut dyn FnMut(Plan) -> Result<Plan>) -> Result<()> {
-    let mut failure = None;
-    plan.for_each_child_mut(&mut |child, _| {
-        if failure.is_none() {
-            match rewrite(std::mem::replace(child, Plan::one_row())) {
-                Ok(new) => *child = new,
-                Err(error) => failure = Some(error),
-            }
-        }
-    });
-    failure.map_or(Ok(()), Err)
 }
 
 /// The change of a `Plan::Change`.

@@ -1,24 +1,20 @@
 //! `WHERE row_number <= n` over a window without partitions is a LIMIT, as in the pages that some ORMs and ported programs write.
 //! PostgreSQL calls this a run condition. The filter stays.
 
-use super::{
-    access::{bound_of, column},
-    bottom_up,
-    disjunctions::cannot_fail,
-};
+use super::access::{bound_of, cannot_fail, column};
 use crate::{
     error::Result,
     expr::{Expr, function, predicates::parts},
-    plan::{Plan, WindowCall, WindowFunction},
+    plan::{Plan, Tree, WindowCall, WindowFunction},
     types::{DataType, Value},
 };
 
 pub(super) fn apply(plan: Plan) -> Result<Plan> {
-    bottom_up(plan, &mut |mut plan| {
+    plan.bottom_up(&mut |mut plan| {
         if let Plan::Filter { input, predicate } = &mut plan
             && let Some(last) = parts(predicate).iter().find_map(|condition| last_number(condition, input))
         {
-            let window = Box::new(std::mem::replace(&mut **input, Plan::one_row()));
+            let window = Box::new(std::mem::take(&mut **input));
             **input = Plan::Limit { input: window, limit: Some(as_count(last)?), offset: None, ties: Vec::new() };
         }
         Ok(plan)

@@ -3,7 +3,7 @@
 use super::access::column;
 use crate::{
     expr::Expr,
-    plan::{Access, Join, JoinKind, Plan, Scan, SortKey},
+    plan::{Access, Join, JoinKind, Plan, Scan, SortKey, Tree},
 };
 
 /// One key of an order.
@@ -45,6 +45,19 @@ pub(super) fn of(plan: &Plan) -> Vec<Ordered> {
         }
         _ => Vec::new(),
     }
+}
+
+/// As [`of`], as the keys of a sort that would give this order.
+pub(super) fn keys(plan: &Plan) -> Vec<SortKey> {
+    let columns = plan.columns();
+    let key = |Ordered { slots, descending, nulls_first }| {
+        Some(SortKey {
+            expr: columns.get(*slots.first()?)?.clone(),
+            descending,
+            nulls_first: nulls_first.unwrap_or(descending),
+        })
+    };
+    of(plan).into_iter().map_while(key).collect()
 }
 
 /// As [`of`], for a scan through an index that need not be its own yet.

@@ -3,13 +3,13 @@
 //! A LIMIT that is written `WITH TIES`, or that stands below a window, takes an index on the same terms.
 
 use super::{
-    Methods, bottom_up, cost,
+    Methods, cost,
     first_rows::{self, CAUTION, FIRST_ROWS_MIN},
     limits,
 };
 use crate::{
     error::Result,
-    plan::{Plan, SortKey},
+    plan::{Plan, SortKey, Tree},
 };
 
 /// No longer beginning of the keys is tried.
@@ -18,7 +18,7 @@ const KEYS_MAX: usize = 4;
 const SHARE_MAX: f64 = 0.25;
 
 pub(super) fn apply(plan: Plan, methods: Methods) -> Result<Plan> {
-    bottom_up(plan, &mut |mut plan| {
+    plan.bottom_up(&mut |mut plan| {
         let ties = if let Plan::Limit { ties, .. } = &plan { ties.clone() } else { Vec::new() };
         match first_rows::wanted(&mut plan).filter(|_| methods.index_scan) {
             Some((input, wanted)) if ties.is_empty() => shorten(input, wanted),
@@ -27,7 +27,9 @@ pub(super) fn apply(plan: Plan, methods: Methods) -> Result<Plan> {
                     Plan::Sort { input, keys, limit: None } if *keys == ties => input,
                     ordered => ordered,
                 };
-                *input = cheaper(unsorted, &ties, wanted).unwrap_or_else(|| std::mem::replace(input, Plan::one_row()));
+                if let Some(ordered) = cheaper(unsorted, &ties, wanted) {
+                    *input = ordered;
+                }
             }
             None => {}
         }

@@ -4,11 +4,8 @@
 
 use super::{
     Methods,
-    access::{self, Reading},
-    bottom_up, cost,
-    disjunctions::cannot_fail,
-    estimate, lookup_join,
-    push_filters::filtered,
+    access::{self, Reading, cannot_fail},
+    cost, estimate, lookup_join,
 };
 use crate::{
     error::Result,
@@ -16,7 +13,7 @@ use crate::{
         Expr,
         predicates::{combine, split},
     },
-    plan::{ApplyKind, Join, JoinKind, Plan, Scan, visit::rewrite_outer},
+    plan::{ApplyKind, Join, JoinKind, Plan, Scan, Tree, visit::rewrite_outer},
     types::{DataType, Value},
 };
 
@@ -30,7 +27,7 @@ struct Search {
 }
 
 pub(super) fn apply(plan: Plan, methods: Methods) -> Result<Plan> {
-    bottom_up(plan, &mut |plan| {
+    plan.bottom_up(&mut |plan| {
         let Plan::Join(join) = plan else { return Ok(plan) };
         let turns: &[bool] = match join.kind {
             _ if !join.keys.is_empty() || !methods.may_look_up() => &[],
@@ -92,9 +89,9 @@ impl Search {
         let limit = Some(Expr::constant(Value::Int8(1), DataType::INT8));
         subplan = Box::new(Plan::Limit { input: subplan, limit, offset: None, ties: Vec::new() });
         let exists = Expr::Column { slot: width, ty: DataType::BOOL };
-        let wanted = if join.kind == JoinKind::Semi { exists } else { Expr::Not(Box::new(exists)) };
-        let input = Box::new(filtered(Plan::Apply { input, subplan, kind: ApplyKind::Exists }, vec![wanted]));
-        Plan::Project { input, expressions }
+        let predicate = if join.kind == JoinKind::Semi { exists } else { Expr::Not(Box::new(exists)) };
+        let input = Box::new(Plan::Apply { input, subplan, kind: ApplyKind::Exists });
+        Plan::Project { input: Box::new(Plan::Filter { input, predicate }), expressions }
     }
 }
 

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use base::TableId;
 
-use super::{Layouts, Mark, Plan};
+use super::{Layouts, Mark, Plan, Tree};
 use crate::{
     catalog::{ForeignKey, Relation, RelationKind, Trigger, routine::Timing},
     expr::{DomainChecks, Expr},

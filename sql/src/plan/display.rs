@@ -12,8 +12,8 @@ use self::{
     report::Node,
 };
 use super::{
-    Access, AggregateCall, ApplyKind, Bound, Change, ConflictAction, Join, JoinKind, LookupJoin, Path, Plan, Probe,
-    Scan, SetOp, SortKey, Statement, WindowCall, WindowFunction,
+    Access, AggregateCall, ApplyKind, Bound, Change, ConflictAction, ExplainOptions, Join, JoinKind, LookupJoin, Path,
+    Plan, Probe, Scan, SetOp, SortKey, Statement, WindowCall, WindowFunction,
     figures::{Figures, NodeKey},
     table_of,
 };
@@ -24,12 +24,25 @@ pub fn explain(statement: &Statement) -> Vec<String> {
     report(statement, None, None).lines()
 }
 
-/// Tells how many rows a plan is expected to give, where that is to be shown.
-pub type Estimate = fn(&Plan) -> Option<f64>;
+/// What the optimizer expects of a node, its inputs included.
+#[derive(Clone)]
+pub struct Expected {
+    pub rows: f64,
+    /// Statistics went into it.
+    pub is_informed: bool,
+    /// Until the first rows, and until the last. The unit is one row that a range leader looks at.
+    pub startup_cost: f64,
+    pub total_cost: f64,
+    /// Of its rows, over its own columns.
+    pub order: Vec<SortKey>,
+}
+
+/// Who knows what is expected, and how much of that is asked for.
+pub type Expectations = (fn(&Plan) -> Expected, ExplainOptions);
 
 /// Describes a statement's plan, with what each node took if it has run.
-pub fn report(statement: &Statement, figures: Option<Figures>, estimate: Option<Estimate>) -> Report {
-    let mut output = Output { figures, estimate, ..Output::default() };
+pub fn report(statement: &Statement, figures: Option<Figures>, expectations: Option<Expectations>) -> Report {
+    let mut output = Output { figures, expectations, ..Output::default() };
     output.labels.is_qualified = match statement {
         Statement::Query(plan) => sources(plan) > 1,
         Statement::Change(change) => sources(change.source()) > 1,
@@ -38,7 +51,7 @@ pub fn report(statement: &Statement, figures: Option<Figures>, estimate: Option<
     match statement {
         Statement::Query(plan) => output.plan(plan, 0, ""),
         Statement::Change(change) => output.change(change, 0, ""),
-        Statement::Explain { statement, .. } => return report(statement, output.figures, estimate),
+        Statement::Explain { statement, .. } => return report(statement, output.figures, expectations),
     }
     Report { nodes: output.nodes, ..Report::default() }
 }
@@ -47,24 +60,40 @@ pub fn report(statement: &Statement, figures: Option<Figures>, estimate: Option<
 struct Output {
     nodes: Vec<Node>,
     figures: Option<Figures>,
-    estimate: Option<Estimate>,
-    /// The node that is described next, and the estimate of its rows.
-    next: Option<(NodeKey, Option<f64>)>,
+    expectations: Option<Expectations>,
+    /// The node that is described next, with what is to be told of its estimates and of its order.
+    next: Option<(NodeKey, Option<Expected>, Vec<String>)>,
     labels: Labels,
 }
 
 impl Output {
     /// Begins a node.
     fn node(&mut self, depth: usize, role: &str, kind: &str) {
-        let (key, rows) = self.next.take().unzip();
+        let (key, expected, order) = match self.next.take() {
+            Some((key, expected, order)) => (Some(key), expected, order),
+            None => (None, None, Vec::new()),
+        };
         let measured = self.figures.as_ref().zip(key);
         let actual = measured.map(|(figures, key)| figures.actual(key));
         let ranges = measured.map(|(figures, key)| figures.ranges(key)).unwrap_or_default();
         let (role, kind) = (role.to_owned(), kind.to_owned());
-        self.nodes.push(Node { depth, role, kind, rows: rows.flatten(), actual, ..Node::default() });
+        self.nodes.push(Node { depth, role, kind, expected, actual, ..Node::default() });
+        if !order.is_empty() {
+            self.notes("Order", order);
+        }
         for (range, work) in ranges {
             self.note(&range, work);
         }
+    }
+
+    /// Returns the estimates and the order of a plan, as far as they are asked for.
+    fn expected(&self, plan: &Plan) -> (Option<Expected>, Vec<String>) {
+        let Some((expected, options)) = self.expectations else { return (None, Vec::new()) };
+        let expected = expected(plan);
+        let order = options.verbose.then(|| self.over(plan, |scope| sort_keys(&expected.order, scope)));
+        // Programs that read JSON count on the numbers; people are not shown mere guesses.
+        let is_told = options.costs && (options.is_json || expected.is_informed);
+        (is_told.then_some(expected), order.unwrap_or_default())
     }
 
     /// What the node is about: as it follows its kind in a line of text, and by names.
@@ -113,7 +142,8 @@ impl Output {
 
     fn plan(&mut self, plan: &Plan, depth: usize, role: &str) {
         let inner = depth + 1;
-        self.next = Some((NodeKey::from(plan), self.estimate.and_then(|estimate| estimate(plan))));
+        let (expected, order) = self.expected(plan);
+        self.next = Some((NodeKey::from(plan), expected, order));
         match plan {
             Plan::Values { rows, types } if rows.len() == 1 && types.is_empty() => self.node(depth, role, "Result"),
             Plan::Values { rows, .. } => {
@@ -260,11 +290,8 @@ impl Output {
     }
 
     fn change(&mut self, change: &Change, depth: usize, role: &str) {
-        let rows = self
-            .estimate
-            .and_then(|estimate| estimate(change.source()))
-            .map(|rows| if change.returning_types().is_empty() { 0.0 } else { rows });
-        self.next = Some((NodeKey::from(change), rows));
+        let returned = |source: Expected| Expected { rows: change.returning().map_or(0.0, |_| source.rows), ..source };
+        self.next = Some((NodeKey::from(change), self.expected(change.source()).0.map(returned), Vec::new()));
         let (kind, is_locked) = match change {
             Change::Insert(_) => ("Insert", false),
             Change::Update(update) => ("Update", update.locked),

@@ -1,13 +1,17 @@
-//! Plans: what a statement does, as a tree. The binder builds it naively, `optimize` rewrites it, `exec` runs it.
-//! Rows between nodes are positional; every node knows the types of its output. A plan holds all that execution needs
-//! (descriptors, bound constraints), so that it can be kept and run again with other parameters.
+//! Plans: what a statement does, as a tree. Rows between the nodes of a [`Plan`] are positional; every node knows the types of its
+//! output. It holds all that execution needs (descriptors, bound constraints), so that it can be kept and run again with other parameters.
+//!
+//! The binder writes the statement down as a plan that could run as it is. `optimize` makes a `logical` one of that, whose columns have
+//! ids, rewrites it, and chooses the physical plan that `exec` runs.
 
 pub mod change;
 pub mod display;
 pub mod figures;
+pub(crate) mod logical;
 mod scan;
 mod sequence;
 pub mod size;
+mod tree;
 pub(crate) mod verify;
 pub(crate) mod visit;
 mod window;
@@ -30,6 +34,7 @@ pub use change::{
 };
 pub use scan::{Access, Bound, HashKeys, Layouts, Mark, Path, Probe, Scan, guarded, layouts, table_of};
 pub use sequence::{SequenceCall, SequenceFunction};
+pub use tree::{Effect, Tree};
 pub use visit::Writing;
 pub use window::{Frame, FrameBound, FrameUnit, Lookahead, WindowCall, WindowFunction};
 
@@ -64,6 +69,8 @@ pub struct ExplainOptions {
     pub summary: bool,
     /// Tell the estimates.
     pub costs: bool,
+    /// Tell the order in which the rows of each node come.
+    pub verbose: bool,
     /// One JSON document in place of lines of text.
     pub is_json: bool,
 }
@@ -216,13 +223,21 @@ pub enum Plan {
 
 /// One table whose rows are locked.
 #[derive(Clone, Debug)]
-pub struct RowLock {
-    /// Where the key of the row stands (NULL: no row, from the outer side of a join).
-    pub slot: usize,
+pub struct RowLock<Column = usize> {
+    /// The column with the key of the row (NULL: no row, from the outer side of a join).
+    pub key: Column,
     pub mark: Mark,
     pub layouts: Layouts,
     pub mode: LockMode,
     pub wait: WaitPolicy,
+}
+
+impl<Column> RowLock<Column> {
+    /// Returns the same lock with its column named in another way, if `rename` knows it.
+    fn with_key<Other>(self, rename: impl FnOnce(Column) -> Option<Other>) -> Option<RowLock<Other>> {
+        let RowLock { key, mark, layouts, mode, wait } = self;
+        Some(RowLock { key: rename(key)?, mark, layouts, mode, wait })
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -338,6 +353,12 @@ pub struct SetFunction {
 /// A statement's parameters, as bound.
 pub type Parameters = Arc<[Value]>;
 
+impl Default for Plan {
+    fn default() -> Plan {
+        Plan::one_row()
+    }
+}
+
 impl Plan {
     /// One row without columns: the input of a SELECT without FROM.
     pub fn one_row() -> Plan {
@@ -411,13 +432,6 @@ impl Plan {
     /// Returns a reference to each output column.
     pub fn columns(&self) -> Vec<Expr> {
         self.types().into_iter().enumerate().map(|(slot, ty)| Expr::Column { slot, ty }).collect()
-    }
-
-    /// Returns true if this node or one below it passes the test.
-    pub fn any(&self, test: &dyn Fn(&Plan) -> bool) -> bool {
-        let mut found = test(self);
-        self.for_each_child(&mut |child, _| found = found || child.any(test));
-        found
     }
 
     /// Returns true for an aggregation whose rows come in the order of its groups. It gives rows while it still reads.

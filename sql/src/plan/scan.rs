@@ -108,14 +108,19 @@ pub struct Bound {
 impl Scan {
     /// All rows of a table through its primary index, all columns.
     pub fn full(relation: Arc<Relation>, alias: Option<String>) -> Result<Scan> {
-        let columns = (0..relation.columns().len()).collect();
-        Ok(Scan {
-            layouts: layouts(&relation)?,
+        let (columns, layouts) = ((0..relation.columns().len()).collect(), layouts(&relation)?);
+        Ok(Scan { columns, alias, ..Scan::with_layouts(relation, layouts) })
+    }
+
+    /// All rows of a table through its primary index, no columns.
+    pub(super) fn with_layouts(relation: Arc<Relation>, layouts: Layouts) -> Scan {
+        Scan {
+            layouts,
             relation,
             index: 0,
             access: Access::Range { prefix: Vec::new(), lower: None, upper: None },
             filter: None,
-            columns,
+            columns: Vec::new(),
             unread: Vec::new(),
             with_key: false,
             mark: None,
@@ -123,11 +128,11 @@ impl Scan {
             limit: None,
             first_rows: None,
             lock: None,
-            alias,
+            alias: None,
             computed: Arc::from([]),
             hash_keys: None,
             statistics: None,
-        })
+        }
     }
 
     /// The table; a scan is never made of anything else.

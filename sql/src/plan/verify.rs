@@ -1,7 +1,7 @@
-//! Whether every expression of a plan finds the columns that it looks for. Rows are positional, and the binder and each rule of the
-//! optimiser renumber them: a mistake there must end as an error, not as another column's value.
+//! Whether every expression of a plan finds the columns that it looks for. Rows are positional, and some of the rules that choose
+//! a physical plan renumber them: a mistake there must end as an error, not as another column's value.
 
-use super::{ApplyKind, Change, ConflictAction, Plan, Scan};
+use super::{ApplyKind, Change, ConflictAction, Plan, Scan, Tree};
 use crate::{
     error::{Result, SqlError},
     expr::Expr,
@@ -82,7 +82,7 @@ impl Rows {
             }
             Plan::Lock { input, rows, limit } => {
                 let width = input.width();
-                if rows.iter().any(|row| row.slot >= width) {
+                if rows.iter().any(|row| row.key >= width) {
                     return Err(missing("Lock"));
                 }
                 self.exprs("Lock", 0, limit)?;
@@ -143,6 +143,7 @@ impl Rows {
             Expr::Outer { depth, slot, .. } => {
                 self.0.len().checked_sub(*depth).is_none_or(|level| self.0.get(level).is_none_or(|row| slot >= row))
             }
+            Expr::Variable(_) => true,
             _ => false,
         };
         if expr.any(&mut |part| is_missing(part)) { Err(missing(node)) } else { Ok(()) }

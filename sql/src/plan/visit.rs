@@ -5,14 +5,14 @@ use std::{collections::BTreeSet, sync::Arc};
 use txn::LockMode;
 
 use super::{
-    Access, AggregateCall, ApplyKind, Change, ConflictAction, Delete, FrameBound, Insert, JoinKind, Plan, Probe,
-    Returning, SequenceFunction, SortKey, Update, WindowCall, WindowFunction,
+    Access, AggregateCall, ApplyKind, Change, ConflictAction, Delete, Effect, FrameBound, Insert, JoinKind, Plan,
+    Probe, Returning, SequenceFunction, SortKey, Tree, Update, WindowCall, WindowFunction,
 };
 use crate::{catalog::Relation, expr::Expr, types::DataType};
 
 /// Both walks over the inputs of a node; the last argument is `mut` or nothing.
 macro_rules! visit_inputs {
-    ($plan:expr, $visit:expr, $source:ident, $shared:path $(, $mutable:tt)?) => {
+    ($plan:expr, $visit:expr, $plans:ident, $shared:path $(, $mutable:tt)?) => {
         match $plan {
             Plan::Values { .. } | Plan::Scan(_) | Plan::System { .. } | Plan::CteScan { .. } => {}
             Plan::Filter { input, .. }
@@ -46,38 +46,16 @@ macro_rules! visit_inputs {
                 $visit(initial, false);
                 $visit(step, false);
             }
-            Plan::Change(change) => {
-                $visit(change.$source(), false);
-                if let Change::Insert(insert) = &$($mutable)? **change
-                    && let Some(conflict) = &$($mutable)? insert.on_conflict
-                    && let ConflictAction::Update { subplan: Some(subplan), .. } = &$($mutable)? conflict.action
-                {
-                    $visit(subplan, true);
-                }
-                if let Change::Insert(Insert { returning, .. })
-                | Change::Update(Update { returning, .. })
-                | Change::Delete(Delete { returning, .. }) = &$($mutable)? **change
-                    && let Some(Returning { subplan: Some(subplan), .. }) = returning
-                {
-                    $visit(subplan, true);
-                }
-                if let Change::Merge(merge) = &$($mutable)? **change {
-                    $visit(&$($mutable)? merge.on, true);
-                    for action in &$($mutable)? merge.actions {
-                        $visit(&$($mutable)? action.plan, true);
-                    }
-                }
-            }
+            Plan::Change(change) => change.$plans($visit),
         }
     };
 }
 
-/// The walks over the expressions of a node under these names; the last argument is `mut` or nothing.
-macro_rules! expression_walks {
-    ($own:ident, $each:ident, $aggregate:ident, $keys:ident, $iter:ident $(, $mutable:tt)?) => {
+/// The walks over the parts of a node under these names; the last argument is `mut` or nothing.
+macro_rules! walks {
+    ($own:ident, $each:ident, $plans:ident, $source:ident, $keys:ident, $iter:ident $(, $mutable:tt)?) => {
         impl Plan {
-            /// The expressions of this node itself.
-            pub fn $own(&$($mutable)? self, visit: &mut dyn FnMut(&$($mutable)? Expr)) {
+            fn $own(&$($mutable)? self, visit: &mut dyn FnMut(&$($mutable)? Expr)) {
                 match self {
                     Plan::Values { rows, .. } => rows.$iter().flatten().for_each(visit),
                     Plan::Scan(scan) => {
@@ -106,7 +84,7 @@ macro_rules! expression_walks {
                     Plan::Apply { kind, .. } => kind.$each(visit),
                     Plan::Aggregate { groups, aggregates, .. } => {
                         groups.$iter().for_each(&mut *visit);
-                        aggregates.$iter().for_each(|call| $aggregate(call, visit));
+                        aggregates.$iter().for_each(|call| call.$each(visit));
                     }
                     Plan::Distinct { on, .. } => on.$iter().flatten().for_each(visit),
                     Plan::Sort { keys, limit, .. } => {
@@ -118,14 +96,17 @@ macro_rules! expression_walks {
                         calls.$iter().for_each(|call| call.$each(visit));
                     }
                     Plan::Sequence { calls, .. } => calls.$iter().flat_map(|call| &$($mutable)? call.args).for_each(visit),
-                    Plan::Change(change) => change.$own(visit),
+                    Plan::Change(change) => change.$each(visit),
                 }
             }
         }
 
-        fn $aggregate(call: &$($mutable)? AggregateCall, visit: &mut dyn FnMut(&$($mutable)? Expr)) {
-            call.args.$iter().chain(&$($mutable)? call.filter).for_each(&mut *visit);
-            $keys(&$($mutable)? call.order_by, visit);
+        impl AggregateCall {
+            /// Its expressions, in the order in which they are evaluated.
+            pub(crate) fn $each(&$($mutable)? self, visit: &mut dyn FnMut(&$($mutable)? Expr)) {
+                self.filter.$iter().chain(&$($mutable)? self.args).for_each(&mut *visit);
+                $keys(&$($mutable)? self.order_by, visit);
+            }
         }
 
         fn $keys(keys: &$($mutable)? [SortKey], visit: &mut dyn FnMut(&$($mutable)? Expr)) {
@@ -169,7 +150,7 @@ macro_rules! expression_walks {
             /// Its expressions, those of an aggregate included.
             pub(crate) fn $each(&$($mutable)? self, visit: &mut dyn FnMut(&$($mutable)? Expr)) {
                 if let WindowFunction::Aggregate(aggregate) = &$($mutable)? self.function {
-                    $aggregate(aggregate, visit);
+                    aggregate.$each(visit);
                 }
                 self.args.$iter().chain(&$($mutable)? self.filter).chain(&$($mutable)? self.partition_by).for_each(&mut *visit);
                 $keys(&$($mutable)? self.order_by, visit);
@@ -182,7 +163,30 @@ macro_rules! expression_walks {
         }
 
         impl Change {
-            fn $own(&$($mutable)? self, visit: &mut dyn FnMut(&$($mutable)? Expr)) {
+            /// Its source, and then its subqueries, for which the flag is set.
+            pub(crate) fn $plans(&$($mutable)? self, visit: &mut dyn FnMut(&$($mutable)? Plan, bool)) {
+                visit(self.$source(), false);
+                if let Change::Insert(insert) = self
+                    && let Some(conflict) = &$($mutable)? insert.on_conflict
+                    && let ConflictAction::Update { subplan: Some(subplan), .. } = &$($mutable)? conflict.action
+                {
+                    visit(subplan, true);
+                }
+                if let Change::Insert(Insert { returning, .. })
+                | Change::Update(Update { returning, .. })
+                | Change::Delete(Delete { returning, .. }) = self
+                    && let Some(Returning { subplan: Some(subplan), .. }) = returning
+                {
+                    visit(subplan, true);
+                }
+                if let Change::Merge(merge) = self {
+                    visit(&$($mutable)? merge.on, true);
+                    merge.actions.$iter().for_each(|action| visit(&$($mutable)? action.plan, true));
+                }
+            }
+
+            /// Its own expressions.
+            pub(super) fn $each(&$($mutable)? self, visit: &mut dyn FnMut(&$($mutable)? Expr)) {
                 let returning = match self {
                     Change::Insert(insert) => {
                         if let Some(conflict) = &$($mutable)? insert.on_conflict
@@ -206,57 +210,63 @@ macro_rules! expression_walks {
     };
 }
 
-expression_walks!(for_each_own_expr, for_each_expr, aggregate_exprs, key_exprs, iter);
-expression_walks!(for_each_own_expr_mut, for_each_expr_mut, aggregate_exprs_mut, key_exprs_mut, iter_mut, mut);
+walks!(own_exprs, for_each_expr, for_each_plan, source, key_exprs, iter);
+walks!(own_exprs_mut, for_each_expr_mut, for_each_plan_mut, source_mut, key_exprs_mut, iter_mut, mut);
+
+impl Tree for Plan {
+    fn for_each_child(&self, visit: &mut dyn FnMut(&Plan, bool)) {
+        visit_inputs!(self, visit, for_each_plan, Arc::as_ref);
+    }
+
+    fn for_each_child_mut(&mut self, visit: &mut dyn FnMut(&mut Plan, bool)) {
+        visit_inputs!(self, visit, for_each_plan_mut, Arc::make_mut, mut);
+    }
+
+    fn for_each_own_expr(&self, visit: &mut dyn FnMut(&Expr)) {
+        self.own_exprs(visit);
+    }
+
+    fn for_each_own_expr_mut(&mut self, visit: &mut dyn FnMut(&mut Expr)) {
+        self.own_exprs_mut(visit);
+    }
+
+    fn effect(&self) -> Option<Effect> {
+        match self {
+            Plan::Sequence { .. } => Some(Effect::Draws),
+            Plan::Lock { .. } | Plan::Change(_) => Some(Effect::Acts),
+            _ => None,
+        }
+    }
+}
 
 impl Plan {
-    /// The inputs of this node. The flag tells whether the child is the subplan of an `Apply` (one level further down).
-    pub fn for_each_child_mut(&mut self, visit: &mut dyn FnMut(&mut Plan, bool)) {
-        visit_inputs!(self, visit, source_mut, Arc::make_mut, mut);
-    }
-
-    pub fn for_each_child(&self, visit: &mut dyn FnMut(&Plan, bool)) {
-        visit_inputs!(self, visit, source, Arc::as_ref);
-    }
-
-    /// Levels of the tree.
-    pub fn levels(&self) -> usize {
-        let mut below = 0;
-        self.for_each_child(&mut |child, _| below = below.max(child.levels()));
-        below + 1
-    }
-
-    /// Every expression of the tree, with the number of `Apply` levels above it: an `Expr::Outer` of depth `levels + n` looks
-    /// n levels above the root.
-    pub fn for_each_expr_mut(&mut self, levels: usize, visit: &mut dyn FnMut(&mut Expr, usize)) {
-        self.for_each_own_expr_mut(&mut |expr| visit(expr, levels));
-        self.for_each_child_mut(&mut |child, inner| child.for_each_expr_mut(levels + usize::from(inner), visit));
-    }
-
     /// Rewrites the references to rows of enclosing levels: `rewrite` is given the depth as seen from the root (1 = the nearest
     /// row above it) and the slot, and changes them.
     pub fn rewrite_outer(&mut self, rewrite: &mut dyn FnMut(usize, usize) -> (usize, usize)) {
         self.for_each_expr_mut(0, &mut |expr, levels| rewrite_outer(expr, levels, rewrite));
     }
 
+    /// Visits the references that [`Plan::rewrite_outer`] would rewrite.
+    fn for_each_outer(&self, visit: &mut dyn FnMut(usize, usize)) {
+        self.for_each_expr(0, &mut |expr, levels| {
+            expr.walk(&mut |part| match *part {
+                Expr::Outer { depth, slot, .. } if depth > levels => visit(depth - levels, slot),
+                _ => {}
+            });
+        });
+    }
+
     /// Whether anything refers to the row `depth` levels above the root (1 = the nearest); 0: to any row above.
     pub fn refers_to_outer(&self, depth: usize) -> bool {
         let mut found = false;
-        // One mutable walk serves all; correctness over the cost of a copy, which binding and optimising can bear.
-        self.clone().rewrite_outer(&mut |at, slot| {
-            found |= depth == 0 || at == depth;
-            (at, slot)
-        });
+        self.for_each_outer(&mut |at, _| found |= depth == 0 || at == depth);
         found
     }
 
     /// The slots that it reads of the nearest row above the root.
     pub fn outer_columns(&self) -> BTreeSet<usize> {
         let mut slots = BTreeSet::new();
-        self.clone().rewrite_outer(&mut |depth, slot| {
-            slots.extend((depth == 1).then_some(slot));
-            (depth, slot)
-        });
+        self.for_each_outer(&mut |depth, slot| slots.extend((depth == 1).then_some(slot)));
         slots
     }
 
@@ -269,31 +279,6 @@ impl Plan {
         })
     }
 
-    /// Whether it gives other rows each time it runs, or changes something.
-    pub fn is_volatile(&self) -> bool {
-        self.any(&Plan::is_effect) || self.any_expr(Expr::is_volatile)
-    }
-
-    /// As [`Plan::is_volatile`], with functions of users by what they declare.
-    pub fn has_effects(&self) -> bool {
-        self.any(&Plan::is_effect) || self.any_expr(Expr::is_declared_volatile)
-    }
-
-    /// Whether this node does more than to yield rows.
-    fn is_effect(&self) -> bool {
-        matches!(self, Plan::Sequence { .. } | Plan::Lock { .. } | Plan::Change(_))
-    }
-
-    /// Whether it writes or locks rows.
-    pub fn acts(&self) -> bool {
-        self.any(&|node| matches!(node, Plan::Change(_) | Plan::Lock { .. }))
-    }
-
-    /// Whether any node calls a function of a user.
-    pub fn calls_routine(&self) -> bool {
-        self.any_expr(Expr::calls_routine)
-    }
-
     /// OIDs of the functions of users that its nodes call.
     pub fn routines(&self) -> Vec<u32> {
         let found = std::cell::RefCell::new(Vec::new());
@@ -301,13 +286,8 @@ impl Plan {
             found.borrow_mut().push(call.oid);
             false
         };
-        self.clone().for_each_expr_mut(0, &mut |expr, _| _ = expr.any_call(&note));
+        self.for_each_expr(0, &mut |expr, _| _ = expr.any_call(&note));
         found.into_inner()
-    }
-
-    /// Whether any node calls a VOLATILE one.
-    pub fn calls_volatile_routine(&self) -> bool {
-        self.any_expr(Expr::calls_volatile_routine)
     }
 
     /// Whether this node calls `nextval` or its kin or a VOLATILE function of a user for each row, be it in a correlated subquery.
@@ -321,13 +301,6 @@ impl Plan {
             other => draws(other),
         };
         self.for_each_own_expr(&mut |expr| found = found || expr.calls_volatile_routine());
-        found
-    }
-
-    pub(crate) fn any_expr(&self, test: fn(&Expr) -> bool) -> bool {
-        let mut found = false;
-        self.for_each_own_expr(&mut |expr| found = found || test(expr));
-        self.for_each_child(&mut |child, _| found = found || child.any_expr(test));
         found
     }
 

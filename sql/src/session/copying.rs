@@ -25,7 +25,7 @@ use crate::{
     names::{always_quoted, fold, object_name},
     optimize,
     parse::copy_condition,
-    plan::Writing,
+    plan::{Tree, Writing},
     shared::cache,
 };
 

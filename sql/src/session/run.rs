@@ -36,7 +36,7 @@ use crate::{
     error::{Notice, Result, SqlError, SqlState},
     exec::{self, routine::Routines},
     parse::{Body, OwnStatement},
-    plan::{self, Plan, Writing},
+    plan::{self, Plan, Tree, Writing},
     shared::Database,
     types::{DataType, Row, Value, row_bytes, to_text},
 };

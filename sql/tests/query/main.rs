@@ -9,6 +9,7 @@
 mod heavy;
 mod own_writes;
 mod planning;
+mod rewriting;
 mod schema;
 mod spilling;
 mod streamed;

@@ -8,10 +8,10 @@ use sql::catalog::{CatalogView, TableStatistics, statistics::ColumnStatistics};
 
 use crate::world::{Limits, World, sorted};
 
-const TABLES: [(&str, u32); 4] = [("a", 7), ("b", 24), ("c", 45), ("d", 70)];
+pub const TABLES: [(&str, u32); 4] = [("a", 7), ("b", 24), ("c", 45), ("d", 70)];
 const NUMBERS: [&str; 4] = ["id", "k", "j", "n"];
 
-fn world() -> World {
+pub fn world() -> World {
     let mut world = World::new();
     for (name, rows) in TABLES {
         let text = format!(
@@ -25,14 +25,18 @@ fn world() -> World {
     world
 }
 
-struct Dice(Rng);
+pub struct Dice(Rng);
 
 impl Dice {
-    fn below(&mut self, count: usize) -> usize {
+    pub fn new(seed: u64) -> Dice {
+        Dice(Rng::new(seed))
+    }
+
+    pub fn below(&mut self, count: usize) -> usize {
         self.0.below(count as u64) as usize
     }
 
-    fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
+    pub fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
         choices[self.below(choices.len())]
     }
 
@@ -81,6 +85,13 @@ impl Dice {
         format!("select {} from {from} where {}", columns.join(", "), conditions.join(" and "))
     }
 
+    /// Gives each table statistics that have nothing to do with its rows.
+    pub fn analyse(&mut self, world: &mut World) {
+        for relation in world.catalog.relations() {
+            world.catalog.statistics.insert(relation.id, Arc::new(self.statistics(relation.columns())));
+        }
+    }
+
     fn statistics(&mut self, columns: &[sql::catalog::Column]) -> TableStatistics {
         let rows = self.pick(&[1.0, 30.0, 5e3, 1e5, 1e7]);
         let columns = columns.iter().map(|column| {
@@ -102,7 +113,7 @@ impl Dice {
 
 #[test]
 fn answers_do_not_depend_on_statistics() {
-    let (mut world, mut dice) = (world(), Dice(Rng::new(1)));
+    let (mut world, mut dice) = (world(), Dice::new(1));
     let (mut with_rows, mut other_plans) = (0, 0);
     for _ in 0..300 {
         let text = dice.query();
@@ -110,9 +121,7 @@ fn answers_do_not_depend_on_statistics() {
         let (plain, expected) = (world.plan(&text), sorted(world.rows(&text, &Limits::new(0, 1 << 30)).expect(&text)));
         with_rows += usize::from(!expected.is_empty());
         for work_mem in [1 << 30, 1 << 30, 1_500] {
-            for relation in world.catalog.relations() {
-                world.catalog.statistics.insert(relation.id, Arc::new(dice.statistics(relation.columns())));
-            }
+            dice.analyse(&mut world);
             let (plan, found) = (world.plan(&text), world.rows(&text, &Limits::new(0, work_mem)).expect(&text));
             assert!(
                 sorted(found) == expected,

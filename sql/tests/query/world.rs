@@ -164,10 +164,14 @@ impl World {
     }
 
     fn optimized(&self, text: &str) -> sql::Result<Arc<Statement>> {
+        self.bound(text).and_then(optimize).map(Arc::new)
+    }
+
+    fn bound(&self, text: &str) -> sql::Result<Statement> {
         let parsed = parse(text)?.remove(0);
         let Body::Sql(syntax) = &parsed.body else { return Err(SqlError::unsupported("this")) };
         let bound = bind_statement(syntax, &self.catalog, &BindOptions { source: &parsed.source, parameters: &[] })?;
-        Ok(Arc::new(optimize(bound.statement)?))
+        Ok(bound.statement)
     }
 
     pub fn plan(&self, text: &str) -> String {
@@ -321,6 +325,11 @@ impl World {
         Ok(self.run_all(&[text], limits, true)?.0)
     }
 
+    /// As [`World::rows`], without the optimizer. Windows and functions of users cannot do without it.
+    pub fn rows_as_written(&mut self, text: &str, limits: &Limits) -> sql::Result<Vec<Row>> {
+        Ok(self.execute(&[Arc::new(self.bound(text)?)], &in_utc(), limits, false)?.0)
+    }
+
     /// The number in the tag of a statement without parameters.
     pub fn affected(&mut self, text: &str, limits: &Limits) -> sql::Result<u64> {
         Ok(self.run_all(&[text], limits, true)?.1)
@@ -333,8 +342,7 @@ impl World {
 
     fn run_all(&mut self, texts: &[&str], limits: &Limits, commits: bool) -> sql::Result<(Vec<Row>, u64)> {
         let statements = texts.iter().map(|text| self.optimized(text)).collect::<sql::Result<Vec<_>>>()?;
-        let session = SessionView { time_zone: "UTC".into(), ..SessionView::default() };
-        self.execute(&statements, &EvalContext::new(Arc::new(session)), limits, commits)
+        self.execute(&statements, &in_utc(), limits, commits)
     }
 
     /// A parameter, written as a literal.
@@ -399,4 +407,8 @@ pub fn show_error(error: &SqlError) -> String {
     }
     text.push('\n');
     text
+}
+
+fn in_utc() -> EvalContext {
+    EvalContext::new(Arc::new(SessionView { time_zone: "UTC".into(), ..SessionView::default() }))
 }

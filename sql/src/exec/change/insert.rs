@@ -20,7 +20,7 @@ use crate::{
     error::{Result, SqlError, SqlState},
     exec::{Context, Reservation, Run, StatementState, apply::map_row, mismatch, rows, sequence},
     expr::Expr,
-    plan::{Change, ConflictAction, Insert, OnConflict, Plan, Target, table_of},
+    plan::{Change, ConflictAction, Insert, OnConflict, Plan, Target, Tree, table_of},
     types::{Row, Value},
 };
 

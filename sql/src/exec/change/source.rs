@@ -26,7 +26,7 @@ use crate::{
         spool::{Spool, Spooled},
     },
     expr::Expr,
-    plan::{Insert, Plan, Scan, Target},
+    plan::{Insert, Plan, Scan, Target, Tree},
     types::{Row, Value, row_bytes},
     vector::Chunk,
 };

@@ -14,7 +14,7 @@ use super::{row::duplicate, update::changes_unique_key};
 use crate::{
     error::Result,
     exec::{Reservation, Run, bulk::Loader},
-    plan::{Change, Plan, Target},
+    plan::{Change, Plan, Target, Tree},
 };
 
 #[derive(Default)]

@@ -61,6 +61,7 @@ fn write_expr(expr: &Expr, scope: Scope<'_>, output: &mut String) {
         Expr::Const { value, ty } => output.push_str(&show_value(value, *ty)),
         Expr::Column { slot, .. } => output.push_str(&scope.column(*slot)),
         Expr::Outer { depth, slot, .. } => output.push_str(&scope.outer(*depth, *slot)),
+        Expr::Variable(variable) => _ = write!(output, "@{}", variable.id.number()),
         Expr::Parameter { index, .. } => {
             let _ = write!(output, "${}", index + 1);
         }

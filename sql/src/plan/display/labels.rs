@@ -3,7 +3,7 @@
 use super::{aggregate, call_of_window, expression::Scope};
 use crate::{
     catalog::Relation,
-    plan::{ApplyKind, JoinKind, Plan},
+    plan::{ApplyKind, JoinKind, Plan, Tree},
 };
 
 /// What stands for the value that a subplan gives.

@@ -1,9 +1,10 @@
 //! The two formats of EXPLAIN: an indented tree, and JSON with PostgreSQL's shape and keys.
 
+use super::Expected;
 use crate::plan::figures::Actual;
 
 /// Properties that are arrays in JSON, however many values they have.
-const LISTS: [&str; 4] = ["Output", "Group Key", "Sort Key", "Call"];
+const LISTS: [&str; 5] = ["Output", "Order", "Group Key", "Sort Key", "Call"];
 
 /// A described plan.
 #[derive(Default)]
@@ -24,8 +25,7 @@ pub(super) struct Node {
     /// What it is about, for text and for JSON.
     pub subject: String,
     pub parts: Vec<(&'static str, String)>,
-    /// The planner's estimate.
-    pub rows: Option<f64>,
+    pub expected: Option<Expected>,
     pub actual: Option<Actual>,
     pub notes: Vec<(String, Vec<String>)>,
 }
@@ -34,11 +34,11 @@ impl Report {
     /// One line for each node, and one for each of its properties.
     pub fn lines(&self) -> Vec<String> {
         let mut lines = Vec::new();
-        for Node { depth, role, kind, subject, rows, actual, notes, .. } in &self.nodes {
+        for Node { depth, role, kind, subject, expected, actual, notes, .. } in &self.nodes {
             let arrow = if *depth == 0 { String::new() } else { "  ".repeat(depth * 2 - 1) + "->  " };
             let actual = actual.as_ref().map(summary).unwrap_or_default();
-            let rows = rows.map(|rows| format!("  (rows={})", rows.ceil() as u64)).unwrap_or_default();
-            lines.push(format!("{arrow}{role}{kind}{subject}{rows}{actual}"));
+            let expected = expected.as_ref().map(estimates).unwrap_or_default();
+            lines.push(format!("{arrow}{role}{kind}{subject}{expected}{actual}"));
             let indent = "  ".repeat(depth * 2 + 1);
             lines.extend(notes.iter().map(|(name, values)| format!("{indent}{name}: {}", values.join(", "))));
         }
@@ -80,7 +80,11 @@ impl Node {
             members.push(("Subplan Name", quoted(self.role.trim_end())));
         }
         members.extend(self.parts.iter().map(|(name, value)| (*name, quoted(value))));
-        members.extend(self.rows.map(|rows| ("Plan Rows", (rows.ceil() as u64).to_string())));
+        if let Some(expected) = &self.expected {
+            let costs = [("Startup Cost", expected.startup_cost), ("Total Cost", expected.total_cost)];
+            members.extend(costs.map(|(name, cost)| (name, format!("{:.2}", bounded(cost)))));
+            members.push(("Plan Rows", expected_rows(expected).to_string()));
+        }
         if let Some(Actual { loops, rows, times_ms }) = self.actual {
             let times = ["Actual Startup Time", "Actual Total Time"].into_iter().zip(times_ms.into_iter().flatten());
             members.extend(times.map(|(name, time)| (name, format!("{time:.3}"))));
@@ -94,6 +98,21 @@ impl Node {
         }
         members
     }
+}
+
+fn estimates(expected: &Expected) -> String {
+    let [startup, total] = [expected.startup_cost, expected.total_cost].map(bounded);
+    format!("  (cost={startup:.2}..{total:.2} rows={})", expected_rows(expected))
+}
+
+/// A guess is rounded up, so that it is never 0.
+fn expected_rows(expected: &Expected) -> u64 {
+    if expected.is_informed { expected.rows.round() as u64 } else { expected.rows.ceil() as u64 }
+}
+
+/// JSON has no infinity, and a product of many tables may come to that.
+fn bounded(cost: f64) -> f64 {
+    cost.min(u64::MAX as f64)
 }
 
 fn summary(actual: &Actual) -> String {

@@ -35,3 +35,7 @@ SELECT min(placed), max(placed), max(id) FROM orders
 SELECT note FROM orders ORDER BY note OFFSET 199990
 -- == Q18: the elements of a long array
 SELECT count(*), sum(e) FROM (SELECT array_agg(id) AS ids FROM customers WHERE id <= 5000) a, unnest(a.ids) e
+-- == Q19: twenty rows joined with a view of two tables
+SELECT count(*), sum(s.total), min(s.name) FROM favourites f JOIN sales s ON s.customer = f.customer
+-- == Q20: twenty rows joined with a view that computes a column
+SELECT f.id, i.gross FROM favourites f JOIN invoices i ON i.id = f.last_order ORDER BY f.id

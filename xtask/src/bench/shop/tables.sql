@@ -10,3 +10,7 @@ SELECT n, 1 + n::bigint * 7919 % 20000, n % 5, n % 7, n * 37 % 50000 / 100.0, ti
 FROM generate_series(1, 200000) n;
 CREATE INDEX ON orders (placed);
 CREATE INDEX ON orders (customer, placed);
+CREATE VIEW sales AS SELECT o.id, o.total, o.placed, c.id AS customer, c.name FROM orders o JOIN customers c ON c.id = o.customer;
+CREATE VIEW invoices AS SELECT round(total * 1.2, 2) AS gross, id FROM orders;
+CREATE TABLE favourites (id int PRIMARY KEY, customer int NOT NULL, last_order bigint NOT NULL);
+INSERT INTO favourites SELECT n, n * 997, n * 9973 FROM generate_series(1, 20) n;

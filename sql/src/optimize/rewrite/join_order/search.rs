@@ -1,7 +1,7 @@
 //! The cheapest order of up to ten inputs, by dynamic programming over their subsets (Selinger and others, 1979). Trees may be bushy.
 //! Only inputs that a condition connects are joined, unless there is none to be had.
 
-use super::{Graph, Tree};
+use super::{Graph, Order};
 use crate::{
     expr::{Expr, predicates::equality},
     optimize::{
@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// The search looks at 3 to the power of this many pairs of subsets.
-pub(super) const INPUTS_MAX: usize = 10;
+pub(in crate::optimize::rewrite) const INPUTS_MAX: usize = 10;
 
 /// Some of the inputs, a bit for each.
 type Set = usize;
@@ -76,7 +76,7 @@ struct Search<'a> {
 }
 
 /// Returns `None` if the estimates are of no use.
-pub(super) fn cheapest(graph: &Graph, inputs: &[Input]) -> Option<Tree> {
+pub(super) fn cheapest(graph: &Graph, inputs: &[Input]) -> Option<Order> {
     let mut search = Search::new(graph, inputs);
     let (neighbours, all) = (search.neighbours(), search.best.len() - 1);
     for set in (1..=all).filter(|set| !set.is_power_of_two()) {
@@ -86,7 +86,7 @@ pub(super) fn cheapest(graph: &Graph, inputs: &[Input]) -> Option<Tree> {
             search.try_join(left, set & !left);
         }
     }
-    search.tree(all)
+    search.order(all)
 }
 
 impl<'a> Search<'a> {
@@ -190,10 +190,10 @@ impl<'a> Search<'a> {
         (rows * estimate::join_share(&keys, left_rows, right_rows)).max(1.0)
     }
 
-    fn tree(&self, set: Set) -> Option<Tree> {
+    fn order(&self, set: Set) -> Option<Order> {
         Some(match self.best[set].filter(|best| best.cost.is_finite())?.left {
-            0 => Tree::Input(set.trailing_zeros() as usize),
-            left => Tree::Join(Box::new([self.tree(left)?, self.tree(set & !left)?])),
+            0 => Order::Input(set.trailing_zeros() as usize),
+            left => Order::Join(Box::new([self.order(left)?, self.order(set & !left)?])),
         })
     }
 }

@@ -1,24 +1,24 @@
 //! What all alternatives of an OR have in common is a condition of its own: `(a AND b) OR (a AND c)` becomes `a AND (b OR c)`. Then it
 //! can be the key of a join or lead into an index.
 
-use super::{access::column, bottom_up};
 use crate::{
     error::Result,
     expr::{
-        Expr, function,
+        Expr,
         predicates::{combine, conjunction, parts, split},
     },
-    plan::Plan,
+    optimize::access::cannot_fail,
+    plan::{Tree, logical::Logical},
 };
 
 /// An alternative of more parts is left alone: all are compared with all.
 const PARTS_MAX: usize = 64;
 
-pub(super) fn apply(plan: Plan) -> Result<Plan> {
-    bottom_up(plan, &mut |mut plan| {
+pub(super) fn apply(plan: Logical) -> Result<Logical> {
+    plan.bottom_up(&mut |mut plan| {
         let predicate = match &mut plan {
-            Plan::Filter { predicate, .. } => Some(predicate),
-            Plan::Join(join) => join.on.as_mut(),
+            Logical::Filter { predicate, .. } => Some(predicate),
+            Logical::Join(join) => join.on.as_mut(),
             _ => None,
         };
         if let Some(predicate) = predicate {
@@ -47,16 +47,4 @@ fn factored(condition: Expr) -> Vec<Expr> {
     let rests: Option<Vec<Expr>> = alternatives.iter().map(rest).collect();
     common.extend(rests.map(Expr::Or));
     common
-}
-
-/// Whether a condition only compares columns and given values. Then it may be asked ahead of those that it was written behind.
-pub(super) fn cannot_fail(condition: &Expr) -> bool {
-    !condition.any(&mut |part| match part {
-        Expr::Const { .. } | Expr::Column { .. } | Expr::Outer { .. } | Expr::Parameter { .. } => false,
-        Expr::And(_) | Expr::Or(_) | Expr::Not(_) | Expr::IsNull(_) | Expr::IsBool { .. } | Expr::InList { .. } => {
-            false
-        }
-        Expr::Call { function, .. } => !matches!(function::get(*function).name, "=" | "<>" | "<" | "<=" | ">" | ">="),
-        other => column(other).is_none(),
-    })
 }
