@@ -77,6 +77,8 @@ impl Watch {
             return Err(cancelled("user request"));
         }
         if self.deadline.is_some_and(|deadline| self.runtime.now() >= deadline) {
+            // Whoever takes this error for a failed attempt gets it again at the next question.
+            self.asked = STRIDE - 1;
             return Err(cancelled("statement timeout"));
         }
         if self.held.is_long() {

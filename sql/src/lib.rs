@@ -4,7 +4,7 @@
 //!
 //! 1. [`session::Session::parse`] splits the text into statements (`parse`, on `sqlparser` with our own dialect).
 //! 2. [`session::Session::prepare`] binds names and types against the catalog (`bind`), giving a [`plan::Plan`].
-//! 3. `optimize` rewrites it by rules and costs; `plan::display` shows it (EXPLAIN and golden files).
+//! 3. `optimize` rewrites it as a logical plan and chooses a physical one by cost; `plan::display` shows it (EXPLAIN and golden files).
 //! 4. [`session::Session::execute`] runs it (`exec`) over `txn::Txn`; rows come in batches. Schema changes go to
 //!    `ddl`.
 //! 5. Outside a transaction block the session commits, retrying the statement where nothing has left yet.

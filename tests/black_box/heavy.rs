@@ -115,6 +115,22 @@ async fn statement_timeout_is_kept() {
     }
 }
 
+#[tokio::test]
+async fn statement_timeout_is_kept_while_names_are_bound() {
+    let server = Server::start(&[]);
+    let client = connect(&server.url).await;
+    let columns: Vec<String> = (0..1000).map(|column| format!("c{column} int")).collect();
+    let setup = format!("CREATE TABLE w ({}); SET statement_timeout = 300", columns.join(", "));
+    client.batch_execute(&setup).await.expect("a table");
+    for join in ["NATURAL JOIN w x#", "JOIN w x# USING (c0)"] {
+        let joins: Vec<String> = (0..400).map(|number| join.replace('#', &number.to_string())).collect();
+        let start = now();
+        let error = client.simple_query(&format!("SELECT count(*) FROM w {}", joins.join(" "))).await.expect_err(join);
+        assert_eq!(state(&error), "57014", "{join}");
+        assert!(start.elapsed() < BOUND, "{join}");
+    }
+}
+
 /// In one process each page is answered without a wait, and none has a row.
 #[tokio::test]
 async fn statement_timeout_ends_a_scan_that_finds_nothing_for_its_limit() {

@@ -30,6 +30,8 @@ SELECT shouted, label FROM named WHERE again IN (SELECT customer FROM few) ORDER
 
 -- What would fail is not computed for rows that the join removes, nor where nobody reads it.
 SELECT f.id, v.share FROM few f JOIN (SELECT id, 100 / (id - 6) AS share FROM customer) v ON v.id = f.customer ORDER BY 1;
+SELECT f.id, v.share FROM few f LEFT JOIN (SELECT id, 100 / (id - 6) AS share FROM customer) v ON v.id = f.customer ORDER BY 1;
+SELECT f.id, v.share FROM few f LEFT JOIN (SELECT id, id + 100 / coalesce(id, 0) AS share FROM customer) v ON v.id = f.customer ORDER BY 1;
 SELECT id FROM (SELECT id, 1 / (id - id) FROM few UNION ALL SELECT id, 1 / (id - id) FROM few) u ORDER BY 1;
 SELECT count(*) FROM (SELECT id FROM few UNION ALL SELECT id FROM customer) u;
 SELECT f.id FROM few f, LATERAL (SELECT total, 1 / (id - id) FROM sale WHERE customer = f.customer ORDER BY id LIMIT 2) s ORDER BY 1;

@@ -16,6 +16,7 @@ use crate::{
     catalog::types::base_type,
     error::{Result, SqlError, SqlState},
     expr::{Expr, cast, function, functions::record, predicates::conjunction},
+    interrupt,
     plan::ApplyKind,
     types::{DataType, convert::CastContext, parse_type_name},
 };
@@ -144,6 +145,8 @@ impl<'b> ExprBinder<'b> {
     }
 
     pub fn expr(&mut self, syntax: &Syntax) -> Result<Expr> {
+        // Each name is looked for among all columns in sight.
+        interrupt::check()?;
         let expr = self.any_expr(syntax)?;
         self.with_literals(expr, syntax)
     }

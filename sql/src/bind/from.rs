@@ -1,6 +1,6 @@
 //! The FROM clause: tables, views, subqueries, functions, and the joins between them.
 
-use std::rc::Rc;
+use std::{collections::BTreeSet, rc::Rc};
 
 use auth::privilege::Privileges;
 use sqlparser::ast::{self, Spanned, TableFactor};
@@ -18,6 +18,7 @@ use crate::{
     catalog::{Relation, RelationKind, system},
     error::{Result, SqlError, SqlState},
     expr::{Expr, cast},
+    interrupt,
     names::fold,
     parse,
     plan::{ApplyKind, Join, JoinKind, OutputColumn, Plan, Scan, SetFunction, table_of},
@@ -165,6 +166,7 @@ impl Binder<'_> {
 
     /// The columns of these names are read, on both sides of a join.
     fn uses_all(&self, scope: &Scope, names: &[String]) {
+        let names = BTreeSet::from_iter(names);
         scope.columns.iter().filter(|column| names.contains(&column.name)).for_each(|column| self.uses(column.origin));
     }
 
@@ -343,6 +345,7 @@ impl Binder<'_> {
         constraint: &ast::JoinConstraint,
         around: Surroundings<'_>,
     ) -> Result<Item> {
+        interrupt::check()?;
         let at = self.position(right.span().start);
         let (right, lateral) = self.factor(right, &left.scope, around)?;
         left.scope.check_aliases(&right.scope).map_err(|error| error.at(at))?;

@@ -1,5 +1,7 @@
 //! The columns that `USING` and `NATURAL` merge.
 
+use std::collections::BTreeMap;
+
 use super::{
     build::{common, compare},
     scope::{Scope, ScopeColumn},
@@ -14,19 +16,19 @@ use crate::{
 /// Returns the names that both sides have. The first `left_columns` of the scope are those of the left one.
 pub(super) fn natural_names(scope: &Scope, left_columns: usize) -> Vec<String> {
     let (left, right) = scope.columns.split_at(left_columns);
-    left.iter()
-        .filter(|column| !column.hidden && right.iter().any(|other| !other.hidden && other.name == column.name))
-        .map(|column| column.name.clone())
-        .collect()
+    let right = Visible::of(right);
+    let shared = left.iter().filter(|column| !column.hidden && right.0.contains_key(&column.name));
+    shared.map(|column| column.name.clone()).collect()
 }
 
 /// USING: the condition, and one column in place of each pair, in front of all others.
 pub(super) fn merge(scope: &mut Scope, left_columns: usize, names: &[String], kind: JoinKind) -> Result<Option<Expr>> {
     let mut merged = Vec::new();
     let mut tests = Vec::new();
+    let (lefts, rights) = scope.columns.split_at(left_columns);
+    let (mut lefts, mut rights) = (Visible::of(lefts), Visible::of(rights));
     for name in names {
-        let left = one_column(&scope.columns[..left_columns], name, "left")?;
-        let right = left_columns + one_column(&scope.columns[left_columns..], name, "right")?;
+        let (left, right) = (lefts.take(name, "left")?, left_columns + rights.take(name, "right")?);
         let (a, b) = (scope.columns[left].clone(), scope.columns[right].clone());
         tests.push(compare("=", a.expr.clone(), b.expr.clone())?);
         let ty = common("JOIN/USING", &[a.expr.ty(), b.expr.ty()])?;
@@ -49,15 +51,30 @@ pub(super) fn merge(scope: &mut Scope, left_columns: usize, names: &[String], ki
     Ok((!tests.is_empty()).then(|| conjunction(tests.into_iter())))
 }
 
-fn one_column(columns: &[ScopeColumn], name: &str, side: &str) -> Result<usize> {
-    let mut found = columns.iter().enumerate().filter(|(_, column)| !column.hidden && column.name == name);
-    let first = found.next().map(|(index, _)| index).ok_or_else(|| {
-        let message = format!("column \"{name}\" specified in USING clause does not exist in {side} table");
-        SqlError::new(SqlState::UNDEFINED_COLUMN, message)
-    })?;
-    if found.next().is_some() {
-        let message = format!("common column name \"{name}\" appears more than once in {side} table");
-        return Err(SqlError::new(SqlState::AMBIGUOUS_COLUMN, message));
+/// The positions of the columns of one side that are not hidden, by their names.
+struct Visible(BTreeMap<String, Vec<usize>>);
+
+impl Visible {
+    fn of(columns: &[ScopeColumn]) -> Visible {
+        let mut positions = BTreeMap::<String, Vec<usize>>::new();
+        for (position, column) in columns.iter().enumerate().filter(|(_, column)| !column.hidden) {
+            positions.entry(column.name.clone()).or_default().push(position);
+        }
+        Visible(positions)
     }
-    Ok(first)
+
+    /// Takes out the one column of a name.
+    fn take(&mut self, name: &str, side: &str) -> Result<usize> {
+        match self.0.remove(name).as_deref() {
+            Some([position]) => Ok(*position),
+            Some(_) => {
+                let message = format!("common column name \"{name}\" appears more than once in {side} table");
+                Err(SqlError::new(SqlState::AMBIGUOUS_COLUMN, message))
+            }
+            None => {
+                let message = format!("column \"{name}\" specified in USING clause does not exist in {side} table");
+                Err(SqlError::new(SqlState::UNDEFINED_COLUMN, message))
+            }
+        }
+    }
 }

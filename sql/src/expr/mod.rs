@@ -160,6 +160,7 @@ pub enum Expr {
         ty: DataType,
     },
     /// A column by its id, in the place of `Column` and `Outer` while a plan is logical. It is never evaluated and never travels.
+    #[serde(skip)]
     Variable(Variable),
 }
 

@@ -2,13 +2,11 @@
 
 use std::{cell::Cell, collections::BTreeSet};
 
-use serde::{Deserialize, Serialize};
-
 use super::Expr;
 use crate::types::DataType;
 
 /// The id of a column within one statement. It stays the same wherever the column or its reader is moved.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct VariableId(u32);
 
 impl VariableId {
@@ -20,7 +18,7 @@ impl VariableId {
 pub(crate) type Ids = BTreeSet<VariableId>;
 
 /// A column of a logical plan, or a reference to it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Variable {
     pub id: VariableId,
     /// A reference may take the column for another type with the same values.

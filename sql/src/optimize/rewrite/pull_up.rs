@@ -5,8 +5,9 @@
 //! |---|---|
 //! | only passes columns on or renames them | a projection, an aggregation, and any join |
 //! | computes something that is not volatile | an inner join whose condition does not read it, and a projection that only picks columns |
+//! | computes something that is NULL wherever its columns are | the padded side of such an outer join too |
 //!
-//! What is computed then is computed for fewer rows or for more, but for none that the projection would not have seen. A view with a security
+//! What is computed then is computed for fewer rows or for more, but for no values that the projection would not have seen. A view with a security
 //! barrier is not looked into.
 
 use std::mem;
@@ -14,7 +15,7 @@ use std::mem;
 use super::{join_order, prune, substitution::Definitions};
 use crate::{
     error::Result,
-    expr::Ids,
+    expr::{Expr, Ids, function},
     plan::{
         JoinKind, Tree,
         logical::{Join, Logical, Output, passed},
@@ -89,11 +90,25 @@ fn is_in_the_way(side: &Logical, join: &Join) -> bool {
         Logical::Join(below) => below.kind == JoinKind::Inner && is_searched(),
         _ => false,
     };
+    let is_padded = join.kind == if std::ptr::eq(side, &join.left) { JoinKind::Right } else { JoinKind::Left };
+    let keeps_padding = || {
+        let columns = input.ids();
+        outputs.iter().all(|(_, expr)| expr.reads(&columns) && is_strict(expr))
+    };
     let may_move = |computed: Ids| {
         let is_read = join.on.as_ref().is_some_and(|on| on.reads(&computed));
-        computed.is_empty() || is_inner && !is_read && !is_volatile(outputs)
+        computed.is_empty() || !is_read && !is_volatile(outputs) && (is_inner || is_padded && keeps_padding())
     };
     hides && may_move(computed(outputs, input))
+}
+
+/// Whether each part of an expression is NULL, and computes nothing, as soon as one of its arguments is NULL.
+fn is_strict(expr: &Expr) -> bool {
+    !expr.any(&mut |part| match part {
+        Expr::Const { .. } | Expr::Variable(_) | Expr::Parameter { .. } | Expr::Cast { .. } => false,
+        Expr::Call { function, .. } => !function::get(*function).strict,
+        _ => true,
+    })
 }
 
 /// Returns the ids of the outputs that are more than a column of the input.
