@@ -44,5 +44,5 @@ SELECT count(*), count(DISTINCT v.number) FROM (SELECT random() AS number FROM f
 -- Changes and locks through them.
 SELECT f.id, n.shouted FROM few f JOIN named n ON n.id = f.customer ORDER BY 1 FOR UPDATE;
 WITH changed AS (UPDATE few f SET customer = n.country FROM named n WHERE n.again = f.customer RETURNING f.*, n.shouted) SELECT * FROM changed ORDER BY 1;
-WITH gone AS (DELETE FROM sale USING (SELECT customer AS who, id + 1 AS next FROM few) v WHERE customer = who RETURNING id, next) SELECT * FROM gone ORDER BY 1, 2;
+WITH gone AS (DELETE FROM sale USING (SELECT customer AS who, id + 1 AS next FROM few WHERE id > 1) v WHERE customer = who RETURNING id, next) SELECT * FROM gone ORDER BY 1, 2;
 SELECT count(*), sum(total) FROM sold;
